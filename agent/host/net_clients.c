@@ -53,6 +53,15 @@ void net_clients_read(const char *net_dir, const struct tcp_ports *ports, struct
     tcp_clients_settle(out);
 }
 
+void net_clients_renew(struct net_clients_kept *kept, const char *net_dir, const struct tcp_ports *ports, int64_t now_ms)
+{
+    if (now_ms < kept->until_ms && kept->ports.client == ports->client && kept->ports.peer == ports->peer)
+        return;
+    net_clients_read(net_dir, ports, &kept->clients);
+    kept->ports = *ports;
+    kept->until_ms = now_ms + NET_CLIENTS_KEPT_MS;
+}
+
 void net_callers_read(const char *net_dir, uint16_t port, struct tcp_callers *out)
 {
     const struct tcp_ports ports = {.peer = port};

@@ -87,7 +87,8 @@ static enum MHD_Result answer_probe(struct http_server *server, struct MHD_Conne
 /* How many, not who: anybody may ask here. */
 static void read_clients(struct http_server *server)
 {
-    net_clients_read("/proc/net", &server->seen.ports, &server->seen.clients);
+    net_clients_renew(&server->connected, "/proc/net", &server->seen.ports, monotonic_ms());
+    server->seen.clients = server->connected.clients;
     server->seen.clients.count = 0;
 }
 

@@ -5,6 +5,7 @@
 
 #include <microhttpd.h>
 
+#include "usher/host/net_clients.h"
 #include "usher/serve/http_server.h"
 #include "usher/serve/probe_verdict.h"
 
@@ -33,6 +34,7 @@ struct http_server {
     struct kept_answer kept[PROBES][2]; /* [verbose] */
     uint64_t seen_version;
     struct snapshot seen;
+    struct net_clients_kept connected;
     struct http_counters counters;
     unsigned waiting;
     int64_t swept_at_ms;

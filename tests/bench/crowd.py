@@ -1,9 +1,11 @@
 """(n) probes while a crowd holds on to the port that all can reach: 2,000 clients, each from an address of its own, that send nothing, half a request, or a byte
-a second, and come back a second after they were cut off. In a network namespace of its own, whose only link is loopback.
+a second, and come back a second after they were cut off; and 150 that ask for the costliest answers without a pause.
+In a network namespace of its own, whose only link is loopback.
 
-crowd.py BARE SECONDS measures, and prints JSON; crowd.py slow HOST SECONDS is the crowd."""
+crowd.py measure KIND BARE SECONDS prints JSON; crowd.py KIND HOST SECONDS is the crowd."""
 import collections
 import heapq
+import http.client
 import json
 import os
 import resource
@@ -15,6 +17,7 @@ import time
 from pathlib import Path
 
 CLIENTS, PORT = 2000, 2383
+EAGER = 150  # fewer than the server has places, so that none is cut off
 HALF = b"GET /readyz HTTP/1.1\r\nHost: slow\r\nX-Slow: "
 
 
@@ -62,7 +65,20 @@ def be_slow(host, seconds):
         crowd.turn()
 
 
-def measure(bare, seconds):
+def be_eager(host, seconds):
+    clients = [http.client.HTTPConnection(host, PORT, timeout=30, source_address=(f"127.1.0.{1 + number}", 0)) for number in range(EAGER)]
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
+        for number, client in enumerate(clients):
+            client.request("GET", ("/metrics", "/status", "/")[number % 3], headers={"Accept": "text/html"})
+        for client in clients:
+            client.getresponse().read()
+
+
+CROWDS = {"slow": (be_slow, "2,000 slow clients at the port"), "eager": (be_eager, "150 clients that ask for metrics, status and page")}
+
+
+def measure(kind, bare, seconds):
     sys.path[:0] = [str(Path(__file__).resolve().parents[1] / "cluster")]
     from bed import Bed
     from probes import CLIENT_CPU, SERVER_CPU, ask, memory_mib, pin
@@ -73,14 +89,15 @@ def measure(bare, seconds):
         pod = bed.grow(bed.set(1, leave="asked"))[0]
         pid = pod.sidecar.popen.pid
         pin(pid, SERVER_CPU)
-        others.append(subprocess.Popen(["taskset", "-c", CLIENT_CPU, sys.executable, __file__, "slow", pod.ip, str(seconds + 30)]))
+        others.append(subprocess.Popen(["taskset", "-c", CLIENT_CPU, sys.executable, __file__, kind, pod.ip, str(seconds + 30)]))
         time.sleep(5)  # all have come, and the first have come back
         answers, memory, end = [], 0, time.monotonic() + seconds
         while time.monotonic() < end:
             answers.append(ask(pod.ip, PORT, "/readyz"))
-            if len(answers) % 20 == 0:
+            if len(answers) % 20 == 1:
                 memory = max(memory, memory_mib(pid)[0])
             time.sleep(0.01)
+        assert others[-1].poll() is None, "the crowd went home"
         print(json.dumps({"ms": [taken * 1000 for taken, _ in answers], "codes": collections.Counter(code for _, code in answers), "memory": memory}))
     finally:
         for other in others:
@@ -91,19 +108,21 @@ def measure(bare, seconds):
 
 def crowd(table, bare, seconds):
     from measure import percentile
-    if os.geteuid() != 0:
-        table.not_run("n", "/readyz with 2,000 slow clients at the port", "needs root")
-        return
-    done = subprocess.run(["unshare", "--net", sys.executable, __file__, bare, str(seconds)], stdout=subprocess.PIPE, text=True, check=True, timeout=seconds + 120)
-    found = json.loads(done.stdout.splitlines()[-1])
-    p99 = percentile(found["ms"], 0.99)
-    table.add("n", "/readyz with 2,000 slow clients at the port, p99", [p99], value=p99, goal=100, unit="ms")
-    table.add("n", "... probes that got no answer", [len(found["ms"]) - found["codes"].get("200", 0)], unit=f"of {len(found['ms'])}")
-    table.add("n", "... sidecar meanwhile, PSS", [found["memory"]], value=found["memory"], goal=8, unit="MiB")
+    for kind, (_, who) in CROWDS.items():
+        if os.geteuid() != 0:
+            table.not_run("n", f"/readyz with {who}", "needs root")
+            continue
+        done = subprocess.run(["unshare", "--net", sys.executable, __file__, "measure", kind, bare, str(seconds)], stdout=subprocess.PIPE, text=True, check=True,
+                              timeout=seconds + 120)
+        found = json.loads(done.stdout.splitlines()[-1])
+        p99 = percentile(found["ms"], 0.99)
+        table.add("n", f"/readyz with {who}, p99", [p99], value=p99, goal=100, unit="ms")
+        table.add("n", "... probes that got no answer", [len(found["ms"]) - found["codes"].get("200", 0)], unit=f"of {len(found['ms'])}")
+        table.add("n", "... sidecar meanwhile, PSS", [found["memory"]], value=found["memory"], goal=8, unit="MiB")
 
 
 if __name__ == "__main__":
-    if sys.argv[1] == "slow":
-        be_slow(sys.argv[2], float(sys.argv[3]))
+    if sys.argv[1] == "measure":
+        measure(sys.argv[2], sys.argv[3], float(sys.argv[4]))
     else:
-        measure(sys.argv[1], float(sys.argv[2]))
+        CROWDS[sys.argv[1]][0](sys.argv[2], float(sys.argv[3]))

@@ -146,6 +146,23 @@ static void a_file_without_end_has_one(void **state)
     assert_in_range(clients.connections, NET_CLIENTS_FILE_BYTES / strlen(line) - 1, (NET_CLIENTS_FILE_BYTES + 16 * 1024) / strlen(line));
 }
 
+static void they_are_counted_once_a_second(void **state)
+{
+    static const char two[] = LINE("0700090A:D431", "01") LINE("0700090A:D432", "01");
+    struct net_clients_kept kept = {0};
+
+    scratch_write(scratch_path("%s/tcp", (const char *)*state), two, strlen(two) / 2);
+    net_clients_renew(&kept, *state, &(struct tcp_ports){0}, 0);
+    assert_false(kept.clients.was_read);
+    net_clients_renew(&kept, *state, &ports, 0); /* as soon as the ports are known */
+    assert_int_equal(kept.clients.connections, 1);
+    scratch_write(scratch_path("%s/tcp", (const char *)*state), two, strlen(two));
+    net_clients_renew(&kept, *state, &ports, NET_CLIENTS_KEPT_MS - 1);
+    assert_int_equal(kept.clients.connections, 1);
+    net_clients_renew(&kept, *state, &ports, NET_CLIENTS_KEPT_MS);
+    assert_int_equal(kept.clients.connections, 2);
+}
+
 #define ROW(test) cmocka_unit_test_setup_teardown(test, scratch_make, scratch_remove)
 int main(void)
 {
@@ -157,6 +174,7 @@ int main(void)
         cmocka_unit_test(an_ipv4_client_is_the_same_in_both_tables),
         cmocka_unit_test(more_addresses_than_places_are_counted),
         ROW(a_file_without_end_has_one),
+        ROW(they_are_counted_once_a_second),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
