@@ -3,12 +3,11 @@ import gzip
 import subprocess
 import tempfile
 import time
-from pathlib import Path
 from unittest import mock
 
 from bed.bed import BUILD, ROOT
 from measure import Run, middle
-from probes import memory_mib
+from probes import apart_from, memory_mib
 
 STATIC = ROOT / "build/static"
 
@@ -32,10 +31,10 @@ def idle_mib(pod, build):
     return pss
 
 
-def init_ms(pod, build):
+def init(pod, build):
     run = Run([build / "etcd-usher", "init", *pod.common()], pod.env())
     assert "start-listed" in run.output, run.output
-    return run.wall_ms
+    return run
 
 
 def compare(table, pods, times):
@@ -45,9 +44,11 @@ def compare(table, pods, times):
     pod = pods[2]  # no leader: the others go on without it
     memory = [[idle_mib(pod, build) for _ in range(3)] for build in (STATIC, BUILD)]
     pod.etcd.kill()
-    starts = list(zip(*[(init_ms(pod, STATIC), init_ms(pod, BUILD)) for _ in range(times)]))
+    with apart_from(pods[:2]):
+        runs = list(zip(*[(init(pod, STATIC), init(pod, BUILD)) for _ in range(times)]))
+    starts, work = [[run.wall_ms for run in some] for some in runs], [[run.cpu_ms for run in some] for some in runs]
     sizes = [[compressed_mb(build)] for build in (STATIC, BUILD)]
-    for what, (ours, shared), goal, unit in (("init where data exists", starts, 10, "ms"), ("sidecar at idle, PSS", memory, 5.5, "MiB"),
-                                             ("compressed", sizes, 4, "MB")):
+    for what, (ours, shared), goal, unit in (("init where data exists", starts, 10, "ms"), ("init's CPU (the rest is etcd's answers)", work, None, "ms"),
+                                             ("sidecar at idle, PSS", memory, 5.5, "MiB"), ("compressed", sizes, 4, "MB")):
         ratio = middle(ours) / middle(shared)
         table.add("l", f"image, {what}: {ratio:.2f} of that with shared libraries", ours, shared, middle(ours), goal, unit=unit)

@@ -1,4 +1,5 @@
 """(d) probes against etcd's own and against `etcdctl endpoint health`, (e) what the sidecar costs while nothing happens."""
+import contextlib
 import os
 import re
 import subprocess
@@ -41,7 +42,7 @@ def idle(table, pods, seconds, bare):
     table.add("e", "sidecar at idle, PSS", [pss], value=pss, goal=8, unit="MiB")
     table.add("e", "sidecar at idle, RSS (PSS depends on who shares the libraries)", [resident], unit="MiB")
     table.add("e", "sidecar at idle, Private_Dirty; against a bare program", [dirty], [empty_dirty], dirty, 2.5, unit="MiB")
-    table.add("e", "sidecar at idle, CPU of one core", [share], value=share, goal=0.1, unit="%")
+    table.add("e", "sidecar at idle, CPU of one core", [share], value=share, goal=0.05, unit="%")
     for pod in pods[1:]:
         pod.start_sidecar()
         pod.wait_ready()
@@ -50,6 +51,21 @@ def idle(table, pods, seconds, bare):
 # -- (d) --
 def pin(pid, cpu):
     subprocess.run(["taskset", "-a", "-c", "-p", cpu, str(pid)], capture_output=True, check=True)
+
+
+@contextlib.contextmanager
+def apart_from(pods):
+    """What is started meanwhile has one core, and the etcds of `pods` the other one: in life they are on other machines."""
+    every = os.sched_getaffinity(0)
+    for pod in pods:
+        pin(pod.etcd.popen.pid, SERVER_CPU)
+    os.sched_setaffinity(0, {int(CLIENT_CPU)})
+    try:
+        yield
+    finally:
+        os.sched_setaffinity(0, every)
+        for pod in pods:
+            pin(pod.etcd.popen.pid, ",".join(map(str, every)))
 
 
 def wrk(url, seconds, connections, paced=False):
