@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -63,6 +64,7 @@ void fake_server_start(struct fake_server *server, fake_handler handler, void *s
 {
     struct sockaddr_in address;
 
+    signal(SIGPIPE, SIG_IGN); /* as in the program: OpenSSL writes to whoever has gone */
     memset(server, 0, sizeof *server);
     server->handler = handler;
     server->self = self;

@@ -1,6 +1,5 @@
 /* What answers at a port, whose clock it has, how a member was started; and a port of ours that is held open for the other side. */
 #include <setjmp.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -184,6 +183,5 @@ int main(void)
         cmocka_unit_test(how_a_member_was_started),
         cmocka_unit_test_setup_teardown(a_port_that_is_held, set_up, tear_down),
     };
-    signal(SIGPIPE, SIG_IGN); /* the test's own server writes to who has hung up */
     return cmocka_run_group_tests_name("ask_ports", tests, NULL, NULL);
 }

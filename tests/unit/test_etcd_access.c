@@ -1,6 +1,5 @@
 /* What keeps us out of an etcd that lives, and how a token is renewed: against a server that speaks as etcd does. */
 #include <setjmp.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -419,6 +418,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(who_was_silent_is_not_waited_for_again, set_up, tear_down),
         cmocka_unit_test_setup_teardown(nothing_is_said_twice, set_up, tear_down),
     };
-    signal(SIGPIPE, SIG_IGN);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

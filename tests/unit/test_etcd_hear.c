@@ -1,6 +1,5 @@
 /* What several members say of themselves and of one of them, in one way there and back: against servers that speak as etcd does. */
 #include <setjmp.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -62,6 +61,5 @@ static void one_way_brings_both(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(one_way_brings_both)};
-    signal(SIGPIPE, SIG_IGN);
     return cmocka_run_group_tests_name("etcd_hear", tests, NULL, NULL);
 }

@@ -1,6 +1,5 @@
 /* Many requests at once: who is waited for, until when, what is enough, and who has not even taken the connection. */
 #include <setjmp.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -252,6 +251,5 @@ int main(void)
         cmocka_unit_test(a_full_batch),          cmocka_unit_test(a_slow_one_goes_on_beside_others),
         cmocka_unit_test(enough_is_an_answer),   cmocka_unit_test(only_a_black_hole_is_knocked_at),
     };
-    signal(SIGPIPE, SIG_IGN);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,5 @@
 /* The HTTP client against servers that behave badly: what was not sent, what may have been, and that no deadline is outlasted. */
 #include <setjmp.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -484,6 +483,5 @@ int main(void)
         cmocka_unit_test(tls_to_a_plain_server),
         cmocka_unit_test_setup_teardown(each_set_of_certificates_keeps_its_connections, scratch_make, scratch_remove),
     };
-    signal(SIGPIPE, SIG_IGN); /* OpenSSL writes to whoever has gone */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,5 @@
 /* Certificates that are exchanged in place: who takes the former ones alone is still reached, and who takes neither is told from silence. */
 #include <setjmp.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -115,6 +114,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(between_a_key_and_its_certificate, scratch_make, scratch_remove),
         cmocka_unit_test_setup_teardown(the_former_authority_is_tried_too, scratch_make, scratch_remove),
     };
-    signal(SIGPIPE, SIG_IGN);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,7 +2,6 @@
 #include <openssl/pem.h>
 #include <sched.h>
 #include <setjmp.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -476,6 +475,5 @@ int main(void)
         TEST(names_are_names),
         TEST(a_pod_without_a_name),
     };
-    signal(SIGPIPE, SIG_IGN); /* OpenSSL writes to whoever has gone */
     return cmocka_run_group_tests_name("kube_client", tests, NULL, NULL);
 }

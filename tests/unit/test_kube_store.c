@@ -1,6 +1,5 @@
 /* What is kept at the Kubernetes API, over the same real TLS server: the set record in its ConfigMap, and events. */
 #include <setjmp.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -152,6 +151,5 @@ int main(void)
         TEST(a_record_is_read_and_swapped), TEST(a_swap_that_fails), TEST(what_is_no_record_is_unreadable),
         TEST(events_stop_after_a_failure),  TEST(events_are_few),    TEST(an_event_waits_for_a_second_at_most),
     };
-    signal(SIGPIPE, SIG_IGN); /* OpenSSL writes to whoever has gone */
     return cmocka_run_group_tests_name("kube_store", tests, NULL, NULL);
 }

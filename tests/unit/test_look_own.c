@@ -1,7 +1,6 @@
 /* Our own etcd in a look. One that is content with the first barrier read still hears it: a learner on a busy disk answers later than the others, and nobody
  * else knows how far it is. */
 #include <setjmp.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stddef.h>
@@ -256,6 +255,5 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(our_learner_answers_late), cmocka_unit_test(who_has_told_himself_is_not_waited_for),
                                        cmocka_unit_test(a_list_by_quorum_is_enough), cmocka_unit_test(a_status_tells_it_as_well)};
-    signal(SIGPIPE, SIG_IGN);
     return cmocka_run_group_tests_name("look_own", tests, NULL, NULL);
 }

@@ -1,6 +1,5 @@
 /* http for https, and the other way round: a look says so, and says it of nobody who has merely ended. */
 #include <setjmp.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -92,6 +91,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(http_to_a_port_that_wants_tls, scratch_make, scratch_remove),
         cmocka_unit_test(https_to_a_port_without_it),
     };
-    signal(SIGPIPE, SIG_IGN);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

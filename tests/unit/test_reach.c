@@ -2,7 +2,6 @@
 #include <dlfcn.h>
 #include <netdb.h>
 #include <setjmp.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -186,6 +185,5 @@ int main(void)
         cmocka_unit_test(many_at_once),
         cmocka_unit_test(no_proxy_is_asked),
     };
-    signal(SIGPIPE, SIG_IGN); /* OpenSSL writes to whoever has gone */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
