@@ -123,7 +123,8 @@ def test_each_machine_names_itself_first(bed, record):
 
     boot()
     if record == "one each":
-        wait_until(lambda: any('"reason":"founders-disagree"' in pod.sidecar.log.read_text() for pod in pods), "they disagree")
+        wait_until(lambda: any('"reason":"founders-disagree"' in pod.sidecar.log.read_text() for pod in pods) or
+                   all(pod.probe()[0] == 200 for pod in pods), "they disagree, or one founded before the others were up")
         assert len(clusters_of(pods)) <= 1
         for pod in pods:
             pod.kill()
