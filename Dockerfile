@@ -13,7 +13,7 @@ COPY include /src/include
 COPY tests/tools/image-root tests/tools/sbom /src/tests/tools/
 # The date of the files and in the SBOM: nothing else differs between two builds of one commit from the same packages.
 ARG SOURCE_DATE_EPOCH
-RUN make -C /src -j"$(nproc)" FLAVOUR=static all && /src/tests/tools/image-root /src/build/static /image
+RUN make -C /src -j"$(nproc)" FLAVOUR=static CFLAGS='-g0 -pipe' all && /src/tests/tools/image-root /src/build/static /image
 
 FROM scratch
 ARG VERSION=0.1.0
