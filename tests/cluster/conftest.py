@@ -9,10 +9,10 @@ import pytest
 sys.path.insert(0, str(Path(__file__).parent))
 from bed import VERSIONS, Bed  # noqa: E402
 from bed.network import Network  # noqa: E402
+from bed.process import IS_SAMPLE  # noqa: E402
 
-# `run sample` takes one version a scenario, in turn, and leaves out those marked `slow`; `run full` takes all of them.
-SAMPLE = os.environ.get("USHER_SAMPLE", "") == "1"
 PART, PARTS = map(int, os.environ.get("USHER_PART", "1/1").split("/"))  # "2/4": the second quarter of a run that is too long for one
+LONG = ("test_kill_points", "test_import_v2", "test_plugin", "test_restore")  # files with scenarios of a minute and more
 
 
 def pytest_configure(config):
@@ -21,16 +21,16 @@ def pytest_configure(config):
 
 
 def place(item):
-    """Mixed, and the long ones in the first half: workers take tests by the row, and none shall be left alone with all that is long."""
-    is_long = item.get_closest_marker("slow") or "kill_points" in item.nodeid
-    return zlib.crc32(item.nodeid.encode()) % 1000 - (500 if is_long else 0)
+    """Mixed, and the long ones in the first half: none shall begin when all others are done."""
+    is_long = item.get_closest_marker("slow") or item.path.stem in LONG
+    return zlib.crc32(item.nodeid.encode()) % 1000 // (2 if is_long else 1)
 
 
 def pytest_collection_modifyitems(items):
     items.sort(key=place)
     items[:] = [item for item in items if zlib.crc32(item.nodeid.encode()) // 1000 % PARTS == PART - 1]
     for item in items:
-        if SAMPLE and item.get_closest_marker("slow"):
+        if IS_SAMPLE and item.get_closest_marker("slow"):
             item.add_marker(pytest.mark.skip(reason="slow: left to the full run"))
 
 
@@ -39,7 +39,7 @@ def pytest_terminal_summary(terminalreporter):
     reasons = collections.Counter(report.longrepr[2].removeprefix("Skipped: ") for report in terminalreporter.stats.get("skipped", []))
     for reason, count in sorted(reasons.items()):
         terminalreporter.write_line(f"not run: {count} ({reason})")
-    if SAMPLE:
+    if IS_SAMPLE:
         terminalreporter.write_line(f"each scenario with one version of etcd, of {', '.join(VERSIONS)}")
     if PARTS > 1:
         terminalreporter.write_line(f"part {PART} of {PARTS} of the scenarios")
@@ -50,7 +50,7 @@ def pytest_generate_tests(metafunc):
         versions = VERSIONS
         if metafunc.definition.get_closest_marker("one_version"):
             versions = VERSIONS[:1]
-        elif SAMPLE:  # a scenario always meets the same version: by its name, not by chance
+        elif IS_SAMPLE:  # a scenario always meets the same version: by its name, not by chance
             versions = [VERSIONS[sum(map(ord, metafunc.function.__name__)) % len(VERSIONS)]]
         metafunc.parametrize("bed", versions, indirect=True)
 

@@ -9,7 +9,7 @@ import uuid
 import http.client
 from pathlib import Path
 
-from .client import call, encode, read_keys
+from .client import Writer, call, encode, read_keys
 from .process import Process, wait_until
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -314,6 +314,7 @@ class Bed:
         return len(set(replies)) == 1
 
     def close(self):
+        Writer.stop_all()
         for pod in self.pods:
             pod.kill()
         self.block_lock.close()

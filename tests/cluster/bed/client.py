@@ -5,10 +5,13 @@ import json
 import threading
 import time
 
+from .process import IS_SAMPLE
 
 HEADERS = {}  # added to each request: a token, where etcd's auth is on
 HEADERS_OF = {}  # the same for one address alone, instead: members of 3.4 and later ones take no token of each other
 TLS = []  # at most one ssl.SSLContext: members that speak TLS are asked with it
+# Between two writes. At the full rate one client and its cluster take half a processor: too much where many run side by side against the clock.
+PAUSE_S = 0.04 if IS_SAMPLE else 0.005
 
 
 def call(address, path, body=None, timeout=5.0):
@@ -37,7 +40,7 @@ def encode(text):
 class Writer(threading.Thread):
     """Puts key after key, at any member that answers; `acknowledged` holds what etcd said yes to."""
 
-    def __init__(self, addresses, pause=0.005, api="/v3"):
+    def __init__(self, addresses, pause=PAUSE_S, api="/v3"):
         super().__init__(daemon=True)
         self.api = api  # /v3beta up to etcd 3.3, which later ones know, too
         self.addresses, self.pause = addresses, pause  # `addresses` is a function: the pods of the moment
@@ -56,6 +59,8 @@ class Writer(threading.Thread):
                 self.failures += 1
                 turn += 1
                 number += 1  # not acknowledged: it may or may not be there, so its key is not used again
+                if turn % max(len(addresses), 1) == 0:  # or it takes a whole processor while all refuse
+                    time.sleep(self.pause)
                 continue
             now = time.monotonic()
             if self.last is not None:
@@ -68,6 +73,13 @@ class Writer(threading.Thread):
     def stop(self):
         self.stopped.set()
         self.join(30)
+
+    @classmethod
+    def stop_all(cls):
+        """At a test's end: one that failed did not stop its own, and the next test gets the same addresses."""
+        for thread in threading.enumerate():
+            if isinstance(thread, cls):
+                thread.stop()
 
 
 def read_keys(address, api="/v3"):
