@@ -309,7 +309,7 @@ fault: all ## kill -9 at each system call, lost disks, cut networks
 
 test-kube: all ## on real Kubernetes: a sample of the scenarios on real pods (ten minutes)
 	@tests/tools/deps build test kube
-	@USHER_IMAGE=$$(tests/kube/prepare) && export USHER_IMAGE && tests/run-pytest -m 'not slow' tests/kube
+	@USHER_IMAGE=$$(tests/kube/prepare) && export USHER_IMAGE && USHER_SAMPLE=1 tests/run-pytest -n 2 --dist loadfile -m 'not slow' tests/kube
 
 test-kube-all: all ## on real Kubernetes: every scenario, three files at a time (over half an hour)
 	@tests/tools/deps build test kube

@@ -55,7 +55,7 @@ def template(*words, chart=CHART, release="etcd", kubernetes="1.34.0", **more):
 
 
 def objects_in(text):
-    return [document for document in yaml.safe_load_all(text) if document]
+    return [document for document in yaml.load_all(text, yaml.CSafeLoader) if document]
 
 
 def objects(*words, **more):

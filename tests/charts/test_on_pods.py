@@ -26,7 +26,7 @@ class Release:
 
     def ready(self, count, limit=300):
         def found():
-            items = [pod for pod in self.lab.get("pods", "-n", self.namespace)["items"] if pod["metadata"]["labels"]["app.kubernetes.io/component"] == "etcd"]
+            items = [pod for pod in self.lab.items("pods", self.namespace) if pod["metadata"]["labels"]["app.kubernetes.io/component"] == "etcd"]
             return len(items) == count and all(any(condition["type"] == "Ready" and condition["status"] == "True" for condition in pod["status"].get("conditions", []))
                                                for pod in items)
         self.lab.wait(found, f"{count} pods Ready in {self.namespace}", limit)

@@ -7,7 +7,7 @@ import pytest
 sys.path.insert(0, str(Path(__file__).parent))
 import guides  # noqa: E402
 from lab import Lab  # noqa: E402
-from release import Release  # noqa: E402
+from release import Release, Writer  # noqa: E402
 
 
 def pytest_configure(config):
@@ -38,6 +38,12 @@ def pytest_terminal_summary(terminalreporter):
             terminalreporter.write_line(line)
 
 
+@pytest.fixture(autouse=True)
+def no_writer_goes_on():
+    yield
+    Writer.stop_all()
+
+
 @pytest.fixture(scope="session")
 def lab():
     """One cluster of one node, with the usual images, for all tests that do no harm to it."""
@@ -45,6 +51,14 @@ def lab():
         lab.up(nodes=1)
         lab.load_usual_images()
         yield lab
+
+
+@pytest.fixture(scope="session")
+def town(lab):
+    """The same, for who follows a guide: it has the images under the names that guides and charts use, and an etcd with a shell."""
+    guides.name_images(lab)
+    guides.with_shell(lab)
+    return lab
 
 
 @pytest.fixture

@@ -13,6 +13,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import yaml
+from lab import make_image, with_libraries
+from lab.image import people
 from release import ROOT
 
 READ_ME = ("README.md", "charts/etcd/README.md", "manifests/README.md")
@@ -150,8 +152,12 @@ def kubeconfig(path, namespace, **labs):
 
 
 def load_images(lab):
-    """Those of the lab, under the names that the charts have, too: what is typed names no image."""
     lab.load_usual_images()
+    name_images(lab)
+
+
+def name_images(lab):
+    """The usual ones get the names that the charts have, too: what is typed names no image."""
     values = yaml.safe_load((ROOT / "charts/etcd/values.yaml").read_text(encoding="utf-8"))
     names = {"etcd-usher:test": values["usher"]["image"], "quay.io/coreos/etcd:v3.6.17": values["image"]}
     for node in lab.nodes.values():
@@ -159,6 +165,13 @@ def load_images(lab):
         for name, wanted in names.items():
             full = next(found for found in known if found.endswith(name))
             node.run("ctr", "-n", "k8s.io", "images", "tag", full, f"{wanted['repository']}:{wanted['tag']}")
+
+
+def with_shell(lab, etcd=None):
+    """etcd (the lab's, unless another is named) and a shell, as older images have it."""
+    programs = {"/usr/local/bin/etcd": etcd or lab.etcd, "/usr/local/bin/etcdctl": lab.bin / "etcdctl"}
+    files = {**people(), **with_libraries(shutil.which("dash")), **with_libraries(shutil.which("rm")), **programs, "/bin/sh": shutil.which("dash")}
+    lab.load_image(make_image("etcd-with-shell:1", files, into=lab.folder / "images"))
 
 
 def is_seen(line, text):

@@ -1,7 +1,7 @@
 """One installed chart: its pods as they are, its members as etcd sees them, and the check that every scenario ends with."""
+import contextlib
 import http.client
 import math
-import subprocess
 import sys
 import threading
 import time
@@ -77,8 +77,7 @@ class Release:
 
     # -- what there is --
     def pods(self):
-        items = self.lab.get("pods", "-n", self.namespace, "-l", self.selector)["items"]
-        return {pod["metadata"]["name"]: pod for pod in items}
+        return {pod["metadata"]["name"]: pod for pod in self.lab.items("pods", self.namespace, self.selector)}
 
     def ready(self):
         return [name for name, pod in self.pods().items() if "deletionTimestamp" not in pod["metadata"] and any(
@@ -172,7 +171,7 @@ class Release:
         return sorted(member.get("name", "") for member in self.members())
 
     def events(self, reason):
-        return [event for event in self.lab.get("events", "-n", self.namespace)["items"] if event["reason"] == reason]
+        return [event for event in self.lab.items("events", self.namespace) if event["reason"] == reason]
 
     def log(self, pod, container="usher", previous=False):
         return self.kubectl("logs", pod, "-c", container, *(["--previous"] if previous else []), check=False)
@@ -186,22 +185,20 @@ class Release:
 
     def addresses_now(self, others=()):
         """A function that knows the pods of a moment ago, and goes on with what it knew while the API is away, or slow: who writes does not wait for it."""
-        state = {"asked": time.monotonic(), "known": [address for release in (self, *others) for address in release.addresses()]}
+        state = {"asked": time.monotonic(), "known": {release: release.addresses() for release in (self, *others)}}
 
         def ask():
-            found = []
-            for release in (self, *others):
-                try:
-                    found += release.addresses()
-                except (RuntimeError, OSError, subprocess.TimeoutExpired):
-                    found += [address for address in state["known"] if address not in found]
-            state.update(asked=time.monotonic(), known=found or state["known"])
+            found = dict(state["known"])
+            for release in found:
+                with contextlib.suppress(RuntimeError):
+                    found[release] = release.addresses()
+            state.update(asked=time.monotonic(), known=found if any(found.values()) else state["known"])
 
         def addresses():
             if time.monotonic() - state["asked"] > RENEW_S:
                 state["asked"] = math.inf  # until this answer is there
                 threading.Thread(target=ask, daemon=True).start()
-            return state["known"]
+            return [address for release, known in state["known"].items() if release.lab.is_up for address in known]
         return addresses
 
     # -- the end of every scenario --
@@ -240,7 +237,7 @@ def client_address(pod):
 
 
 def claims(release):
-    return {claim["metadata"]["name"]: claim for claim in release.lab.get("pvc", "-n", release.namespace)["items"]}
+    return {claim["metadata"]["name"]: claim for claim in release.lab.items("persistentvolumeclaims", release.namespace)}
 
 
 def serving(hosts):

@@ -8,24 +8,14 @@ from pathlib import Path
 import guides
 import pytest
 import yaml
-from lab import Lab
 from release import ROOT, Release
-from test_guide_migration import voters, with_shell
+from test_guide_migration import voters
 
 sys.path.append(str(ROOT / "tests/charts"))
 import shapes  # noqa: E402
 
 HERE = Path(__file__).parent
 GUIDE = "docs/from-bitnami.md"
-
-
-@pytest.fixture(scope="module")
-def town():
-    with Lab() as lab:
-        lab.up()
-        guides.load_images(lab)
-        with_shell(lab)
-        yield lab
 
 
 @pytest.fixture

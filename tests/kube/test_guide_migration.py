@@ -5,8 +5,7 @@ from pathlib import Path
 import guides
 import pytest
 from aliased import AliasedLab
-from lab import connect, make_image, with_libraries
-from lab.image import people
+from lab import connect
 from release import Release, call
 
 SPACE = "db"
@@ -21,13 +20,6 @@ def sides():
             lab.up()
             guides.load_images(lab)
         yield west, east, connect(west, east)
-
-
-def with_shell(lab, etcd=None):
-    """etcd (the lab's, unless another is named) and a shell, as older images have it."""
-    programs = {"/usr/local/bin/etcd": etcd or lab.etcd, "/usr/local/bin/etcdctl": lab.bin / "etcdctl"}
-    files = {**people(), **with_libraries(shutil.which("dash")), **with_libraries(shutil.which("rm")), **programs, "/bin/sh": shutil.which("dash")}
-    lab.load_image(make_image("etcd-with-shell:1", files, into=lab.folder / "images"))
 
 
 def voters(release):
@@ -111,7 +103,7 @@ def stand_alone(walk, west, east, link, writer):
 
 def test_from_a_set_of_ones_own(sides, tmp_path):
     """The article's cluster, with the way back from every step that has one."""
-    with_shell(sides[0])
+    guides.with_shell(sides[0])
     shutil.copy(HERE / "own-set.yaml", tmp_path / "etcd.yaml")
     walk, west, east, link = start(sides, tmp_path, "etcd")
     west.selector = "app=etcd"

@@ -14,7 +14,6 @@ from lab.image import etcd_image, people
 from lab.machine import Machine
 from lab.network import plug_in
 from release import ROOT, Release, call
-from test_guide_migration import with_shell
 
 pytestmark = pytest.mark.slow
 SPACE = "db"
@@ -122,7 +121,7 @@ def test_the_page(town, machines, tmp_path):
 
 def test_one_command(town, tmp_path):
     """The members of 3.3 are pods already: `kubectl usher move` as for any other set."""
-    with_shell(town, Path(etcd_binary("3.3")))
+    guides.with_shell(town, Path(etcd_binary("3.3")))
     town.kubectl("create", "namespace", "shop")
     old, new = Release(town, "shop", "db-etcd"), Release(town, "shop")
     old.selector = "app=db-etcd"

@@ -15,7 +15,7 @@ from bed.bed import etcd_binary
 from bed.process import wait_until
 from lab import connect
 from release import ROOT, VALUES, Release
-from test_guide_migration import voters, with_shell
+from test_guide_migration import voters
 
 HERE = Path(__file__).parent
 
@@ -52,7 +52,7 @@ def labs():
         for lab in (west, east):
             lab.up()
             guides.load_images(lab)
-        with_shell(west, Path(etcd_binary("3.5")))  # the new side has 3.6
+        guides.with_shell(west, Path(etcd_binary("3.5")))  # the new side has 3.6
         connect(west, east)
         yield west, east
 

@@ -10,7 +10,7 @@ import guides
 import pytest
 from lab import Lab, connect
 from release import Release
-from test_guide_migration import HERE, voters, with_shell
+from test_guide_migration import HERE, voters
 from test_guide_plugin import Person
 
 GUIDE = "docs/migrate-between-clusters.md"
@@ -22,7 +22,7 @@ def labs():
         for lab in (west, east):
             lab.up()
             guides.load_images(lab)
-        with_shell(west)
+        guides.with_shell(west)
         connect(west, east)
         yield west, east
 

@@ -10,23 +10,13 @@ import guides
 import pytest
 import yaml
 from certificates import Authority
-from lab import Lab, make_image, tools_image, with_libraries
-from lab.image import people
+from lab import tools_image
 from release import ROOT, Release, call, claims, client, encode
 
 sys.path.append(str(ROOT / "tests/charts"))
 import shapes  # noqa: E402
 
 OPERATIONS, DROP_IN = "docs/operations.md", "docs/drop-in.md"
-
-
-@pytest.fixture(scope="module")
-def town():
-    """A lab that has the images under the names that the guides and the charts use."""
-    with Lab() as lab:
-        lab.up()
-        guides.load_images(lab)
-        yield lab
 
 
 @pytest.fixture
@@ -396,10 +386,7 @@ def headless(name):
 
 @pytest.fixture(scope="module")
 def more_images(town):
-    """A shell beside etcd, and what groundhog2k's first container runs."""
-    programs = {f"/usr/local/bin/{name}": path for name, path in (("etcd", town.etcd), ("etcdctl", town.bin / "etcdctl"))}
-    files = {**people(), **with_libraries(shutil.which("dash")), **programs, "/bin/sh": shutil.which("dash")}
-    town.load_image(make_image("etcd-with-shell:1", files, into=town.folder / "images"))
+    """What groundhog2k's first container runs."""
     town.load_image(tools_image("docker.io/library/busybox:1", into=town.folder / "images"))
 
 

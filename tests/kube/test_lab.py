@@ -35,7 +35,7 @@ def apply(lab, namespace, *objects):
 
 
 def ready_pods(lab, namespace):
-    return [pod["metadata"]["name"] for pod in lab.get("pods", "-n", namespace)["items"]
+    return [pod["metadata"]["name"] for pod in lab.items("pods", namespace)
             if any(found["type"] == "Ready" and found["status"] == "True" for found in pod["status"].get("conditions", []))]
 
 

@@ -1,14 +1,16 @@
 import concurrent.futures
+import http.client
 import json
 import os
 import subprocess
 import tempfile
 import time
+import urllib.parse
 from pathlib import Path
 
 from . import config, network
 from .image import etcd_image, make_image, tools_image, usher_image
-from .machine import Cgroup, Machine, command, remove_tree, started_at, wait_until
+from .machine import THRIFTY_GO, Cgroup, Machine, command, remove_tree, started_at, wait_until
 from .pki import Pki
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -39,6 +41,7 @@ class Lab:
         self.first_index, self.family = first_index, family
         self.pause_name = "usher-lab-pause:1"
         self.index = self.folder = self.control = self.pki = None
+        self.is_up = False  # only then its addresses lead here, and not to whatever network this machine is in
         self.nodes, self.images, self.linked, self.links, self.took, self.past = {}, [], [], [], {}, {}
 
     def __enter__(self):
@@ -64,7 +67,7 @@ class Lab:
             self.kubectl("apply", "-f", "-", input=json.dumps(config.STORAGE_CLASS))
             for node in self.nodes.values():
                 self.wait_node(node.number, limit=limit)
-            wait_until(lambda: self.kubectl("get", "serviceaccount", "default", check=False), "the default service account", limit)
+            wait_until(lambda: self._read_if_there("/api/v1/namespaces/default/serviceaccounts/default"), "the default service account", limit)
         except BaseException as error:
             if isinstance(error, Exception) and self.control is not None:
                 print(self.tails())
@@ -95,6 +98,7 @@ class Lab:
                        hosts=[*names, "localhost", self.addresses.control, self.addresses.api_service, "127.0.0.1"])
         self.pki.issue("apiserver-kubelet", "kube-apiserver-kubelet-client", "system:masters")
         self.kubeconfig = self.pki.kubeconfig("admin", "admin", "system:masters")
+        self.admin = self.pki.context("admin")
         for name in ("controller-manager", "scheduler", "proxy"):
             self.pki.kubeconfig(name, f"system:kube-{name}")
 
@@ -120,6 +124,7 @@ class Lab:
         self.control = Machine("control", self.folder / "control", f"{self.cgroup}/control")
         self.control.power_on()
         network.lay_bridge(self.control, self.addresses)
+        self.is_up = True
         self.control.start("etcd", self.etcd, f"--data-dir={self.folder}/control/etcd", "--listen-client-urls=http://127.0.0.1:2379",
                            "--advertise-client-urls=http://127.0.0.1:2379", "--unsafe-no-fsync", "--log-level=warn")
         self._start_api()
@@ -156,6 +161,7 @@ class Lab:
     def down(self):
         """Ends all that up() started, and nothing else. Safe to call at any time, and again."""
         began = time.monotonic()
+        self.is_up = False
         for link in self.links:
             link.close()
         if self.control is not None:
@@ -215,12 +221,39 @@ class Lab:
         """Objects, decoded: get("pods", "-l", "app=x") has "items"."""
         return json.loads(self.kubectl("get", *args, "-o", "json"))
 
+    def items(self, resource, namespace, selector=""):
+        """A namespace's "pods", "events" and the like. For what is asked again and again: it costs a small part of a start of kubectl."""
+        return json.loads(self._read(f"/api/v1/namespaces/{namespace}/{resource}?labelSelector={urllib.parse.quote(selector)}"))["items"]
+
+    def _read(self, path):
+        """What the API server answers; RuntimeError, as of kubectl(), when it refuses or is away."""
+        if not self.is_up:
+            raise RuntimeError(f"GET {path}: the lab is down")
+        connection = http.client.HTTPSConnection(self.addresses.control, 6443, context=self.admin, timeout=60)
+        try:
+            connection.request("GET", path)
+            reply = connection.getresponse()
+            text = reply.read().decode()
+        except (OSError, http.client.HTTPException) as error:
+            raise RuntimeError(f"GET {path}: {error}") from error
+        finally:
+            connection.close()
+        if reply.status != 200:
+            raise RuntimeError(f"GET {path}: {reply.status} {text}")
+        return text
+
+    def _read_if_there(self, path):
+        try:
+            return self._read(path)
+        except RuntimeError:
+            return None
+
     def env(self):
         """For programs that speak to this cluster. They keep their caches in the lab."""
         home = str(self.folder / "home")
         return {"PATH": f"{self.bin}:{os.environ['PATH']}", "KUBECONFIG": str(self.kubeconfig), "HOME": home,
                 "KUBECACHEDIR": f"{home}/.kube/cache", "XDG_CACHE_HOME": f"{home}/.cache", "XDG_CONFIG_HOME": f"{home}/.config",
-                "XDG_DATA_HOME": f"{home}/.local/share"}
+                "XDG_DATA_HOME": f"{home}/.local/share", **THRIFTY_GO}
 
     def api_stop(self):
         """SIGKILL for the API server alone: pods and their etcd go on."""
@@ -231,7 +264,7 @@ class Lab:
         self._wait_api(limit)
 
     def _wait_api(self, limit):
-        wait_until(lambda: self.kubectl("get", "--raw", "/readyz", check=False) == "ok", "the API server is ready", limit, 0.1)
+        wait_until(lambda: self._read_if_there("/readyz") == "ok", "the API server is ready", limit, 0.1)
 
     # -- nodes --
     def load_image(self, tar):
@@ -268,8 +301,8 @@ class Lab:
         self.control.run("ip", "link", "set", self.nodes[number].name, "up")
 
     def node_is_ready(self, number):
-        said = self.kubectl("get", "node", f"n{number}", "-o", 'jsonpath={.status.conditions[?(@.type=="Ready")].status}', check=False)
-        return said == "True"
+        node = json.loads(self._read_if_there(f"/api/v1/nodes/n{number}") or "{}")
+        return any(found["type"] == "Ready" and found["status"] == "True" for found in node.get("status", {}).get("conditions", []))
 
     def wait_node(self, number, ready=True, limit=120.0):
         wait_until(lambda: self.node_is_ready(number) == ready, f"node n{number} {'Ready' if ready else 'not Ready'}", limit, 0.1)
@@ -279,7 +312,7 @@ class Lab:
         """Reachable from this machine, and from every pod."""
         return self.kubectl("get", "pod", pod, "-n", namespace, "-o", "jsonpath={.status.podIP}")
 
-    def wait(self, condition, what, limit=180.0, every=0.1):
+    def wait(self, condition, what, limit=180.0, every=0.25):
         return wait_until(condition, what, limit, every)
 
     def tails(self):

@@ -13,7 +13,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 NAMESPACES = ("net", "mnt", "pid", "uts", "ipc")
 sys.path.insert(0, str(HERE.parents[1] / "cluster"))
-from bed.process import wait_until  # noqa: E402
+from bed.process import IS_SAMPLE, THRIFTY_GO, wait_until  # noqa: E402, F401
 
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
@@ -185,7 +185,7 @@ class Machine:
     def start(self, name, *args, env=None):
         """A daemon: it is started again whenever it ends, until kill()."""
         args = [str(arg) for arg in args]
-        self._order(do="start", name=name, args=args, env={"PATH": PATH, "HOME": str(self.folder), **(env or {})}, log=str(self.log(name)))
+        self._order(do="start", name=name, args=args, env={"PATH": PATH, "HOME": str(self.folder), **THRIFTY_GO, **(env or {})}, log=str(self.log(name)))
 
     def kill(self, name):
         self._order(do="kill", name=name)

@@ -108,6 +108,7 @@ def lay_bridge(control, addresses):
     command("ip", "link", "add", cable, "type", "veth", "peer", "name", "host", "netns", control.pid)
     control.shell("ip link set host master br0 up")
     command("ip", "address", "add", *addresses.own(addresses.host).split(), "dev", cable)
+    Path(f"/proc/sys/net/ipv4/conf/{cable}/forwarding").write_text("0\n", encoding="ascii")  # what pods send to a lab that is cut off ends here
     command("ip", "link", "set", cable, "up")
 
 

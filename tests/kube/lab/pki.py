@@ -1,6 +1,7 @@
 """Certificates and kubeconfigs of one cluster, by openssl: one authority for all."""
 import base64
 import json
+import ssl
 
 from .machine import command
 
@@ -33,6 +34,12 @@ class Pki:
         command("openssl", "req", "-x509", *KEY, "-CA", self.ca, "-CAkey", self.key("ca"), "-keyout", self.key(name), "-out",
                 self.cert(name), "-days", 30, "-subj", (f"/O={group}" if group else "") + f"/CN={user}",
                 "-addext", "basicConstraints=critical,CA:FALSE", "-addext", "extendedKeyUsage=serverAuth,clientAuth", *extra)
+
+    def context(self, name):
+        """For a client in Python that shows this certificate."""
+        context = ssl.create_default_context(cafile=self.ca)
+        context.load_cert_chain(self.cert(name), self.key(name))
+        return context
 
     def kubeconfig(self, name, user, group=""):
         """A user's certificate and the kubeconfig that holds it; returns its path."""
