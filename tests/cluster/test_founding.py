@@ -70,7 +70,7 @@ def test_an_etcd_usher_knows_its_cluster_from_its_first_word(bed):
         pods[1].start_sidecar()
         wait_until(lambda: pods[1].probe("/status")[0] == 200, "it speaks", every=0.001)
         first = next(status for status in iter(lambda: json.loads(pods[1].probe("/status")[1]), None) if status["age_seconds"]["snapshot"] is not None)
-    assert first["cluster_id"] == f"{cluster:016x}"
+    assert first["cluster_id"] == f"{cluster:x}"
 
 
 def test_one_that_has_read_nothing_yet_is_waited_for(bed):

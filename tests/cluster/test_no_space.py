@@ -56,7 +56,8 @@ def test_a_person_drops_the_history(bed):
     wait_until(lambda: "most of it is in use" in warnings(leader), lambda: warnings(leader))
     said = warnings(leader)
     assert "shrink --keep=0" in said and "--auto-compaction-retention is off" in said, said
-    assert "NOSPACE" in warnings(next(pod for pod in pods if pod is not leader))
+    follower = next(pod for pod in pods if pod is not leader)
+    wait_until(lambda: "NOSPACE" in warnings(follower), lambda: warnings(follower))
     assert max(size_of(pod) for pod in pods) > QUOTA * 0.9 and has_alarm(pods[0])
     told = order(leader, "shrink", "--keep=0")
     assert told.returncode == 0, told

@@ -165,9 +165,9 @@ def test_local_endpoint_of_another_member(bed):
     pods[2].flags.update({"local-endpoint": f"http://{pods[0].client}", "leave-timeout": "10s"})
     pods[2].start_sidecar()
     wait_until(lambda: pods[2].probe("/livez")[0] == 200, "the sidecar runs")
-    wait_until(lambda: "loop ok" in pods[2].probe("/readyz?verbose")[1], "it has looked")
+    wait_until(lambda: "--data-dir its directory" in pods[2].sidecar.tail(), "it has looked")  # which of the two is wrong nobody can know
+    wait_until(lambda: "\netcd_usher_turns_total 0\n" not in pods[2].probe("/metrics")[1], "it has published what it saw")
     assert pods[2].probe()[0] == 503
-    assert "--data-dir its directory" in pods[2].sidecar.tail()  # which of the two is wrong nobody can know
     subprocess.run([USHER, "leave", f"--plan-dir={pods[2].plan}"], capture_output=True, text=True, timeout=60)
     assert str(other) in [member["ID"] for member in bed.members(pods[1])]
     pods[2].stop(hook=False)

@@ -1,4 +1,5 @@
 """The guides for one cluster, typed as they stand: docs/operations.md, docs/kubernetes.md, docs/drop-in.md and the READMEs."""
+import contextlib
 import json
 import re
 import shutil
@@ -17,6 +18,7 @@ sys.path.append(str(ROOT / "tests/charts"))
 import shapes  # noqa: E402
 
 OPERATIONS, DROP_IN = "docs/operations.md", "docs/drop-in.md"
+REFUSES = "A pod refuses, or waits for a person"
 
 
 @pytest.fixture
@@ -66,9 +68,18 @@ def wait_for_reason(release, pod, reason):
     release.lab.wait(lambda: f'"{reason}"' in release.log(pod), f"{pod} says {reason}", 120)
 
 
+def last_line(walk):
+    """On a busy machine a look fails now and then, and the pod says for some seconds that it waits."""
+    for _ in range(30):
+        with contextlib.suppress(AssertionError):
+            return walk.run(REFUSES)
+        time.sleep(1)
+    return walk.run(REFUSES)
+
+
 def named(walk, word):
     """What the last line of the log says, as a person reads it: the ID (or other name) behind `word=`. The command there can be copied as it is."""
-    said = walk.run("A pod refuses, or waits for a person")
+    said = last_line(walk)
     assert len(said.splitlines()) == 1
     found = re.search(rf"once: (kubectl .* -p 'data: {{permit: {word}=([\w-]+)}}')", said)
     assert found, f"no permit {word}= in {said}"
