@@ -20,10 +20,18 @@ USHER, LAUNCHER = BUILD / "etcd-usher", BUILD / "etcd-usher-exec"
 UNDECIDED = "incompatible with current running cluster"
 
 
+@functools.cache
 def etcd_binary(version, *program):
     result = subprocess.run([ROOT / "tests/tools/build-etcd", version, *program], capture_output=True, text=True, timeout=1200)
     assert result.returncode == 0, f"etcd {version} is missing: {result.stderr}"
     return result.stdout.strip()
+
+
+@functools.cache
+def etcd_release(version):
+    """3.6 -> 3.6.17, as the program itself says."""
+    said = subprocess.run([etcd_binary(version), "--version"], capture_output=True, text=True, check=True, timeout=60).stdout
+    return said.split("etcd Version: ")[1].split()[0]
 
 
 @functools.cache
@@ -207,7 +215,7 @@ class Bed:
         self.version = version
         self.folder = Path(tempfile.mkdtemp(prefix="usher-bed-"))
         self.block = self._take_block()
-        self.pods, self.retired, self.binaries, self.releases = [], [], {}, {}
+        self.pods, self.retired = [], []
         self.expected_founders = 1
 
     def _take_block(self):
@@ -227,17 +235,7 @@ class Bed:
     def address(self, number):
         return f"127.{64 + self.block // 250}.{1 + self.block % 250}.{number + 1}"
 
-    def etcd_of(self, version):
-        if version not in self.binaries:
-            self.binaries[version] = etcd_binary(version)
-        return self.binaries[version]
-
-    def release_of(self, version):
-        """3.6 -> 3.6.17, as the program itself says."""
-        if version not in self.releases:
-            said = subprocess.run([self.etcd_of(version), "--version"], capture_output=True, text=True, check=True, timeout=60).stdout
-            self.releases[version] = said.split("etcd Version: ")[1].split()[0]
-        return self.releases[version]
+    etcd_of, release_of = staticmethod(etcd_binary), staticmethod(etcd_release)
 
     def record_path(self, set_name):
         folder = self.folder / "shared"
