@@ -7,7 +7,7 @@ from unittest import mock
 
 from bed.bed import BUILD, ROOT
 from measure import Run, middle
-from probes import apart_from, memory_mib
+from probes import apart_from, cpu_percent, memory_mib
 
 STATIC = ROOT / "build/static"
 
@@ -20,15 +20,16 @@ def compressed_mb(build):
     return len(gzip.compress(packed)) / 1e6
 
 
-def idle_mib(pod, build):
-    """PSS of the one sidecar that runs: no other shares its pages."""
+def idle(pod, build, seconds):
+    """PSS in MiB, and CPU in % of a core, of the one sidecar that runs: no other shares its pages."""
     with mock.patch("bed.bed.USHER", build / "etcd-usher"):
         pod.start_sidecar()
     pod.wait_ready()
     time.sleep(3)
+    share = cpu_percent(pod.sidecar.popen.pid, seconds)
     pss, _, _ = memory_mib(pod.sidecar.popen.pid)
     pod.sidecar.stop()
-    return pss
+    return pss, share
 
 
 def init(pod, build):
@@ -37,18 +38,20 @@ def init(pod, build):
     return run
 
 
-def compare(table, pods, times):
+def compare(table, pods, times, idle_s):
     subprocess.run(["make", "FLAVOUR=static", "all"], cwd=ROOT, check=True)
     for pod in pods:
         pod.sidecar.stop()
     pod = pods[2]  # no leader: the others go on without it
-    memory = [[idle_mib(pod, build) for _ in range(3)] for build in (STATIC, BUILD)]
+    idling = list(zip(*[(idle(pod, STATIC, idle_s), idle(pod, BUILD, idle_s)) for _ in range(3)]))
+    memory, shares = [[pss for pss, _ in some] for some in idling], [[share for _, share in some] for some in idling]
     pod.etcd.kill()
     with apart_from(pods[:2]):
         runs = list(zip(*[(init(pod, STATIC), init(pod, BUILD)) for _ in range(times)]))
     starts, work = [[run.wall_ms for run in some] for some in runs], [[run.cpu_ms for run in some] for some in runs]
     sizes = [[compressed_mb(build)] for build in (STATIC, BUILD)]
     for what, (ours, shared), goal, unit in (("init where data exists", starts, 10, "ms"), ("init's CPU (the rest is etcd's answers)", work, None, "ms"),
-                                             ("sidecar at idle, PSS", memory, 5.5, "MiB"), ("compressed", sizes, 4, "MB")):
+                                             ("sidecar at idle, PSS", memory, 5.5, "MiB"), ("sidecar at idle, CPU of one core", shares, 0.05, "%"),
+                                             ("compressed", sizes, 4, "MB")):
         ratio = middle(ours) / middle(shared)
         table.add("l", f"image, {what}: {ratio:.2f} of that with shared libraries", ours, shared, middle(ours), goal, unit=unit)

@@ -25,6 +25,12 @@ def cpu_ns(pid):
     return sum(int((task / "schedstat").read_text().split()[0]) for task in Path(f"/proc/{pid}/task").iterdir())
 
 
+def cpu_percent(pid, seconds):
+    began, before = time.perf_counter(), cpu_ns(pid)
+    time.sleep(seconds)
+    return (cpu_ns(pid) - before) / 1e9 / (time.perf_counter() - began) * 100
+
+
 def idle(table, pods, seconds, bare):
     """One sidecar alone, so that no other shares its pages; beside it, in the same minute, a program that only loads the libraries."""
     for pod in pods[1:]:
@@ -32,9 +38,7 @@ def idle(table, pods, seconds, bare):
     pid = pods[0].sidecar.popen.pid
     empty = subprocess.Popen([bare, "wait"], stdin=subprocess.DEVNULL)
     time.sleep(3)
-    began, before = time.perf_counter(), cpu_ns(pid)
-    time.sleep(seconds)
-    share = (cpu_ns(pid) - before) / 1e9 / (time.perf_counter() - began) * 100
+    share = cpu_percent(pid, seconds)
     _, empty_dirty, _ = memory_mib(empty.pid)  # its other pages are shared with the sidecar and cannot be compared
     empty.kill()
     empty.wait()

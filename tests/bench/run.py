@@ -57,8 +57,8 @@ def bench_starts(table, wanted, quick, bare):
 
 
 def bench_image(table, quick):
-    with fresh_bed() as bed:
-        image.compare(table, bed.grow(bed.set(3, leave="asked")), 10 if quick else 40)
+    with fresh_bed("3.6") as bed:  # the chart's
+        image.compare(table, bed.grow(bed.set(3, leave="asked")), 10 if quick else 40, 5 if quick else 15)
 
 
 def bench_probes(table, wanted, quick, bare):
