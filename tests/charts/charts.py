@@ -35,7 +35,7 @@ def helm_path(major=3):
 
 def helm(*words, major=3, kubeconfig="/nonexistent", **more):
     """The finished process; its home is nobody's, so that no plugin or repository of this machine has a say."""
-    env = dict(os.environ, HELM_CONFIG_HOME="/nonexistent", HELM_DATA_HOME="/nonexistent", KUBECONFIG=str(kubeconfig))
+    env = dict(os.environ, HELM_CONFIG_HOME="/nonexistent", HELM_DATA_HOME="/nonexistent", KUBECONFIG=str(kubeconfig), GOMAXPROCS="1")
     return run(helm_path(major), *words, env=env, **more)
 
 

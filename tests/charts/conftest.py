@@ -44,7 +44,7 @@ def api(kubectl):
         yield lab
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def pods(kubectl):
     """A cluster of one node that runs pods, with the images of this build and of etcd. The lab's own."""
     needs("a cluster needs root", os.geteuid() == 0)
