@@ -1,3 +1,4 @@
+import os
 import sys
 import time
 from pathlib import Path
@@ -9,8 +10,17 @@ import guides  # noqa: E402
 from lab import Lab  # noqa: E402
 from release import Release, Writer  # noqa: E402
 
+# USHER_HALF=1 or 2, as in CI, leaves the files of the other half out. The two take equally long, and each has a move. A file in neither always runs.
+HALVES = {"1": ("test_guide_three_lines", "test_restart", "test_ghost", "test_preflight", "test_lab"),
+          "2": ("test_guide_bitnami", "test_guides", "test_bad_moments", "test_away")}
+HALF = os.environ.get("USHER_HALF", "")
+LEFT_OUT = [name for half, names in HALVES.items() if HALF and half != HALF for name in names]
+collect_ignore = [f"{name}.py" for name in LEFT_OUT]
+
 
 def pytest_configure(config):
+    if HALF and HALF not in HALVES:
+        raise pytest.UsageError(f"USHER_HALF is {HALF!r}; it can be 1 or 2")
     config.addinivalue_line("markers", "slow: not in the sample that `make test-kube` runs; `make test-kube-all` does")
 
 
@@ -33,6 +43,8 @@ def pytest_testnodedown(node):
 
 
 def pytest_terminal_summary(terminalreporter):
+    if LEFT_OUT:
+        terminalreporter.write_line(f"half {HALF} of the scenarios on pods; not run: {', '.join(LEFT_OUT)}")
     if guides.Walk.ran:
         for line in guides.summary():
             terminalreporter.write_line(line)
