@@ -1,5 +1,4 @@
 """The guides for one cluster, typed as they stand: docs/operations.md, docs/kubernetes.md, docs/drop-in.md and the READMEs."""
-import contextlib
 import json
 import re
 import shutil
@@ -18,7 +17,6 @@ sys.path.append(str(ROOT / "tests/charts"))
 import shapes  # noqa: E402
 
 OPERATIONS, DROP_IN = "docs/operations.md", "docs/drop-in.md"
-REFUSES = "A pod refuses, or waits for a person"
 
 
 @pytest.fixture
@@ -70,11 +68,14 @@ def wait_for_reason(release, pod, reason):
 
 def last_line(walk):
     """On a busy machine a look fails now and then, and the pod says for some seconds that it waits."""
-    for _ in range(30):
-        with contextlib.suppress(AssertionError):
-            return walk.run(REFUSES)
-        time.sleep(1)
-    return walk.run(REFUSES)
+    deadline = time.monotonic() + 60
+    while True:
+        try:
+            return walk.run("A pod refuses, or waits for a person")
+        except AssertionError:
+            if time.monotonic() > deadline:
+                raise
+            time.sleep(1)
 
 
 def named(walk, word):
