@@ -312,8 +312,10 @@ def test_a_full_volume_and_a_member_removed_for_it(bed):
     remove(pods[0], old)
     refused(pods[2], "no-space-to-archive", f"drop={old:x}")
     bed.record_path("west").write_text(json.dumps({**bed.record(), "permit": f"drop={old:x}"}))
-    pods[2].start()
-    os.unlink(f"{volume.inside}/filler")
+    pods[2].begin()
+    wait_until(lambda: '"drop-by-permit"' in pods[2].starting.tail(), pods[2].starting.tail)
+    os.unlink(f"{volume.inside}/filler")  # the old data's room is too little where the leader's database is one page larger
+    wait_until(pods[2].go_on, "init has ended")
     pods[2].wait_ready()
     bed.check(pods)
     volume.holder.kill()
