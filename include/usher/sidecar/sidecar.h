@@ -33,7 +33,7 @@ struct look_memory {
     int64_t seeds_again_at_ms;  /* when a record that was not readable is read again for its client URLs */
 };
 
-enum { DUTIES_MAX = 24 };
+enum { DUTIES_MAX = 32 };
 
 struct sidecar {
     struct usher usher;
