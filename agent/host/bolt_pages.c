@@ -215,7 +215,7 @@ static bool read_bucket(const struct walk *walk, uint64_t element_at, struct buc
         return false;
     out->is_leaf = number(header + 8, 2) == PAGE_LEAF;
     out->count = number(header + 10, 2);
-    return true;
+    return out->is_leaf || number(header + 8, 2) == PAGE_BRANCH;
 }
 
 /* Each bucket is shown to `look` until it has seen enough (TRI_YES). TRI_NO: it saw all of them. */
@@ -237,6 +237,23 @@ static enum tri look_into_buckets(const struct walk *walk, uint64_t root,
             return TRI_YES;
     }
     return TRI_NO;
+}
+
+static enum tri look_into_file(const char *path, bool (*look)(void *self, const struct walk *, const struct bucket *), void *self)
+{
+    struct usher_error err = {0};
+    struct walk walk = {.fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), .err = &err};
+    enum tri result = TRI_UNKNOWN;
+    struct meta meta;
+
+    if (walk.fd < 0)
+        return result;
+    if (find_meta(walk.fd, &meta)) {
+        walk.page_bytes = meta.page_bytes;
+        result = look_into_buckets(&walk, meta.root, look, self);
+    }
+    close(walk.fd);
+    return result;
 }
 
 static bool holds_more_than_at_first(void *self, const struct walk *walk, const struct bucket *bucket)
@@ -398,62 +415,114 @@ static bool take_version(void *self, const struct walk *walk, const struct bucke
 
 void data_cluster_version(const char *path, char out[VERSION_BYTES])
 {
-    struct usher_error err = {0};
-    struct walk walk = {.fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), .err = &err};
     char said[VERSION_BYTES] = "";
-    struct meta meta;
 
-    if (walk.fd >= 0 && find_meta(walk.fd, &meta)) {
-        walk.page_bytes = meta.page_bytes;
-        (void)look_into_buckets(&walk, meta.root, take_version, said);
-    }
-    if (walk.fd >= 0)
-        close(walk.fd);
+    (void)look_into_file(path, take_version, said);
     version_text(version_parse(said), out, VERSION_BYTES);
 }
 
-/* The bucket "key" has them under their revisions, so the last one is the newest. */
+static uint64_t big_endian(const uint8_t bytes[8])
+{
+    uint64_t value = 0;
+
+    for (size_t i = 0; i < 8; i++)
+        value = value << 8 | bytes[i];
+    return value;
+}
+
+/* Reads the first `bytes` of the value of `name` in a bucket of one page. TRI_NO: there is no such key. */
+static enum tri read_value(const struct walk *walk, const struct bucket *bucket, const char *name, uint8_t *out, size_t bytes)
+{
+    uint64_t value_at;
+    char key[32];
+
+    if (!bucket->is_leaf)
+        return TRI_UNKNOWN;
+    for (uint64_t i = 0; i < bucket->count; i++) {
+        if (!read_key(walk, bucket, i, key, &value_at))
+            return TRI_UNKNOWN;
+        if (strcmp(key, name) == 0)
+            return take(walk, value_at, out, bytes) == DATA_SOUND ? TRI_YES : TRI_UNKNOWN;
+    }
+    return TRI_NO;
+}
+
+/* The keys of the bucket "key" are revisions, so its last key is the newest. TRI_NO: the bucket is empty. */
+static enum tri read_last_revision(const struct walk *walk, const struct bucket *bucket, uint8_t out[8])
+{
+    uint8_t header[HEADER_BYTES], element[ELEMENT_BYTES];
+    uint64_t at = bucket->page_at;
+
+    if (bucket->is_leaf && bucket->count == 0)
+        return TRI_NO;
+    for (unsigned depth = 0; depth < DEPTH_MAX; depth++) {
+        uint64_t last;
+        if (take(walk, at, header, sizeof header) != DATA_SOUND || number(header + 10, 2) == 0)
+            break;
+        last = at + HEADER_BYTES + (number(header + 10, 2) - 1) * ELEMENT_BYTES;
+        if (take(walk, last, element, sizeof element) != DATA_SOUND)
+            break;
+        if (number(header + 8, 2) == PAGE_LEAF)
+            return take(walk, last + number(element + 4, 4), out, 8) == DATA_SOUND ? TRI_YES : TRI_UNKNOWN;
+        if (number(header + 8, 2) != PAGE_BRANCH)
+            break;
+        at = number(element + 8, 8) * walk->page_bytes;
+    }
+    return TRI_UNKNOWN;
+}
+
+static bool raise_revision(uint64_t *revision, enum tri found, const uint8_t bytes[8])
+{
+    if (found == TRI_YES && big_endian(bytes) > *revision)
+        *revision = big_endian(bytes);
+    return found != TRI_UNKNOWN;
+}
+
+/* Follows etcd's mvcc store.restore(): a compaction can remove the newest keys, but not their revision. Stops at what it cannot read. */
 static bool take_revision(void *self, const struct walk *walk, const struct bucket *bucket)
 {
-    uint64_t at = bucket->page_at, *out = self;
-    uint8_t header[HEADER_BYTES], element[ELEMENT_BYTES], revision[8];
+    uint8_t bytes[8] = {0};
 
-    if (strcmp(bucket->name, "key") != 0)
+    if (strcmp(bucket->name, "key") == 0)
+        return !raise_revision(self, read_last_revision(walk, bucket, bytes), bytes);
+    return strcmp(bucket->name, "meta") == 0 &&
+           !(raise_revision(self, read_value(walk, bucket, "finishedCompactRev", bytes, sizeof bytes), bytes) &&
+             raise_revision(self, read_value(walk, bucket, "scheduledCompactRev", bytes, sizeof bytes), bytes));
+}
+
+static bool take_auth(void *self, const struct walk *walk, const struct bucket *bucket)
+{
+    enum tri *is_enabled = self;
+    uint8_t value = 0;
+
+    if (strcmp(bucket->name, "auth") != 0)
         return false;
-    for (unsigned depth = 0; depth < DEPTH_MAX; depth++) {
-        uint64_t count, last;
-        if (take(walk, at, header, sizeof header) != DATA_SOUND)
-            return true;
-        count = number(header + 10, 2);
-        last = at + HEADER_BYTES + (count - 1) * ELEMENT_BYTES;
-        if (count == 0 || take(walk, last, element, sizeof element) != DATA_SOUND)
-            return true;
-        if (number(header + 8, 2) == PAGE_BRANCH) {
-            at = number(element + 8, 8) * walk->page_bytes;
-            continue;
-        }
-        if (take(walk, last + number(element + 4, 4), revision, sizeof revision) == DATA_SOUND)
-            for (size_t i = 0; i < sizeof revision; i++)
-                *out = *out << 8 | revision[i];
-        return true;
-    }
+    *is_enabled = read_value(walk, bucket, "authEnabled", &value, 1);
+    if (*is_enabled == TRI_YES && value != 1)
+        *is_enabled = TRI_NO;
     return true;
+}
+
+uint64_t data_file_revision(const char *path)
+{
+    uint64_t revision = 1;
+
+    return look_into_file(path, take_revision, &revision) == TRI_NO ? revision : 0;
+}
+
+enum tri data_file_has_auth(const char *path)
+{
+    enum tri is_enabled = TRI_NO;
+
+    return look_into_file(path, take_auth, &is_enabled) == TRI_UNKNOWN ? TRI_UNKNOWN : is_enabled;
 }
 
 uint64_t data_newest_revision(const char *data_dir)
 {
-    struct usher_error err = {0};
-    struct walk walk = {.fd = open_database(data_dir), .err = &err};
-    struct meta meta;
-    uint64_t revision = 0;
+    char path[4096];
 
-    if (walk.fd >= 0 && find_meta(walk.fd, &meta)) {
-        walk.page_bytes = meta.page_bytes;
-        (void)look_into_buckets(&walk, meta.root, take_revision, &revision);
-    }
-    if (walk.fd >= 0)
-        close(walk.fd);
-    return revision;
+    snprintf(path, sizeof path, "%s/member/snap/db", data_dir);
+    return data_file_revision(path);
 }
 
 bool bolt_extent_read(int fd, struct bolt_extent *out)

@@ -290,6 +290,56 @@ static void which_version_its_cluster_had(void **state)
     free(data);
 }
 
+static void revision_includes_compactions(void **state)
+{
+    static const struct {
+        const char *bucket, *key;
+        uint64_t revision;
+    } rows[] = {{"meta", "finishedCompactRev", 77}, {"meta", "scheduledCompactRev", 77}, {"meta", "consistent_index", 1}, {"key", "", 77}};
+    const char *path = scratch_path("%s/member/snap/db", (char *)*state);
+    struct data *data = calloc(1, sizeof *data);
+
+    if (data == NULL)
+        abort();
+    assert_int_equal(data_file_revision(path), 0);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        bolt_give_bucket(data->pages, rows[i].bucket, rows[i].key, 77);
+        lay(data, *state);
+        assert_int_equal(data_newest_revision(*state), rows[i].revision);
+    }
+    bolt_page(data->pages, 3, 2, 0);
+    lay(data, *state);
+    assert_int_equal(data_newest_revision(*state), 1);
+    memset(data->pages + 3 * BOLT_PAGE, 0, BOLT_PAGE);
+    lay(data, *state);
+    assert_int_equal(data_newest_revision(*state), 0);
+    free(data);
+}
+
+static void authentication_is_read(void **state)
+{
+    static const struct {
+        const char *key;
+        uint64_t first_byte;
+        enum tri is_enabled;
+    } rows[] = {{"authEnabled", 1, TRI_YES}, {"authEnabled", 0, TRI_NO}, {"authRevision", 1, TRI_NO}};
+    const char *path = scratch_path("%s/member/snap/db", (char *)*state);
+    struct data *data = calloc(1, sizeof *data);
+
+    if (data == NULL)
+        abort();
+    assert_int_equal(data_file_has_auth(path), TRI_UNKNOWN);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        bolt_give_bucket(data->pages, "auth", rows[i].key, rows[i].first_byte << 56);
+        lay(data, *state);
+        assert_int_equal(data_file_has_auth(path), rows[i].is_enabled);
+    }
+    memset(data->pages + 3 * BOLT_PAGE, 0, BOLT_PAGE);
+    lay(data, *state);
+    assert_int_equal(data_file_has_auth(path), TRI_UNKNOWN);
+    free(data);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -297,6 +347,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_else_a_cluster_has, scratch_make, scratch_remove),
         cmocka_unit_test_setup_teardown(what_it_knows_of_the_past, scratch_make, scratch_remove),
         cmocka_unit_test_setup_teardown(which_version_its_cluster_had, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(revision_includes_compactions, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(authentication_is_read, scratch_make, scratch_remove),
         cmocka_unit_test_setup_teardown(each_damage_is_told, scratch_make, scratch_remove),
         cmocka_unit_test_setup_teardown(what_cannot_be_read_is_unknown, scratch_make, scratch_remove),
     };

@@ -25,8 +25,15 @@ enum tri data_holds_keys(const char *data_dir);
 /* What the database says of its cluster's past. Zeroed when not all of it can be read. */
 void data_read_past(const char *data_dir, struct database_facts *out);
 
-/* Of the newest key; 0 = there is none, or it cannot be read. */
+/* Returns the revision that etcd would serve from the snapshot or member/snap/db at `path`: the maximum of the newest key's revision and the
+ * finished and scheduled compaction revisions. 1 for a database without keys; 0 if it cannot be read. */
+uint64_t data_file_revision(const char *path);
+
+/* data_file_revision() of the database in a data directory. */
 uint64_t data_newest_revision(const char *data_dir);
+
+/* Is authentication enabled in the snapshot or member/snap/db at `path`? TRI_UNKNOWN if it cannot be read. */
+enum tri data_file_has_auth(const char *path);
 
 /* A database that is written to has another transaction afterwards. What it holds lies in its first `bytes`; bbolt makes the file larger than that. False: it
  * has no whole first page. */
