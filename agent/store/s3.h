@@ -42,9 +42,11 @@ USHER_MUST_CHECK bool s3_write_add(struct s3 *s3, const void *data, size_t bytes
 USHER_MUST_CHECK bool s3_write_keep(struct s3 *s3, struct usher_error *err);
 void s3_write_drop(struct s3 *s3);
 
-/* --- reading (s3_read.c) ----------------------------------------------------------------------------------------------------------------- */
-USHER_MUST_CHECK bool s3_list(const struct s3 *s3, const struct store_place *folder, const struct store_limits *limits,
-                              struct name_list *out, struct usher_error *err);
+/* --- reading (s3_list.c, s3_read.c) ------------------------------------------------------------------------------------------------------ */
+USHER_MUST_CHECK bool s3_walk(const struct s3 *s3, const struct store_place *folder, const struct store_limits *limits,
+                              const struct folder_visitor *visitor, struct usher_error *err);
+USHER_MUST_CHECK bool s3_stat(const struct s3 *s3, const struct store_place *object, const struct store_limits *limits,
+                              struct folder_item *out, struct usher_error *err);
 USHER_MUST_CHECK bool s3_read(const struct s3 *s3, const struct store_place *from, const struct store_limits *limits, struct arrival *to,
                               struct usher_error *err);
 

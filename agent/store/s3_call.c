@@ -218,6 +218,12 @@ void s3_call_end(struct s3_call *call)
     *call = (struct s3_call){0};
 }
 
+const char *s3_call_header(const struct s3_call *call, const char *name)
+{
+    struct curl_header *header = NULL;
+    return curl_easy_header(call->easy, name, 0, CURLH_HEADER, -1, &header) == CURLHE_OK ? header->value : "";
+}
+
 /* --- how it runs ------------------------------------------------------------------------------------------------------------------------- */
 static void note_end(struct s3_call *call)
 {

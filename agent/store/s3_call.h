@@ -52,6 +52,8 @@ USHER_MUST_CHECK bool s3_call_push(struct s3_call *call, const void *data, size_
 /* Until the whole answer is there. True: it is one of 200 to 299, and no error inside of it. */
 USHER_MUST_CHECK bool s3_call_finish(struct s3_call *call, struct usher_error *err);
 void s3_call_end(struct s3_call *call);
+/* The value of a response header, or "". Valid until the next call of this function or s3_call_end(). */
+const char *s3_call_header(const struct s3_call *call, const char *name);
 
 /* For a query: %XX for all but letters, digits and -._~ */
 void s3_encode(const char *text, const char *also_kept, struct bounded_text *out);

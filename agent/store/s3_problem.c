@@ -68,12 +68,6 @@ struct answer {
     char code[64], message[WORD_BYTES], region[S3_REGION_BYTES];
 };
 
-static const char *header_of(const struct s3_call *call, const char *name)
-{
-    struct curl_header *header = NULL;
-    return curl_easy_header(call->easy, name, 0, CURLH_HEADER, -1, &header) == CURLHE_OK ? header->value : "";
-}
-
 static void read_answer(struct answer *answer)
 {
     const char *text = bounded_text_c(&answer->call->reply), *at = text;
@@ -85,7 +79,7 @@ static void read_answer(struct answer *answer)
         answer->message[strlen(answer->message) - 1] = '\0';
     at = text;
     if (!s3_element(&at, "Region", answer->region, sizeof answer->region))
-        snprintf(answer->region, sizeof answer->region, "%s", header_of(answer->call, "x-amz-bucket-region"));
+        snprintf(answer->region, sizeof answer->region, "%s", s3_call_header(answer->call, "x-amz-bucket-region"));
 }
 
 static void fill(const struct answer *answer, const char *text, char out[LINE_BYTES])
@@ -117,7 +111,7 @@ static bool tell(const struct answer *answer, const char *headline, const char *
 
 static bool tell_clock(const struct answer *answer, const char *seen, struct usher_error *err)
 {
-    time_t theirs = curl_getdate(header_of(answer->call, "Date"), NULL);
+    time_t theirs = curl_getdate(s3_call_header(answer->call, "Date"), NULL);
     long long ahead_s = theirs > 0 ? (long long)(time(NULL) - theirs) : 0;
     char headline[LINE_BYTES] = "this machine's clock is not that of %h";
 

@@ -36,13 +36,28 @@ bool snapshot_name_read(const char *text, struct snapshot_name *out)
     return true;
 }
 
-uint64_t snapshot_time_now(void)
+uint64_t snapshot_time_now(void) { return snapshot_time_from_unix(time(NULL)); }
+
+int64_t snapshot_time_to_unix(uint64_t digits)
 {
-    time_t now = time(NULL);
+    struct tm utc = {.tm_year = (int)(digits / 10000000000 % 10000) - 1900,
+                     .tm_mon = (int)(digits / 100000000 % 100) - 1,
+                     .tm_mday = (int)(digits / 1000000 % 100),
+                     .tm_hour = (int)(digits / 10000 % 100),
+                     .tm_min = (int)(digits / 100 % 100),
+                     .tm_sec = (int)(digits % 100)};
+    time_t time_s = timegm(&utc);
+
+    return time_s > 0 ? time_s : 0;
+}
+
+uint64_t snapshot_time_from_unix(int64_t time_s)
+{
+    time_t moment = time_s;
     struct tm utc = {0};
     char digits[16] = "0";
 
-    if (gmtime_r(&now, &utc) == NULL || strftime(digits, sizeof digits, "%Y%m%d%H%M%S", &utc) == 0)
+    if (time_s <= 0 || gmtime_r(&moment, &utc) == NULL || strftime(digits, sizeof digits, "%Y%m%d%H%M%S", &utc) == 0)
         return 0;
     return strtoull(digits, NULL, 10);
 }

@@ -51,29 +51,18 @@ const struct store_place *store_place(const struct store *store) { return &store
 const char *store_written(const struct store *store) { return store->written; }
 const char *store_fetched(const struct store *store) { return store->fetched; }
 
-/* `in` is a folder. */
-static bool place_of(const struct store_place *in, const struct snapshot_name *name, struct store_place *out, struct usher_error *err)
-{
-    char text[SNAPSHOT_NAME_BYTES];
-    int length;
-
-    snapshot_name_write(name, text);
-    *out = *in;
-    out->is_one = true;
-    length = snprintf(out->path, sizeof out->path, "%s%s%s", in->path, in->path[0] == '\0' || strcmp(in->path, "/") == 0 ? "" : "/", text);
-    return (length > 0 && (size_t)length < sizeof out->path) ||
-           usher_error_set(err, "the place's name is too long for a snapshot's behind it");
-}
-
 /* --- a new snapshot ---------------------------------------------------------------------------------------------------------------------- */
 bool store_write_begin(struct store *store, const struct snapshot_name *name, uint64_t bytes, const struct store_limits *limits,
                        struct usher_error *err)
 {
+    char text[SNAPSHOT_NAME_BYTES];
+
+    snapshot_name_write(name, text);
     store->limits = *limits;
     store->target = store->place;
     store->announced_bytes = bytes;
     store->given_bytes = 0;
-    if (!store->place.is_one && !place_of(&store->place, name, &store->target, err))
+    if (!store->place.is_one && !store_place_in(&store->place, text, &store->target, err))
         return false;
     store_place_write(&store->target, store->written);
     return store->s3 != NULL ? s3_write_begin(store->s3, &store->target, !store->place.is_one, bytes, &store->limits, err)
@@ -112,89 +101,12 @@ bool store_name_is_taken(const struct store *store)
 }
 
 /* --- an old one -------------------------------------------------------------------------------------------------------------------------- */
-/* Only a person knows which of both is wanted. */
-static bool ask_for_one(const struct store *store, const struct snapshot_name *at, const struct snapshot_name *other, bool are_two_clusters,
-                        struct usher_error *err)
-{
-    char place[STORE_TEXT_BYTES], other_place[STORE_TEXT_BYTES];
-    struct store_place found, another;
-
-    if (!place_of(&store->place, at, &found, err) || !place_of(&store->place, other, &another, err))
-        return false;
-    store_place_write(&found, place);
-    store_place_write(&another, other_place);
-    if (are_two_clusters)
-        usher_error_set(err,
-                        "two clusters write their snapshots to the same place" TEXT_SEEN "the newest of each are %s and %s" TEXT_NEXT
-                        "name the one that you want, and give each cluster a place of its own",
-                        place, other_place);
-    else
-        usher_error_set(
-            err,
-            "the latest snapshot has fewer writes than an earlier one" TEXT_SEEN
-            "%s has a higher revision than the latest, %s: a new cluster began without the old data, or a clock was wrong" TEXT_NEXT
-            "name the one that you want",
-            other_place, place);
-    if (err != NULL)
-        err->exit = USHER_EXIT_REFUSED;
-    return false;
-}
-
-static bool choose(const struct store *store, const struct name_list *list, struct store_place *out, struct usher_error *err)
-{
-    char place[STORE_TEXT_BYTES];
-    size_t at = 0, other = 0;
-
-    switch (snapshot_series_newest(list->names, list->count, &at, &other)) {
-    case SNAPSHOT_NEWEST_FOUND:
-        return place_of(&store->place, &list->names[at], out, err);
-    case SNAPSHOT_NEWEST_OF_TWO:
-        return ask_for_one(store, &list->names[at], &list->names[other], true, err);
-    case SNAPSHOT_NEWEST_LACKS_WRITES:
-        return ask_for_one(store, &list->names[at], &list->names[other], false, err);
-    case SNAPSHOT_NEWEST_UNKNOWN:
-        break;
-    }
-    store_place_write(&store->place, place);
-    return usher_error_set(err,
-                           "there is no snapshot in %s" TEXT_SEEN "no name there is one that etcd-usher gives" TEXT_NEXT
-                           "name the one that you want: %s/NAME.db",
-                           place, place);
-}
-
-/* `etcdctl snapshot save` gives a file whatever name was typed. */
-static bool is_one(const struct store_place *place)
-{
-    struct stat entry;
-
-    return place->is_one || (place->kind == STORE_FILE && stat(place->path, &entry) == 0 && S_ISREG(entry.st_mode));
-}
-
-static bool find(struct store *store, struct store_place *out, struct usher_error *err)
-{
-    struct name_list list = {0};
-    bool is_found;
-
-    if (is_one(&store->place)) {
-        *out = store->place;
-        return true;
-    }
-    is_found =
-        store->s3 != NULL ? s3_list(store->s3, &store->place, &store->limits, &list, err) : store_file_list(store->place.path, &list, err);
-    if (is_found) {
-        name_list_sort(&list);
-        is_found = choose(store, &list, out, err);
-    }
-    name_list_done(&list);
-    return is_found;
-}
-
 bool store_find_newest(struct store *store, const struct store_limits *limits, char out_text[STORE_TEXT_BYTES], struct usher_error *err)
 {
     struct store_place found;
 
     store->limits = *limits;
-    if (!find(store, &found, err))
+    if (!store_find(store, &found, err))
         return false;
     store_place_write(&found, out_text);
     return true;
@@ -207,7 +119,7 @@ static bool bring(struct store *store, const struct store_limits *limits, const 
     struct store_place found;
 
     store->limits = *limits;
-    if (!find(store, &found, err))
+    if (!store_find(store, &found, err))
         return false;
     store_place_write(&found, store->fetched);
     return arrival_begin(arrival, store->fetched, path, err) &&
@@ -220,6 +132,15 @@ bool store_fetch(struct store *store, const struct store_limits *limits, const c
 {
     struct arrival arrival = {.file = {.fd = -1, .directory = -1}};
     bool is_whole = bring(store, limits, path, &arrival, err);
+
+    arrival_done(&arrival);
+    return is_whole;
+}
+
+bool store_fetch_fd(int fd, const char *label, const struct store_limits *limits, const char *path, struct usher_error *err)
+{
+    struct arrival arrival;
+    bool is_whole = arrival_begin(&arrival, label, path, err) && store_file_copy(fd, limits, &arrival, err) && arrival_keep(&arrival, err);
 
     arrival_done(&arrival);
     return is_whole;

@@ -2,6 +2,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +12,7 @@
 #include "store_parts.h"
 #include "usher/host/text_parts.h"
 
-enum { PIECE_BYTES = 64 * 1024 };
+enum { PIECE_BYTES = 64 * 1024, POLL_MS = 200 };
 
 static void directory_of(const char *path, char out[STORE_PATH_BYTES])
 {
@@ -40,7 +41,23 @@ bool store_file_begin(struct store *store, uint64_t bytes, struct usher_error *e
     return whole_file_begin(&store->file, path, err) && whole_file_has_room(&store->file, bytes, err);
 }
 
-bool store_file_list(const char *directory, struct name_list *out, struct usher_error *err)
+static bool visit_entry(DIR *entries, const char *name, const struct folder_visitor *visitor, struct usher_error *err)
+{
+    struct folder_item item = {.name = name};
+    struct stat entry;
+
+    if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strncmp(name, visitor->prefix, strlen(visitor->prefix)) != 0 ||
+        strncmp(name, WHOLE_FILE_PART, strlen(WHOLE_FILE_PART)) == 0)
+        return true;
+    if (fstatat(dirfd(entries), name, &entry, 0) != 0) /* unless retention has just deleted it, it may be the newest snapshot */
+        return errno == ENOENT || visitor->visit(visitor->self, &item, err);
+    item.is_folder = S_ISDIR(entry.st_mode);
+    item.bytes = (uint64_t)entry.st_size;
+    item.modified_s = entry.st_mtime;
+    return (!item.is_folder && !S_ISREG(entry.st_mode)) || visitor->visit(visitor->self, &item, err);
+}
+
+bool store_file_walk(const char *directory, const struct folder_visitor *visitor, struct usher_error *err)
 {
     DIR *entries = opendir(directory);
     const struct dirent *entry;
@@ -49,49 +66,81 @@ bool store_file_list(const char *directory, struct name_list *out, struct usher_
     if (entries == NULL)
         return no_directory(directory, errno, err);
     while (is_done && (errno = 0, entry = readdir(entries)) != NULL)
-        is_done = name_list_add(out, entry->d_name, err);
+        is_done = visit_entry(entries, entry->d_name, visitor, err);
     if (is_done && errno != 0) /* half of a list could hide the newest */
         is_done = usher_error_errno(err, errno, "cannot read %s", directory);
     closedir(entries);
     return is_done;
 }
 
-static bool copy(const struct store *store, int from, const char *path, char *piece, struct arrival *to, struct usher_error *err)
+bool store_file_list(const char *directory, struct name_list *out, struct usher_error *err)
 {
-    ssize_t bytes = 1;
+    const struct folder_visitor visitor = name_list_visitor(out);
 
-    while (bytes > 0) {
-        if (store_limits_are_over(&store->limits, err))
-            return false;
-        bytes = read(from, piece, PIECE_BYTES);
-        if (bytes < 0 && errno == EINTR)
-            bytes = 1;
-        else if (bytes < 0)
-            return usher_error_errno(err, errno, "cannot read %s", path);
-        else if (!arrival_add(to, piece, (size_t)bytes, err))
-            return false;
-    }
+    return store_file_walk(directory, &visitor, err);
+}
+
+bool store_file_stat(const char *path, struct folder_item *out, struct usher_error *err)
+{
+    struct stat entry;
+
+    if (stat(path, &entry) != 0)
+        return usher_error_errno(err, errno, "cannot read %s", path);
+    if (!S_ISREG(entry.st_mode))
+        return usher_error_set(err, "%s is not a regular file", path);
+    *out = (struct folder_item){.bytes = (uint64_t)entry.st_size, .modified_s = entry.st_mtime};
     return true;
+}
+
+static bool wait_for_input(int fd, const char *label, const struct store_limits *limits, struct usher_error *err)
+{
+    int64_t silence_ms = limits->silence_ms > 0 ? limits->silence_ms : STORE_SILENCE_MS;
+    struct deadline silence = deadline_in_ms(silence_ms);
+    struct pollfd input = {.fd = fd, .events = POLLIN};
+
+    while (!store_limits_are_over(limits, err)) {
+        int ready = poll(&input, 1, POLL_MS);
+        if (ready > 0)
+            return true;
+        if (ready < 0 && errno != EINTR)
+            return usher_error_errno(err, errno, "cannot read %s", label);
+        if (deadline_is_over(silence))
+            return usher_error_set(err, "cannot read %s" TEXT_SEEN "no data arrived for %lld s" TEXT_NEXT "send the snapshot again", label,
+                                   (long long)silence_ms / 1000);
+    }
+    return false;
+}
+
+bool store_file_copy(int fd, const struct store_limits *limits, struct arrival *to, struct usher_error *err)
+{
+    char *piece = malloc(PIECE_BYTES);
+    bool is_good = piece != NULL || usher_error_set(err, "out of memory");
+    ssize_t bytes = -1;
+
+    while (is_good && bytes != 0 && (is_good = wait_for_input(fd, to->name, limits, err))) {
+        bytes = read(fd, piece, PIECE_BYTES);
+        if (bytes > 0)
+            is_good = arrival_add(to, piece, (size_t)bytes, err);
+        else if (bytes < 0 && errno != EINTR && errno != EAGAIN)
+            is_good = usher_error_errno(err, errno, "cannot read %s", to->name);
+    }
+    free(piece);
+    return is_good;
 }
 
 bool store_file_read(const struct store *store, const char *path, struct arrival *to, struct usher_error *err)
 {
-    int from = open(path, O_RDONLY | O_CLOEXEC);
-    char *piece = malloc(PIECE_BYTES);
-    struct stat entry;
-    bool is_done = false;
+    struct folder_item file = {0};
+    bool is_done;
+    int from;
 
-    if (from < 0 || fstat(from, &entry) != 0)
-        usher_error_errno(err, errno, "cannot read %s", path);
-    else if (!S_ISREG(entry.st_mode))
-        usher_error_set(err, "%s is not a regular file", path);
-    else if (piece == NULL)
-        usher_error_set(err, "out of memory");
-    else
-        is_done = whole_file_has_room(&to->file, (uint64_t)entry.st_size, err) && copy(store, from, path, piece, to, err);
-    free(piece);
-    if (from >= 0)
-        close(from);
+    if (!store_file_stat(path, &file, err) || !whole_file_has_room(&to->file, file.bytes, err))
+        return false;
+    from = open(path, O_RDONLY | O_CLOEXEC);
+    if (from < 0)
+        return usher_error_errno(err, errno, "cannot read %s", path);
+    is_done = store_file_copy(from, &store->limits, to, err);
+    close(from);
     return is_done;
 }
 

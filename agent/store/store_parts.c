@@ -38,16 +38,22 @@ static bool has_room(struct name_list *list, struct usher_error *err)
     return true;
 }
 
-bool name_list_add(struct name_list *list, const char *text, struct usher_error *err)
+static bool name_list_add(void *self, const struct folder_item *item, struct usher_error *err)
 {
+    struct name_list *list = self;
     struct snapshot_name name;
 
-    if (!snapshot_name_read(text, &name))
+    if (item->is_folder || !snapshot_name_read(item->name, &name))
         return true;
     if (!has_room(list, err))
         return false;
     list->names[list->count++] = name;
     return true;
+}
+
+struct folder_visitor name_list_visitor(struct name_list *list)
+{
+    return (struct folder_visitor){.prefix = "etcd-", .visit = name_list_add, .self = list};
 }
 
 void name_list_sort(struct name_list *list)
@@ -66,7 +72,8 @@ bool arrival_begin(struct arrival *arrival, const char *name, const char *path, 
 bool arrival_add(struct arrival *arrival, const void *piece, size_t bytes, struct usher_error *err)
 {
     return trailing_sum_add(&arrival->sum, piece, bytes, err) &&
-           (arrival->file.path == NULL || whole_file_add(&arrival->file, piece, bytes, err));
+           (arrival->file.path == NULL ||
+            (whole_file_has_room(&arrival->file, bytes, err) && whole_file_add(&arrival->file, piece, bytes, err)));
 }
 
 bool arrival_keep(struct arrival *arrival, struct usher_error *err)

@@ -29,5 +29,8 @@ void snapshot_name_write(const struct snapshot_name *name, char out_text[SNAPSHO
 /* False for every other name: such a file or object is not ours, and is let be. */
 bool snapshot_name_read(const char *text, struct snapshot_name *out);
 uint64_t snapshot_time_now(void); /* of the wall clock, as in struct snapshot_name */
+/* Convert between Unix time and the UTC digits of struct snapshot_name. 0 = unknown in both. */
+uint64_t snapshot_time_from_unix(int64_t time_s);
+int64_t snapshot_time_to_unix(uint64_t digits);
 
 #endif

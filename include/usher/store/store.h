@@ -55,5 +55,25 @@ USHER_MUST_CHECK bool store_fetch(struct store *store, const struct store_limits
 USHER_MUST_CHECK bool store_check(struct store *store, const struct store_limits *limits, uint64_t *out_bytes,
                                   unsigned char out_sum[STORE_SUM_BYTES], struct usher_error *err);
 const char *store_fetched(const struct store *store);
+/* Like store_fetch(), but reads `fd` (a pipe or a file, which stays open) to its end. `label` names the source in messages. */
+USHER_MUST_CHECK bool store_fetch_fd(int fd, const char *label, const struct store_limits *limits, const char *path,
+                                     struct usher_error *err);
+
+/* --- listing ----------------------------------------------------------------------------------------------------------------------------- */
+enum { STORE_LIST_MAX = 10 * 1000 };
+
+struct store_entry {
+    const char *location;      /* as store_open() accepts it; part of the array's allocation */
+    struct snapshot_name name; /* name.time is always time_s; revision and cluster are 0 (unknown) unless has_our_name */
+    bool has_our_name;         /* false: any other file or object, which need not be a snapshot at all */
+    int64_t time_s;            /* Unix time: from our name, else the modification time; 0 = unknown */
+    uint64_t bytes;            /* as stored, so possibly compressed */
+};
+
+/* Lists the files or objects directly in the location, oldest first, or the single one that it names. An empty folder gives 0 entries.
+ * Of a folder with more than STORE_LIST_MAX, that many are returned: the newest, and the one with the highest revision.
+ * The caller releases everything with one free(*out_entries). An incomplete listing is an error. */
+USHER_MUST_CHECK bool store_list(struct store *store, const struct store_limits *limits, struct store_entry **out_entries,
+                                 size_t *out_count, struct usher_error *err);
 
 #endif

@@ -1,0 +1,152 @@
+/* Resolves a location to one snapshot: the file or object that it names, or the newest snapshot in the folder. */
+#include <stdio.h>
+#include <string.h>
+
+#include "s3.h"
+#include "usher/host/text_parts.h"
+
+enum { SHOWN_MAX = 5, SHOWN_NAME_BYTES = 200 };
+
+bool store_place_in(const struct store_place *folder, const char *name, struct store_place *out, struct usher_error *err)
+{
+    const char *slash = folder->path[0] == '\0' || strcmp(folder->path, "/") == 0 ? "" : "/";
+    int length;
+
+    *out = *folder;
+    out->is_one = true;
+    length = snprintf(out->path, sizeof out->path, "%s%s%s", folder->path, slash, name);
+    return (length > 0 && (size_t)length < sizeof out->path) ||
+           usher_error_set(err, "the place's name is too long for a snapshot's behind it");
+}
+
+bool store_walk(const struct store *store, const struct folder_visitor *visitor, struct usher_error *err)
+{
+    return store->s3 != NULL ? s3_walk(store->s3, &store->place, &store->limits, visitor, err)
+                             : store_file_walk(store->place.path, visitor, err);
+}
+
+bool store_stat(const struct store *store, struct folder_item *out, struct usher_error *err)
+{
+    if (store->place.path[0] == '\0')
+        return usher_error_set(err, "a bucket is not an object");
+    return store->s3 != NULL ? s3_stat(store->s3, &store->place, &store->limits, out, err) : store_file_stat(store->place.path, out, err);
+}
+
+/* --- a folder without our names ---------------------------------------------------------------------------------------------------------- */
+/* The most recently modified items, newest first. Subfolders come last. */
+struct sample {
+    struct {
+        char name[SHOWN_NAME_BYTES];
+        int64_t rank;
+    } items[SHOWN_MAX + 1];
+    size_t shown_count, count;
+};
+
+static bool add_to_sample(void *self, const struct folder_item *item, struct usher_error *err)
+{
+    struct sample *sample = self;
+    int64_t rank = item->is_folder ? -1 : item->modified_s;
+    size_t at = sample->shown_count;
+
+    (void)err;
+    for (; at > 0 && sample->items[at - 1].rank <= rank; at--)
+        sample->items[at] = sample->items[at - 1];
+    snprintf(sample->items[at].name, SHOWN_NAME_BYTES, "%s%s", item->name, item->is_folder ? "/" : "");
+    sample->items[at].rank = rank;
+    sample->shown_count += sample->shown_count < SHOWN_MAX ? 1 : 0;
+    sample->count++;
+    return true;
+}
+
+/* Other tools keep deltas, metadata and other clusters' snapshots side by side, so the newest file is not safe to pick. */
+static bool explain_no_snapshot(const struct store *store, struct usher_error *err)
+{
+    char place[STORE_TEXT_BYTES], names[SHOWN_MAX * (SHOWN_NAME_BYTES + 2)] = "";
+    struct sample sample = {0};
+    const struct folder_visitor visitor = {.prefix = "", .visit = add_to_sample, .self = &sample};
+
+    if (!store_walk(store, &visitor, err))
+        return false;
+    store_place_write(&store->place, place);
+    if (sample.count == 0)
+        return usher_error_set(err, "there is no snapshot in %s" TEXT_SEEN "the location is empty" TEXT_NEXT "check it for typos", place);
+    for (size_t i = 0; i < sample.shown_count; i++)
+        snprintf(names + strlen(names), sizeof names - strlen(names), "%s%s", i > 0 ? ", " : "", sample.items[i].name);
+    return usher_error_set(err,
+                           "cannot choose a snapshot in %s: etcd-usher named none of its files" TEXT_SEEN
+                           "newest first (%zu of %zu): %s" TEXT_NEXT
+                           "append the name of the one to use, as in %s/%s; `etcd-usher snapshot %s --list` shows all files",
+                           place, sample.shown_count, sample.count, names, place, sample.items[0].name, place);
+}
+
+/* --- a folder with our names ------------------------------------------------------------------------------------------------------------- */
+static bool place_of(const struct store *store, const struct snapshot_name *name, struct store_place *out, struct usher_error *err)
+{
+    char text[SNAPSHOT_NAME_BYTES];
+
+    snapshot_name_write(name, text);
+    return store_place_in(&store->place, text, out, err);
+}
+
+/* Only a person knows which of both is wanted. */
+static bool ask_for_one(const struct store *store, const struct snapshot_name *at, const struct snapshot_name *other, bool are_two_clusters,
+                        struct usher_error *err)
+{
+    char place[STORE_TEXT_BYTES], other_place[STORE_TEXT_BYTES];
+    struct store_place found, another;
+
+    if (!place_of(store, at, &found, err) || !place_of(store, other, &another, err))
+        return false;
+    store_place_write(&found, place);
+    store_place_write(&another, other_place);
+    if (are_two_clusters)
+        usher_error_set(err,
+                        "two clusters write their snapshots to the same place" TEXT_SEEN "the newest of each are %s and %s" TEXT_NEXT
+                        "name the one that you want, and give each cluster a place of its own",
+                        place, other_place);
+    else
+        usher_error_set(
+            err,
+            "the latest snapshot has fewer writes than an earlier one" TEXT_SEEN
+            "%s has a higher revision than the latest, %s: a new cluster began without the old data, or a clock was wrong" TEXT_NEXT
+            "name the one that you want",
+            other_place, place);
+    if (err != NULL)
+        err->exit = USHER_EXIT_REFUSED;
+    return false;
+}
+
+static bool choose(const struct store *store, const struct name_list *list, struct store_place *out, struct usher_error *err)
+{
+    size_t at = 0, other = 0;
+
+    switch (snapshot_series_newest(list->names, list->count, &at, &other)) {
+    case SNAPSHOT_NEWEST_FOUND:
+        return place_of(store, &list->names[at], out, err);
+    case SNAPSHOT_NEWEST_OF_TWO:
+        return ask_for_one(store, &list->names[at], &list->names[other], true, err);
+    case SNAPSHOT_NEWEST_LACKS_WRITES:
+        return ask_for_one(store, &list->names[at], &list->names[other], false, err);
+    case SNAPSHOT_NEWEST_UNKNOWN:
+        break;
+    }
+    return explain_no_snapshot(store, err);
+}
+
+/* Other tools' snapshots need not end in .db, so such a name is tried as a folder first and as a single snapshot second. The second
+ * attempt also serves credentials that may read but not list. */
+bool store_find(const struct store *store, struct store_place *out, struct usher_error *err)
+{
+    struct name_list list = {0};
+    const struct folder_visitor visitor = name_list_visitor(&list);
+    struct folder_item single;
+    bool is_listed = !store->place.is_one && store_walk(store, &visitor, err), is_found = true;
+
+    name_list_sort(&list);
+    if (store->place.is_one || (list.count == 0 && store_stat(store, &single, NULL)))
+        *out = store->place;
+    else
+        is_found = is_listed && choose(store, &list, out, err);
+    name_list_done(&list);
+    return is_found;
+}

@@ -1,0 +1,133 @@
+/* store_list(): the contents of a location, in bounded memory. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "store_parts.h"
+
+/* Entries are collected beyond the maximum and trimmed in batches, so that a large folder is not sorted once per entry. */
+enum { CAPACITY = STORE_LIST_MAX + STORE_LIST_MAX / 5 };
+
+struct row {
+    struct store_entry entry; /* without its location */
+    char *location;           /* owned */
+};
+
+struct collection {
+    const struct store_place *place;
+    struct row *rows; /* CAPACITY of them */
+    size_t count;
+};
+
+static int compare_rows(const void *a, const void *b)
+{
+    const struct row *first = a, *second = b;
+    int order = snapshot_name_compare(&first->entry.name, &second->entry.name);
+
+    return order != 0 ? order : strcmp(first->location, second->location);
+}
+
+/* Sorts, and drops the oldest rows beyond the maximum. The highest revision stays: it shows that a newer snapshot lacks writes. */
+static void trim(struct collection *all)
+{
+    size_t excess = all->count > STORE_LIST_MAX ? all->count - STORE_LIST_MAX : 0, highest = 0;
+
+    qsort(all->rows, all->count, sizeof *all->rows, compare_rows);
+    for (size_t i = 0; i < all->count; i++)
+        if (all->rows[i].entry.name.revision >= all->rows[highest].entry.name.revision)
+            highest = i;
+    if (highest < excess) {
+        struct row dropped = all->rows[excess];
+        all->rows[excess] = all->rows[highest];
+        all->rows[highest] = dropped;
+    }
+    for (size_t i = 0; i < excess; i++)
+        free(all->rows[i].location);
+    all->count -= excess;
+    memmove(all->rows, all->rows + excess, all->count * sizeof *all->rows);
+}
+
+static bool add(struct collection *all, const struct store_place *place, const struct folder_item *item, struct usher_error *err)
+{
+    const char *slash = strrchr(place->path, '/');
+    struct store_entry entry = {.name.time = snapshot_time_from_unix(item->modified_s), .time_s = item->modified_s, .bytes = item->bytes};
+    char text[STORE_TEXT_BYTES], *location;
+
+    entry.has_our_name = snapshot_name_read(slash != NULL ? slash + 1 : place->path, &entry.name);
+    if (entry.has_our_name)
+        entry.time_s = snapshot_time_to_unix(entry.name.time);
+    store_place_write(place, text);
+    location = strdup(text);
+    if (location == NULL)
+        return usher_error_set(err, "out of memory");
+    if (all->count == CAPACITY)
+        trim(all);
+    all->rows[all->count++] = (struct row){entry, location};
+    return true;
+}
+
+static bool visit(void *self, const struct folder_item *item, struct usher_error *err)
+{
+    struct collection *all = self;
+    struct store_place place;
+
+    return item->is_folder || (store_place_in(all->place, item->name, &place, err) && add(all, &place, item, err));
+}
+
+static bool collect(const struct store *store, struct collection *all, struct usher_error *err)
+{
+    const struct folder_visitor visitor = {.prefix = "", .visit = visit, .self = all};
+    struct folder_item single;
+    bool is_listed;
+
+    if (store->place.is_one)
+        return store_stat(store, &single, err) && add(all, &store->place, &single, err);
+    is_listed = store_walk(store, &visitor, err);
+    return all->count == 0 && store_stat(store, &single, NULL) ? add(all, &store->place, &single, err) : is_listed;
+}
+
+/* One allocation: the entries, followed by their locations. NULL without memory. */
+static struct store_entry *pack(const struct collection *all)
+{
+    size_t bytes = all->count * sizeof(struct store_entry) + 1;
+    struct store_entry *entries;
+    char *text;
+
+    for (size_t i = 0; i < all->count; i++)
+        bytes += strlen(all->rows[i].location) + 1;
+    entries = malloc(bytes);
+    if (entries == NULL)
+        return NULL;
+    text = (char *)(entries + all->count);
+    for (size_t i = 0; i < all->count; i++) {
+        size_t length = strlen(all->rows[i].location) + 1;
+        entries[i] = all->rows[i].entry;
+        entries[i].location = memcpy(text, all->rows[i].location, length);
+        text += length;
+    }
+    return entries;
+}
+
+bool store_list(struct store *store, const struct store_limits *limits, struct store_entry **out_entries, size_t *out_count,
+                struct usher_error *err)
+{
+    struct collection all = {.place = &store->place, .rows = calloc(CAPACITY, sizeof *all.rows)};
+    struct store_entry *entries = NULL;
+
+    if (all.rows == NULL)
+        return usher_error_set(err, "out of memory");
+    store->limits = *limits;
+    if (collect(store, &all, err)) {
+        trim(&all);
+        entries = pack(&all);
+        if (entries == NULL)
+            usher_error_set(err, "out of memory");
+    }
+    for (size_t i = 0; i < all.count; i++)
+        free(all.rows[i].location);
+    free(all.rows);
+    if (entries == NULL)
+        return false;
+    *out_entries = entries;
+    *out_count = all.count;
+    return true;
+}
