@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "usher/host/json_fields.h"
+#include "usher/host/restore_request_json.h"
 #include "usher/host/taken_snapshot_json.h"
 
 static bool bad(struct usher_error *err, const char *key)
@@ -181,6 +182,16 @@ static void read_snapshot(const json_t *root, struct set_record *out)
     json_decref(snapshot);
 }
 
+/* A request that cannot be read must not pass for none: members that it has stopped would start again. */
+static bool read_restore(const json_t *root, struct set_record *out, struct usher_error *err)
+{
+    json_t *request = part_of(root, "restore");
+    bool is_read = is_absent(root, "restore") || restore_request_read(request, &out->restore);
+
+    json_decref(request);
+    return is_read || bad(err, "restore");
+}
+
 /* While a restore is awaited, programs that know nothing of one find this claim, and wait: an empty record would have them found an empty cluster.
  * Today's take it for none. */
 static const char restore_claim[] = "restore-awaited";
@@ -210,7 +221,7 @@ static bool read_root(json_t *root, struct set_record *out, struct usher_error *
     return read_slots(json_object_get(root, "slots"), out, err) && read_arrays(root, out, err) &&
            read_truth(root, "moved-away", &out->has_moved_away, err) && read_truth(root, "others", &out->has_others, err) &&
            read_marks(root, "left", out, true, err) && read_marks(root, "empty", out, false, err) && read_marked(root, out, err) &&
-           read_replaced(root, out, err);
+           read_replaced(root, out, err) && read_restore(root, out, err);
 }
 
 bool record_json_read(const char *text, size_t length_bytes, struct set_record *out, struct usher_error *err)
@@ -318,6 +329,8 @@ static bool put_all(json_t *root, const struct set_record *record)
         is_put &= json_object_set_new(root, "cluster-id", hex(record->cluster.value)) == 0;
     if (record->snapshot.at_s != 0)
         is_put &= json_object_set_new(root, "snapshot", taken_snapshot_new(&record->snapshot)) == 0;
+    if (record->restore.state != REQUEST_NONE)
+        is_put &= json_object_set_new(root, "restore", restore_request_new(&record->restore)) == 0;
     if (record->permits.count > 0)
         is_put &= json_object_set_new(root, "permit", permits_json(&record->permits)) == 0;
     return is_put;

@@ -4,10 +4,11 @@
 #define USHER_CORE_SET_RECORD_H
 
 #include "usher/core/cluster/member_list.h"
+#include "usher/core/cluster/restore_request.h"
 #include "usher/core/cluster/taken_snapshot.h"
 #include "usher/core/join/permit.h"
 
-enum { NONCE_BYTES = 33, SLOTS_MAX = 64, REMEMBERED_MAX = 32, FORGOTTEN_MAX = 16 };
+enum { SLOTS_MAX = 64, FORGOTTEN_MAX = 16 };
 
 enum record_state {
     RECORD_UNKNOWN = 0,    /* not read yet */
@@ -46,8 +47,9 @@ struct set_record {
     bool has_moved_away; /* its last member left for a cluster that others carry on: an empty volume asks a person before it joins them */
     bool has_others;     /* as the list was last told, it held members of no slot here: another set's, or machines */
     struct taken_snapshot
-        snapshot;     /* the last good one by the schedule. It decides nothing about members: what cannot be read of it is no snapshot */
-    char version[64]; /* the store's own token for compare-and-swap */
+        snapshot; /* the last good one by the schedule. It decides nothing about members: what cannot be read of it is no snapshot */
+    struct restore_request restore; /* the last one; record_restore.h has its phases and edits */
+    char version[64];               /* the store's own token for compare-and-swap */
 };
 
 /* Derives `state` from the contents (EMPTY, CLAIMED or CLUSTER). */

@@ -1,0 +1,205 @@
+#include "usher/core/cluster/record_restore.h"
+
+#include <string.h>
+
+static uint64_t higher(uint64_t a, uint64_t b) { return a > b ? a : b; }
+
+static void copy_cut(char *out, size_t out_bytes, const char *text)
+{
+    size_t length = strnlen(text, out_bytes - 1);
+
+    while (length > 0 && ((unsigned char)text[length] & 0xc0) == 0x80) /* half a UTF-8 character could not be stored as JSON */
+        length--;
+    memcpy(out, text, length);
+    out[length] = '\0';
+}
+
+/* The claim ties the recorded cluster to the request: agents that do not know requests record the new cluster too, and keep the claim. */
+enum restore_phase set_record_restore_phase(const struct set_record *record)
+{
+    const struct restore_request *request;
+    bool is_claimed, is_old;
+
+    if (record == NULL || record->state < RECORD_EMPTY || record->restore.id[0] == '\0')
+        return RESTORE_PHASE_NONE;
+    request = &record->restore;
+    is_old = cluster_id_equals(record->cluster, request->replaces);
+    is_claimed = !is_old && strcmp(record->claim.nonce, request->id) == 0;
+    switch (request->state) {
+    case REQUEST_PENDING:
+        return is_old ? RESTORE_PHASE_STOPPING : RESTORE_PHASE_NONE;
+    case REQUEST_WITHDRAWN:
+        return is_old ? RESTORE_PHASE_WITHDRAWN : RESTORE_PHASE_NONE;
+    case REQUEST_STARTED:
+        return !is_claimed ? RESTORE_PHASE_NONE : record->state == RECORD_CLUSTER ? RESTORE_PHASE_JOINING : RESTORE_PHASE_BOOTSTRAPPING;
+    case REQUEST_VERIFIED:
+        return is_claimed && record->state == RECORD_CLUSTER ? RESTORE_PHASE_COMPLETE : RESTORE_PHASE_NONE;
+    case REQUEST_NONE:
+        break;
+    }
+    return RESTORE_PHASE_NONE;
+}
+
+const char *restore_phase_name(enum restore_phase phase)
+{
+    switch (phase) {
+    case RESTORE_PHASE_STOPPING:
+        return "stopping";
+    case RESTORE_PHASE_BOOTSTRAPPING:
+        return "bootstrapping";
+    case RESTORE_PHASE_JOINING:
+        return "joining";
+    case RESTORE_PHASE_COMPLETE:
+        return "complete";
+    case RESTORE_PHASE_WITHDRAWN:
+        return "withdrawn";
+    case RESTORE_PHASE_NONE:
+        break;
+    }
+    return "none";
+}
+
+bool set_record_is_restoring(const struct set_record *record)
+{
+    enum restore_phase phase = set_record_restore_phase(record);
+
+    return phase == RESTORE_PHASE_STOPPING || phase == RESTORE_PHASE_BOOTSTRAPPING;
+}
+
+/* By the record's slots, not the request's: a member that joined after the request was made has to stop too. */
+const char *set_record_restore_awaited(const struct set_record *record)
+{
+    for (size_t i = 0; i < record->slot_count; i++) {
+        const struct record_slot *slot = &record->slots[i];
+        const struct restore_member *member = restore_request_find(&record->restore, slot->name);
+        if (!slot->has_left && !slot->is_empty && (member == NULL || !(member->has_stopped || member->is_lost)))
+            return slot->name;
+    }
+    return NULL;
+}
+
+struct cluster_id set_record_successor(const struct set_record *record, struct cluster_id expected)
+{
+    return record->state >= RECORD_EMPTY && set_record_replaced(record, expected) ? record->cluster : expected;
+}
+
+/* What outlives a request is carried over from the previous one. */
+static void store(struct set_record *record, const struct restore_request *request, enum restore_request_state state)
+{
+    struct restore_request previous = record->restore;
+
+    record->restore = *request;
+    record->restore.state = state;
+    record->restore.min_revision = higher(request->min_revision, previous.min_revision);
+    record->restore.old_endpoint_count = previous.old_endpoint_count;
+    memcpy(record->restore.old_endpoints, previous.old_endpoints, sizeof previous.old_endpoints);
+}
+
+bool set_record_request_restore(struct set_record *record, const struct restore_request *request)
+{
+    if (record->state != RECORD_CLUSTER || !cluster_id_equals(record->cluster, request->replaces) || request->id[0] == '\0' ||
+        set_record_is_restoring(record))
+        return false;
+    store(record, request, REQUEST_PENDING);
+    return true;
+}
+
+static void claim(struct set_record *record)
+{
+    const struct restore_request *request = &record->restore;
+
+    copy_cut(record->claim.slot, sizeof record->claim.slot, restore_request_joins(request) ? "another-site" : request->slot);
+    memcpy(record->claim.nonce, request->id, sizeof record->claim.nonce);
+    record->claim.time[0] = '\0';
+    record->restore.state = REQUEST_STARTED;
+    set_record_settle(record);
+}
+
+bool set_record_supersede_restore(struct set_record *record, const struct restore_request *request, struct cluster_id unrecorded)
+{
+    if (!set_record_awaits_restore(record) || request->id[0] == '\0' || restore_request_joins(request))
+        return false;
+    if (cluster_id_is_known(unrecorded)) {
+        record->cluster = unrecorded;
+        set_record_settle(record);
+        (void)set_record_replace(record);
+    }
+    store(record, request, REQUEST_STARTED);
+    claim(record);
+    return true;
+}
+
+bool set_record_note_stopped(struct set_record *record, const char *slot, uint64_t revision)
+{
+    struct restore_member *member;
+
+    if (set_record_restore_phase(record) != RESTORE_PHASE_STOPPING)
+        return false;
+    member = restore_request_add(&record->restore, slot);
+    if (member == NULL || (member->has_stopped && member->revision >= revision))
+        return false;
+    member->has_stopped = true;
+    member->is_lost = false;
+    member->revision = revision;
+    return true;
+}
+
+bool set_record_withdraw_restore(struct set_record *record, const char *why)
+{
+    if (set_record_restore_phase(record) != RESTORE_PHASE_STOPPING)
+        return false;
+    record->restore.state = REQUEST_WITHDRAWN;
+    copy_cut(record->restore.why, sizeof record->restore.why, why);
+    return true;
+}
+
+static bool give_up(struct set_record *record)
+{
+    if (record->state != RECORD_CLUSTER)
+        return false;
+    record->restore.old_endpoint_count = record->endpoint_count;
+    memcpy(record->restore.old_endpoints, record->endpoints, sizeof record->endpoints);
+    return set_record_replace(record);
+}
+
+bool set_record_begin_restore(struct set_record *record, uint64_t bump)
+{
+    struct restore_request *request = &record->restore;
+
+    if (set_record_restore_phase(record) != RESTORE_PHASE_STOPPING || restore_request_joins(request) || !give_up(record))
+        return false;
+    request->min_revision = higher(request->min_revision, restore_request_highest_stopped(request) + bump);
+    claim(record);
+    return true;
+}
+
+bool set_record_join_restored(struct set_record *record, struct cluster_id restored, const char *address)
+{
+    if (set_record_restore_phase(record) != RESTORE_PHASE_STOPPING || !restore_request_joins(&record->restore) ||
+        !cluster_id_differs(restored, record->cluster) || set_record_forgot(record, restored) || !give_up(record))
+        return false;
+    record->cluster = restored;
+    record->has_others = true;
+    record->endpoint_count = 1;
+    copy_cut(record->endpoints[0], sizeof record->endpoints[0], address);
+    claim(record);
+    return true;
+}
+
+bool set_record_begin_permitted_restore(struct set_record *record, uint64_t highest_revision, uint64_t bump)
+{
+    uint64_t highest = higher(highest_revision, higher(record->restore.min_revision, record->snapshot.revision));
+
+    if (record->state != RECORD_CLUSTER)
+        return false;
+    record->restore = (struct restore_request){.state = REQUEST_STARTED, .replaces = record->cluster, .min_revision = highest + bump};
+    return give_up(record);
+}
+
+bool set_record_note_verified(struct set_record *record)
+{
+    if (set_record_restore_phase(record) != RESTORE_PHASE_JOINING)
+        return false;
+    record->restore.state = REQUEST_VERIFIED;
+    return true;
+}
