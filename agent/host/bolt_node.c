@@ -1,0 +1,226 @@
+#include "bolt_node.h"
+
+#include <string.h>
+
+enum { REVISION_BYTES = 17, VARINT_BYTES_MAX = 10 };
+enum { WIRE_VARINT = 0, WIRE_BYTES = 2, FIELD_KEY = 1, FIELD_VALUE = 5, FIELD_LEASE = 6 };
+
+struct element {
+    uint64_t position, key_bytes, value_bytes, child;
+    bool is_bucket;
+};
+
+static uint64_t smaller(uint64_t a, uint64_t b) { return a < b ? a : b; }
+
+static struct element element_at(const uint8_t *elements, size_t index, bool is_branch)
+{
+    const uint8_t *at = elements + index * ELEMENT_BYTES;
+
+    if (is_branch)
+        return (struct element){.position = bolt_number(at, 4), .key_bytes = bolt_number(at + 4, 4), .child = bolt_number(at + 8, 8)};
+    return (struct element){.is_bucket = (at[0] & ELEMENT_IS_BUCKET) != 0,
+                            .position = bolt_number(at + 4, 4),
+                            .key_bytes = bolt_number(at + 8, 4),
+                            .value_bytes = bolt_number(at + 12, 4)};
+}
+
+/* bbolt writes keys and values without gaps after the element table. Returns the node's size, or 0 if the table says otherwise or is longer
+ * than `available_bytes`. */
+static uint64_t layout_bytes(const uint8_t *header, uint64_t available_bytes)
+{
+    uint64_t kind = bolt_number(header + 8, 2), count = bolt_number(header + 10, 2), end = HEADER_BYTES + count * ELEMENT_BYTES;
+
+    if ((kind != PAGE_LEAF && (kind != PAGE_BRANCH || count == 0)) || end > available_bytes)
+        return 0;
+    for (size_t i = 0; i < count; i++) {
+        struct element element = element_at(header + HEADER_BYTES, i, kind == PAGE_BRANCH);
+        if (element.key_bytes == 0 || HEADER_BYTES + i * ELEMENT_BYTES + element.position != end)
+            return 0;
+        end += element.key_bytes + element.value_bytes;
+    }
+    return end;
+}
+
+bool bolt_node_begins(const struct bolt_meta *meta, uint64_t page, const uint8_t *bytes)
+{
+    uint64_t overflow = bolt_number(bytes + 12, 4), size;
+
+    if (bolt_number(bytes, 8) != page || page + overflow >= meta->page_count)
+        return false;
+    size = layout_bytes(bytes, meta->page_bytes);
+    /* Older versions of bbolt allocate one more page for a node that fills its last page exactly. */
+    return size > 0 && size >= overflow * meta->page_bytes && size <= (overflow + 1) * meta->page_bytes;
+}
+
+static struct bolt_cursor cursor_of(const uint8_t *header, uint64_t offset)
+{
+    size_t count = (size_t)bolt_number(header + 10, 2);
+
+    return (struct bolt_cursor){.elements = header + HEADER_BYTES,
+                                .count = count,
+                                .is_branch = bolt_number(header + 8, 2) == PAGE_BRANCH,
+                                .at = offset + HEADER_BYTES + count * ELEMENT_BYTES};
+}
+
+void bolt_node_init(struct bolt_node *node, const struct bolt_meta *meta, uint64_t page, const uint8_t *bytes)
+{
+    node->page = page;
+    node->mark = MARK_ANY_KEY;
+    node->reference_count = 0;
+    node->cursor = cursor_of(bytes, page * meta->page_bytes);
+    memcpy(node->elements, node->cursor.elements, node->cursor.count * ELEMENT_BYTES);
+    node->cursor.elements = node->elements;
+}
+
+/* Returns NULL if the bytes have not all arrived. `bytes` is at most a page, so they will still be in the window when they have. */
+static const uint8_t *peek(const struct bolt_window *window, uint64_t at, uint64_t bytes)
+{
+    return at + bytes <= window->end ? window->bytes + (at - window->begin) : NULL;
+}
+
+static uint8_t key_mark(const struct bolt_cursor *cursor)
+{
+    uint64_t sum = bolt_fnv1a(cursor->key, (size_t)smaller(cursor->key_bytes, KEY_PREFIX_BYTES));
+
+    return (uint8_t)(MARK_ANY_KEY + 1 + sum % (UINT8_MAX - MARK_ANY_KEY));
+}
+
+static bool is_after_previous_key(const struct bolt_cursor *cursor, const uint8_t *key, uint64_t key_bytes)
+{
+    uint64_t common = smaller(cursor->key_bytes, key_bytes);
+    int order = memcmp(key, cursor->key, (size_t)smaller(common, KEY_PREFIX_BYTES));
+
+    return order != 0 ? order > 0 : common > KEY_PREFIX_BYTES || key_bytes > cursor->key_bytes;
+}
+
+/* A stream does not tell which bucket a leaf belongs to. Only the bucket "key" has keys like this: main revision, '_', sub revision, and 't'
+ * for a tombstone. */
+static bool is_revision(const uint8_t *key, uint64_t key_bytes)
+{
+    return (key_bytes == REVISION_BYTES || key_bytes == REVISION_BYTES + 1) && key[0] == 0 && key[8] == '_';
+}
+
+static enum bolt_progress read_key(struct bolt_cursor *cursor, const struct element *element, const struct bolt_window *window)
+{
+    size_t prefix_bytes = (size_t)smaller(element->key_bytes, KEY_PREFIX_BYTES);
+    const uint8_t *key = peek(window, cursor->at, prefix_bytes);
+
+    if (key == NULL)
+        return NODE_INCOMPLETE;
+    if (cursor->index == 0)
+        cursor->has_revisions = is_revision(key, element->key_bytes);
+    else if (!is_after_previous_key(cursor, key, element->key_bytes) || (cursor->has_revisions && !is_revision(key, element->key_bytes)))
+        return NODE_DAMAGED;
+    memcpy(cursor->key, key, prefix_bytes);
+    cursor->key_bytes = element->key_bytes;
+    cursor->at += element->key_bytes;
+    cursor->value_end = cursor->at + element->value_bytes;
+    cursor->is_in_value = true;
+    return NODE_SOUND;
+}
+
+static bool read_varint(const uint8_t *bytes, size_t available, size_t *at, uint64_t *out)
+{
+    *out = 0;
+    for (unsigned shift = 0; shift < 64 && *at < available; shift += 7) {
+        uint8_t byte = bytes[(*at)++];
+        *out |= (uint64_t)(byte & 0x7f) << shift;
+        if ((byte & 0x80) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* etcd decodes every mvccpb.KeyValue when it starts, and exits at the first that is malformed. Fields of later versions are skipped. */
+static enum bolt_progress read_key_value(struct bolt_cursor *cursor, const struct bolt_window *window)
+{
+    while (cursor->at < cursor->value_end) {
+        size_t available = (size_t)smaller(cursor->value_end - cursor->at, (uint64_t)2 * VARINT_BYTES_MAX), used = 0;
+        const uint8_t *bytes = peek(window, cursor->at, available);
+        uint64_t tag, value, field, wire;
+
+        if (bytes == NULL)
+            return NODE_INCOMPLETE;
+        if (!read_varint(bytes, available, &used, &tag) || !read_varint(bytes, available, &used, &value))
+            return NODE_DAMAGED;
+        field = tag >> 3;
+        wire = tag & 7;
+        if (field == 0 || (wire != WIRE_VARINT && wire != WIRE_BYTES) ||
+            (field <= FIELD_LEASE && (wire == WIRE_BYTES) != (field == FIELD_KEY || field == FIELD_VALUE)))
+            return NODE_DAMAGED;
+        cursor->at += used;
+        if (wire == WIRE_BYTES && value > cursor->value_end - cursor->at)
+            return NODE_DAMAGED;
+        cursor->at += wire == WIRE_BYTES ? value : 0;
+    }
+    return NODE_SOUND;
+}
+
+static void next_element(struct bolt_cursor *cursor)
+{
+    cursor->at = cursor->value_end;
+    cursor->is_in_value = false;
+    cursor->index++;
+}
+
+/* An inline bucket is a leaf without buckets, stored in its parent's value. All of it is in the window. */
+static bool is_sound_inline(const struct bolt_window *window, uint64_t at, uint64_t bytes)
+{
+    const uint8_t *header = window->bytes + (at - window->begin);
+    struct bolt_cursor cursor;
+
+    if (bytes < HEADER_BYTES || bolt_number(header + 8, 2) != PAGE_LEAF || layout_bytes(header, bytes) != bytes)
+        return false;
+    for (cursor = cursor_of(header, at); cursor.index < cursor.count; next_element(&cursor)) {
+        struct element element = element_at(cursor.elements, cursor.index, false);
+        if (element.is_bucket || read_key(&cursor, &element, window) != NODE_SOUND ||
+            (cursor.has_revisions && read_key_value(&cursor, window) != NODE_SOUND))
+            return false;
+    }
+    return true;
+}
+
+static enum bolt_progress refer_to(struct bolt_node *node, const struct bolt_meta *meta, uint64_t page, uint8_t mark)
+{
+    if (page < 2 || page >= meta->page_count)
+        return NODE_DAMAGED;
+    node->references[node->reference_count++] = bolt_reference(page, mark);
+    return NODE_SOUND;
+}
+
+static enum bolt_progress read_bucket(struct bolt_node *node, const struct bolt_meta *meta, const struct bolt_window *window)
+{
+    uint64_t at = node->cursor.at, bytes = node->cursor.value_end - at;
+    const uint8_t *bucket;
+
+    if (bytes < BUCKET_HEADER_BYTES || bytes > meta->page_bytes) /* bbolt inlines a quarter of a page at most */
+        return NODE_DAMAGED;
+    bucket = peek(window, at, bytes);
+    if (bucket == NULL)
+        return NODE_INCOMPLETE;
+    if (bolt_number(bucket, 8) != 0)
+        return refer_to(node, meta, bolt_number(bucket, 8), MARK_ANY_KEY);
+    return is_sound_inline(window, at + BUCKET_HEADER_BYTES, bytes - BUCKET_HEADER_BYTES) ? NODE_SOUND : NODE_DAMAGED;
+}
+
+enum bolt_progress bolt_node_advance(struct bolt_node *node, const struct bolt_meta *meta, const struct bolt_window *window)
+{
+    for (struct bolt_cursor *cursor = &node->cursor; cursor->index < cursor->count; next_element(cursor)) {
+        struct element element = element_at(cursor->elements, cursor->index, cursor->is_branch);
+        enum bolt_progress progress = cursor->is_in_value ? NODE_SOUND : read_key(cursor, &element, window);
+
+        if (progress != NODE_SOUND)
+            return progress;
+        if (cursor->index == 0)
+            node->mark = key_mark(cursor);
+        if (cursor->is_branch) /* bbolt finds a child's entry by the child's first key, so the two are always equal */
+            progress = refer_to(node, meta, element.child, key_mark(cursor));
+        else if (element.is_bucket)
+            progress = read_bucket(node, meta, window);
+        else if (cursor->has_revisions)
+            progress = read_key_value(cursor, window);
+        if (progress != NODE_SOUND)
+            return progress;
+    }
+    return NODE_SOUND;
+}
