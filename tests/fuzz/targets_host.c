@@ -7,6 +7,7 @@
 #include "targets.h"
 #include "usher/core/join/join_decision.h"
 #include "usher/core/join/permit.h"
+#include "usher/host/bolt_stream.h"
 #include "usher/host/net_clients.h"
 #include "usher/host/record_json.h"
 #include "usher/host/settings.h"
@@ -173,10 +174,31 @@ static void feed_s3(const char *bytes, size_t length)
         }
 }
 
+static enum data_health check_database(const char *bytes, size_t length, size_t piece_bytes)
+{
+    struct usher_error err = {0};
+    struct bolt_stream *stream = bolt_stream_new(&err);
+    enum data_health health;
+
+    fuzz_require(stream != NULL, "there is memory");
+    for (size_t at = 0; at < length; at += piece_bytes)
+        bolt_stream_add(stream, bytes + at, length - at < piece_bytes ? length - at : piece_bytes);
+    health = bolt_stream_end(stream, &err);
+    bolt_stream_free(stream);
+    fuzz_require((health == DATA_SOUND) == (err.text[0] == '\0'), "every verdict but sound has a message");
+    return health;
+}
+
+static void feed_database(const char *bytes, size_t length)
+{
+    fuzz_require(check_database(bytes, length, 333) == check_database(bytes, length, length), "the size of the pieces does not matter");
+}
+
 const struct fuzz_target fuzz_host[] = {
     {"clients", feed_clients, {"unit/proc-net"}, NULL},
     {"status for people", feed_status, {"fuzz/corpus/status"}, NULL},
     {"WAL header", feed_wal, {"unit/wal-headers"}, NULL},
+    {"database", feed_database, {"fuzz/corpus/bolt"}, NULL},
     {"set record", feed_record, {"fuzz/corpus/record"}, NULL},
     {"facts", feed_facts, {"fuzz/corpus/facts"}, NULL},
     {"permits", feed_permits, {"fuzz/corpus/permits"}, NULL},
