@@ -197,6 +197,7 @@ void publish_fill(const struct sidecar *sidecar, struct snapshot *out)
     if (sidecar->report.certificate_ends != NULL && sidecar->report.certificate_ends[0] != '\0')
         snapshot_add_warning(out, "%s", sidecar->report.certificate_ends);
     fill_schedule(sidecar, out);
+    out->archives = sidecar->report.archives;
     out->end = sidecar->report.end;
     if (sidecar->report.last_data != NULL)
         out->last_data = *sidecar->report.last_data;

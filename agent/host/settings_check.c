@@ -81,7 +81,10 @@ void settings_check(enum settings_command command, const struct settings *settin
 {
     bool is_init = command == SETTINGS_FOR_INIT || command == SETTINGS_FOR_PREFLIGHT;
 
-    if (command == SETTINGS_FOR_LEAVE || command == SETTINGS_FOR_STATUS || settings->reach_urls.count > 0)
+    if (settings->deletes_replaced && settings->delete_archive[0] != '\0')
+        settings_problem(problems, "--delete and --delete-replaced cannot be combined");
+    if (command == SETTINGS_FOR_ARCHIVES || command == SETTINGS_FOR_LEAVE || command == SETTINGS_FOR_STATUS ||
+        settings->reach_urls.count > 0)
         return;
     check_tls("", &settings->tls, problems);
     check_tls("remote-", &settings->remote_tls, problems);

@@ -25,6 +25,7 @@ enum {
     FOR_ORDER = 16,  /* to the whole cluster: handover ... */
     FOR_READER = 32, /* orders that change nothing: snapshot, verify */
     FOR_PREFLIGHT = 256,
+    FOR_ARCHIVES = 512,
     FOR_RETIRE = 64,
     FOR_MOVE = 128,
     FOR_SHRINK = 1024,
@@ -36,7 +37,7 @@ enum {
     FOR_SET = FOR_AGENT | FOR_RETIRE | FOR_MOVE | FOR_RESCUE, /* who has to know our own set */
     FOR_PLAN = FOR_AGENT | FOR_CLIENT,
     FOR_STORE = FOR_AGENT | FOR_SNAPSHOT, /* who writes or reads snapshots in S3 */
-    FOR_ALL = FOR_PLAN | FOR_ORDER | FOR_READER,
+    FOR_ALL = FOR_PLAN | FOR_ARCHIVES | FOR_ORDER | FOR_READER,
 };
 
 struct setting {
@@ -49,7 +50,7 @@ struct setting {
     const char *help;
 };
 
-enum { SETTING_COUNT = 75 };
+enum { SETTING_COUNT = 77 };
 extern const struct setting settings_table[SETTING_COUNT];
 
 /* "snapshot-to" of USHER is USHER_SNAPSHOT_TO. */

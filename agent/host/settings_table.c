@@ -66,6 +66,7 @@ DURATION_SETTING(set_orphan_after, orphan_after_ms)
 DURATION_SETTING(set_ghost_after, ghost_after_ms)
 DURATION_SETTING(set_timeout, timeout_ms)
 DURATION_SETTING(set_listen_for, listen_for_ms)
+TEXT_SETTING(set_delete_archive, delete_archive)
 NUMBER_SETTING(set_keep_archives, keep_archives, 1000)
 NUMBER_SETTING(set_min_voters, min_voters, 100)
 NUMBER_SETTING(set_snapshot_keep, snapshot_keep, 1000000)
@@ -84,6 +85,7 @@ WORD_SETTING(set_log_level, log_level, enum log_level, {"debug", LOG_LEVEL_DEBUG
 WORD_SETTING(set_render_config, render_config, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_with_init, with_init, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_output, output, enum status_output, {"table", STATUS_OUTPUT_TABLE}, {"json", STATUS_OUTPUT_JSON})
+WORD_SETTING(set_delete_replaced, deletes_replaced, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_dry_run, is_dry_run, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_other_side, other_side, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_from_volume, from_volume, bool, {"true", 1}, {"false", 0})
@@ -327,13 +329,13 @@ const struct setting settings_table[] = {
     {"name", {"ETCD_NAME"}, set_name, NULL, "NAME", FOR_AGENT, "this member's name, as etcd's --name (default: the host name)"},
     {"peer-url", {"ETCD_INITIAL_ADVERTISE_PEER_URLS"}, set_peer_url, NULL, "URLS", FOR_SET, "peer URLs that this member advertises"},
     {"client-url", {"ETCD_ADVERTISE_CLIENT_URLS"}, set_client_url, NULL, "URLS", FOR_ETCD, "client URLs that this member advertises"},
-    {"data-dir", {"ETCD_DATA_DIR"}, set_data_dir, "/var/lib/etcd", "DIR", FOR_AGENT | FOR_SNAPSHOT, "etcd's data directory"},
+    {"data-dir", {"ETCD_DATA_DIR"}, set_data_dir, "/var/lib/etcd", "DIR", FOR_AGENT | FOR_SNAPSHOT | FOR_ARCHIVES, "etcd's data directory"},
     {"wal-dir",
      {"ETCD_WAL_DIR"},
      set_wal_dir,
      NULL,
      "DIR",
-     FOR_AGENT | FOR_SNAPSHOT,
+     FOR_AGENT | FOR_SNAPSHOT | FOR_ARCHIVES,
      "etcd's WAL directory (default: inside the data directory)"},
     {"endpoints", {"ETCDCTL_ENDPOINTS"}, set_endpoints, NULL, "LIST", FOR_ETCD, "client URLs of live members; dns:NAME:PORT; srv:DOMAIN"},
     {"remote-endpoints", {NULL}, set_remote_endpoints, NULL, "LIST", FOR_ETCD, "as --endpoints, with other credentials (--remote-*)"},
@@ -358,7 +360,13 @@ const struct setting settings_table[] = {
     {"remote-tls-server-name", {NULL}, set_remote_server_name, NULL, "NAME", FOR_ETCD, "as --tls-server-name"},
     {"remote-user", {NULL}, set_remote_user, NULL, "NAME", FOR_ETCD, "as --user"},
     {"remote-password-file", {NULL}, set_remote_password_file, NULL, "FILE", FOR_ETCD, "as --password-file"},
-    {"plan-dir", {NULL}, set_plan_dir, "/run/etcd-usher", "DIR", FOR_PLAN, "start plan and control socket, shared with etcd's container"},
+    {"plan-dir",
+     {NULL},
+     set_plan_dir,
+     "/run/etcd-usher",
+     "DIR",
+     FOR_PLAN | FOR_ARCHIVES,
+     "start plan and control socket, shared with etcd"},
     {"bootstrap", {NULL}, set_bootstrap, "never", "HOW", FOR_AGENT, "never | record | once:NAME: who may create a cluster"},
     {"restore-from",
      {NULL},
@@ -414,7 +422,9 @@ const struct setting settings_table[] = {
      FOR_AGENT,
      "replace | refuse: what to do after this member's volume was lost (default: replace with a set record)"},
     {"unreadable-data", {NULL}, set_unreadable, "refuse", "POLICY", FOR_AGENT, "refuse | archive: what to do with a torn WAL"},
-    {"keep-archives", {NULL}, set_keep_archives, "1", "N", FOR_AGENT, "how many archives of old data stay (those with a WAL)"},
+    {"keep-archives", {NULL}, set_keep_archives, "1", "N", FOR_AGENT, "how many archives with a WAL stay, besides what restores replaced"},
+    {"delete-replaced", {NULL}, set_delete_replaced, "false", NULL, FOR_ARCHIVES, "delete the data that restores replaced"},
+    {"delete", {NULL}, set_delete_archive, NULL, "NAME", FOR_ARCHIVES, "delete this one archive, even if the member cannot start"},
     {"promote-samples", {NULL}, set_samples, "2", "N", FOR_AGENT, "how many times in a row a learner must be in sync before it votes"},
     {"promote-orphans", {NULL}, set_orphans, "own", "WHOSE", FOR_SIDECAR, "own | never: promote forgotten learners of this StatefulSet"},
     {"orphan-after", {NULL}, set_orphan_after, "30s", "DURATION", FOR_SIDECAR, "how long such a learner waits first"},
@@ -435,7 +445,7 @@ const struct setting settings_table[] = {
     {"min-voters", {NULL}, set_min_voters, "3", "N", FOR_SIDECAR, "--janitor-after leaves at least so many voters"},
     {"listen", {NULL}, set_listen, ":2383", "ADDR", FOR_AGENT | FOR_RETIRE | FOR_PREFLIGHT, "address of probes and metrics"},
     {"timeout", {NULL}, set_timeout, "0", "DURATION", FOR_ETCD, "how long the command may take (0: no limit)"},
-    {"dry-run", {NULL}, set_dry_run, "false", NULL, FOR_ORDER | FOR_IMPORT, "only show each step, and change nothing"},
+    {"dry-run", {NULL}, set_dry_run, "false", NULL, FOR_ORDER | FOR_IMPORT | FOR_ARCHIVES, "only show each step, and change nothing"},
     {"other-side",
      {NULL},
      set_other_side,
@@ -481,7 +491,7 @@ const struct setting settings_table[] = {
      set_output,
      NULL,
      "FORMAT",
-     FOR_STATUS | FOR_PREFLIGHT | FOR_SNAPSHOT,
+     FOR_STATUS | FOR_PREFLIGHT | FOR_SNAPSHOT | FOR_ARCHIVES,
      "table | json (default: table; for status without a terminal, json)"},
     {"snapshot-every",
      {NULL},

@@ -230,6 +230,15 @@ static void write_schedule(struct bounded_text *text, const struct snapshot_sche
     counter(text, "snapshot_failures_total", "Snapshots by the schedule that our own sidecar could not take.", schedule->failures);
 }
 
+static void write_archives(struct bounded_text *text, const struct archive_usage *usage)
+{
+    family(text, "archive_bytes", "gauge", "Disk space of archived data: replaced by a restore (deleted only on request), or other.");
+    if (!usage->is_known)
+        return;
+    labelled(text, "archive_bytes", "kind", "replaced", usage->replaced_bytes);
+    labelled(text, "archive_bytes", "kind", "other", usage->bytes - usage->replaced_bytes);
+}
+
 static void write_counters(struct bounded_text *text, const struct snapshot_counters *counters)
 {
     counter(text, "turns_total", "Turns of the loop.", counters->turns);
@@ -261,6 +270,7 @@ bool metrics_text_write(const struct snapshot *snapshot, const struct http_count
     write_clients(out_text, &snapshot->clients);
     write_certificates(out_text, snapshot->certificate_until_s);
     write_schedule(out_text, &snapshot->schedule);
+    write_archives(out_text, &snapshot->archives);
     write_counters(out_text, &snapshot->counters);
     counter(out_text, "http_requests_total", "HTTP requests answered.", http->requests);
     counter(out_text, "http_not_found_total", "HTTP requests for a path that does not exist.", http->not_found);

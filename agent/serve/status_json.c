@@ -308,6 +308,19 @@ static void put_last_data(struct document *document, json_t *root, const struct 
     put(document, told, "members", members);
 }
 
+static void put_archives(struct document *document, json_t *root, const struct archive_usage *usage)
+{
+    json_t *object = usage->is_known ? json_object() : json_null();
+
+    if (usage->is_known) {
+        put(document, object, "count", count_of(usage->count));
+        put(document, object, "bytes", count_of(usage->bytes));
+        put(document, object, "replaced_count", count_of(usage->replaced_count));
+        put(document, object, "replaced_bytes", count_of(usage->replaced_bytes));
+    }
+    put(document, root, "archives", object);
+}
+
 static void put_rest(struct document *document, json_t *root, const struct snapshot *snapshot)
 {
     json_t *leave = json_object();
@@ -367,6 +380,7 @@ json_t *status_json_new(const struct snapshot *snapshot, const char *version, in
     put_learners(&document, root, snapshot, now_ms);
     put_schedule(&document, root, &snapshot->schedule);
     put_last_data(&document, root, &snapshot->last_data);
+    put_archives(&document, root, &snapshot->archives);
     put_rest(&document, root, snapshot);
     if (document.is_whole)
         return root;

@@ -275,6 +275,21 @@ static void say_snapshots(const struct picture *picture, const json_t *status, c
     say_who_failed(picture, status, listener);
 }
 
+/* Other archives are deleted automatically, so they need no attention. */
+static void say_archives(const json_t *status, const struct listener *listener)
+{
+    const json_t *archives = json_object_get(status, "archives");
+    json_int_t count = value_count(archives, "replaced_count");
+    char text[TEXT_BYTES], size[CELL_BYTES];
+
+    if (count <= 0)
+        return;
+    picture_write_size(value_count(archives, "replaced_bytes"), size);
+    snprintf(text, sizeof text, "%s on this volume, from before %lld restore%s; `etcd-usher archives --delete-replaced` deletes it", size,
+             (long long)count, count == 1 ? "" : "s");
+    say(listener, "old data", TONE_PLAIN, text);
+}
+
 /* The learners of other pods: by their own sidecars' word, else by ours. */
 static void say_other_learners(const struct picture *picture, const json_t *status, const struct listener *listener)
 {
@@ -314,6 +329,7 @@ void picture_say(const struct picture *picture, const json_t *status, const stru
     say_pod(picture, status, next_is_said, listener);
     say_clients(status, listener);
     say_snapshots(picture, status, listener);
+    say_archives(status, listener);
     json_array_foreach(json_object_get(status, "warnings"), i, warning)
     {
         if (json_is_string(warning))

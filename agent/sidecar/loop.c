@@ -43,6 +43,7 @@ static const struct {
     {&duty_flags, AS_TIME_ALLOWS},        /* we have just joined: was our etcd started like the others? */
     {&duty_clusters, AS_TIME_ALLOWS},     /* outside Kubernetes: two clusters where one should be */
     {&duty_certificates, AS_TIME_ALLOWS}, /* one that ends soon */
+    {&duty_archives, AS_TIME_ALLOWS},     /* how much space does old data take? */
     {&duty_grace, AS_TIME_ALLOWS},        /* how long our pod's end may take: when it comes, the API may be away */
     {&duty_quota, AS_TIME_ALLOWS},        /* is our database nearly full? */
     {&duty_room,

@@ -14,6 +14,7 @@
 #include <cmocka.h>
 
 #include "scratch.h"
+#include "usher/host/archives.h"
 #include "usher/host/data_dir.h"
 #include "usher/host/wal_header.h"
 
@@ -202,6 +203,65 @@ static void the_newest_archives_with_a_wal_stay(void **state)
     assert_false(data_dir_thin_archives(scratch_path("%s/absent", data_dir), "", 1, &err));
 }
 
+static void data_that_a_restore_replaced_is_neither_thinned_nor_counted(void **state)
+{
+    const char *root = *state, *data_dir = scratch_path("%s/data", root), *wal_dir = scratch_path("%s/wal", root);
+    struct usher_error err = {0};
+
+    lay_archive(data_dir, "20260101T000000Z-removed-a", true);
+    lay_archive(data_dir, "20260102T000000Z-replaced-b", false);
+    scratch_write(scratch_path("%s/" USHER_ARCHIVE_PREFIX "20260102T000000Z-replaced-b/wal/0.wal", root), "wal", 3);
+    lay_archive(data_dir, "20260103T000000Z-replaced-unknown-2", false);
+    assert_true(data_dir_thin_archives(data_dir, wal_dir, 1, &err));
+    assert_int_equal(scratch_count(data_dir, USHER_ARCHIVE_PREFIX), 3);
+    assert_true(data_dir_thin_archives(data_dir, wal_dir, 0, &err));
+    assert_false(has_archive(data_dir, "20260101T000000Z-removed-a"));
+    assert_int_equal(scratch_count(data_dir, USHER_ARCHIVE_PREFIX), 2);
+    assert_true(has_archive(root, "20260102T000000Z-replaced-b"));
+}
+
+static void replaced_data_does_not_complete_an_unfinished_archive_of_another_kind(void **state)
+{
+    const char *data_dir = *state;
+    struct usher_error err = {0};
+    char path[4096];
+
+    scratch_mkdir(scratch_path("%s/" USHER_ARCHIVE_PREFIX "20260101T000000Z-damaged-a", data_dir));
+    lay_member(data_dir);
+    assert_true(data_dir_archive(data_dir, "", ARCHIVE_WHY_REPLACED, id, path, sizeof path, &err));
+    assert_true(data_dir_thin_archives(data_dir, "", 0, &err));
+    assert_true(scratch_exists(scratch_path("%s/member/snap/db", path)));
+}
+
+static void both_halves_of_an_archive_are_measured_and_deleted(void **state)
+{
+    const char *root = *state, *data_dir = scratch_path("%s/data", root), *wal_dir = scratch_path("%s/wal", root);
+    struct archive_list inside, both;
+    struct archive_usage usage;
+    struct usher_error err = {0};
+
+    lay_archive(data_dir, "20260101T000000Z-by-permit-a", true);
+    lay_archive(data_dir, "20260102T030405Z-replaced-b", false);
+    scratch_write(scratch_path("%s/" USHER_ARCHIVE_PREFIX "20260102T030405Z-replaced-b/wal/0.wal", root), "wal", 3);
+    assert_true(archive_list_read(data_dir, "", &inside, &err));
+    assert_true(archive_list_read(data_dir, wal_dir, &both, &err));
+    assert_int_equal(both.count, 2);
+    assert_string_equal(both.archives[0].time, "2026-01-02T03:04:05Z");
+    assert_string_equal(both.archives[0].why, "replaced");
+    assert_string_equal(both.archives[1].why, "by-permit");
+    assert_true(both.archives[0].bytes > inside.archives[0].bytes);
+    usage = archive_list_usage(&both);
+    assert_int_equal(usage.replaced_count, 1);
+    assert_int_equal(usage.replaced_bytes, both.archives[0].bytes);
+    assert_int_equal(usage.bytes, both.archives[0].bytes + both.archives[1].bytes);
+    assert_true(archive_delete(data_dir, wal_dir, &both.archives[0], &err));
+    assert_int_equal(scratch_count(root, USHER_ARCHIVE_PREFIX), 0);
+    assert_int_equal(scratch_count(data_dir, USHER_ARCHIVE_PREFIX), 1);
+    archive_list_done(&inside);
+    archive_list_done(&both);
+    assert_false(archive_list_read(scratch_path("%s/absent", root), "", &both, &err));
+}
+
 static void a_clock_that_was_set_back_ages_nothing(void **state)
 {
     const char *data_dir = *state;
@@ -269,6 +329,9 @@ int main(void)
         ROW(deleting_needs_that_no_wal_lies_there),
         ROW(the_newest_archives_with_a_wal_stay),
         ROW(a_clock_that_was_set_back_ages_nothing),
+        ROW(data_that_a_restore_replaced_is_neither_thinned_nor_counted),
+        ROW(replaced_data_does_not_complete_an_unfinished_archive_of_another_kind),
+        ROW(both_halves_of_an_archive_are_measured_and_deleted),
         ROW(thinning_keeps_the_halves_together),
         ROW(a_wrong_place_is_named),
     };

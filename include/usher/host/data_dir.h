@@ -23,7 +23,7 @@ USHER_MUST_CHECK bool data_dir_archive(const char *data_dir, const char *wal_dir
 /* J6: deletes the remains of our own aborted first start (no WAL may lie there: checked again, else refuses). Permit drop=: `even_with_wal`. */
 USHER_MUST_CHECK bool data_dir_delete_member(const char *data_dir, const char *wal_dir, bool even_with_wal, struct usher_error *err);
 /* Keeps the newest `keep` archives that hold a WAL, be it in their half in a separate WAL directory, which stays or goes with them; those
- * without a WAL go too, and do not count. */
+ * without a WAL go too, and do not count. Archives of data that a restore replaced (archives.h) are neither deleted nor counted. */
 USHER_MUST_CHECK bool data_dir_thin_archives(const char *data_dir, const char *wal_dir, unsigned keep, struct usher_error *err);
 
 /* Takes away what a founding from a snapshot left beside the data (core/join/trial_words.h), not to be called while the launcher restores (wal_etcd_holds_lock). Where a power cut came after a

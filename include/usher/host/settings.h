@@ -75,6 +75,8 @@ struct settings {
     bool other_side;    /* retire --other-side */
     bool drops_history; /* shrink --keep: all revisions but the last so many */
     uint64_t keep_revisions;
+    bool deletes_replaced;                            /* archives --delete-replaced */
+    char delete_archive[NAME_BYTES];                  /* archives --delete; "" = none */
     bool from_volume;                                 /* snapshot --from-volume */
     bool only_checks;                                 /* snapshot --check */
     char prefix[PATH_BYTES], dest_prefix[PATH_BYTES]; /* import-v2: keys below the one get the other in its place */
@@ -109,6 +111,7 @@ enum settings_command {
     SETTINGS_FOR_MOVE,
     SETTINGS_FOR_SNAPSHOT,
     SETTINGS_FOR_VERIFY,
+    SETTINGS_FOR_ARCHIVES,
     SETTINGS_FOR_RESCUE,
     SETTINGS_FOR_PREFLIGHT,
     SETTINGS_FOR_IMPORT_V2,

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "usher/compiler.h"
+#include "usher/core/cluster/archive_usage.h"
 #include "usher/core/cluster/last_data.h"
 #include "usher/core/cluster/member_list.h"
 #include "usher/core/cluster/pod_end.h"
@@ -151,6 +152,8 @@ struct snapshot {
 
     struct snapshot_schedule schedule;
     struct last_data last_data; /* of our volume, while there is no quorum */
+
+    struct archive_usage archives;
 
     int64_t certificate_until_s; /* when the first one ends; since 1970, 0 = not known */
     size_t warning_count;

@@ -2,6 +2,7 @@
 #ifndef USHER_SIDECAR_REPORT_H
 #define USHER_SIDECAR_REPORT_H
 
+#include "usher/core/cluster/archive_usage.h"
 #include "usher/core/cluster/last_data.h"
 #include "usher/core/cluster/pod_end.h"
 #include "usher/core/cluster/taken_snapshot.h"
@@ -32,6 +33,8 @@ struct report {
 
     /* -- clusters.c -- */
     bool may_found_again; /* --bootstrap=once: nothing but its volume keeps our member from a second founding */
+
+    struct archive_usage archives; /* archives.c */
 
     /* -- certificates.c -- */
     int64_t certificate_until_s;  /* when the first one ends, of those that were seen; since 1970, 0 = none was */

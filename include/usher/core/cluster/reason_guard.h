@@ -79,7 +79,8 @@
     X(131, STALE_REFUSED, "stale-refused", "J4", "our member was removed from the cluster and --stale-data=refuse",                        \
       "allow it to be moved aside, or set --stale-data=archive")                                                                           \
     X(132, NO_SPACE_TO_ARCHIVE, "no-space-to-archive", "J4",                                                                               \
-      "the old data cannot be moved aside: the volume has no room for new data beside it", "make room or grow the volume")                 \
+      "the old data cannot be moved aside: the volume has no room for new data beside it",                                                 \
+      "grow the volume, or free space on it: `etcd-usher archives` lists older data, and `etcd-usher archives --delete=NAME` deletes it")  \
     X(133, DROP_BY_PERMIT, "drop-by-permit", "J4", "a permit says to delete the old data, which there is no room to move aside",           \
       "nothing")                                                                                                                           \
     X(134, DATA_UNREADABLE, "data-unreadable", "J5", "the data cannot be read: it is neither started nor taken as lost",                   \

@@ -33,7 +33,7 @@
     X(154, LEARNER_BEFORE_US, "learner-before-us", "J10", "another member is a learner, and etcd takes one at a time",                     \
       "nothing, while that learner copies its data. If it never starts, it blocks all others: start its pod, or remove it by its ID")      \
     X(155, VOLUME_TOO_SMALL, "volume-too-small", "J10", "this volume has no room for the cluster's database",                              \
-      "grow the volume, or make room on it; others join meanwhile")                                                                        \
+      "grow the volume, or free space on it (`etcd-usher archives` lists old data); others join meanwhile")                                \
     X(156, OWN_URL_UNKNOWN, "own-url-unknown", "J10", "our own peer URL does not resolve, so no member is told of it",                     \
       "correct --peer-url (a typo in its domain?); on Kubernetes its headless Service needs publishNotReadyAddresses: true")               \
     X(157, NAME_UNKNOWN, "name-unknown", "J10", "a member's name does not resolve here, and our etcd could not join without it",           \

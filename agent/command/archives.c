@@ -1,0 +1,180 @@
+/* `etcd-usher archives`: lists the archives of old data on this volume, and deletes them on request. */
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "usher/command/commands.h"
+#include "usher/command/common.h"
+#include "usher/host/archives.h"
+#include "usher/host/foreign_text.h"
+#include "usher/host/text_parts.h"
+#include "usher/host/wal_header.h"
+#include "usher/serve/control.h"
+
+enum { STATUS_LIMIT_MS = 5000 };
+
+#define MB(bytes) ((double)(bytes) / 1e6)
+
+static bool has_text(const json_t *object, const char *key, const char *expected)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text != NULL && strcmp(text, expected) == 0;
+}
+
+/* The sidecar's readiness means: a voter, with a linearizable read just answered, in a cluster that no restore has replaced. */
+static bool check_status(const struct settings *settings, const json_t *status, struct usher_error *err)
+{
+    const char *sentence = json_string_value(json_object_get(status, "ready_sentence"));
+    char member[ID_TEXT_BYTES];
+    struct wal_facts wal;
+
+    if (!has_text(status, "ready_reason", reason_name(REASON_READY)))
+        return usher_error_set(err, "%s", sentence != NULL ? sentence : "the sidecar's status cannot be read");
+    wal_header_read(settings->data_dir, settings->wal_dir, &wal, NULL);
+    id_to_hex(wal.member.value, member);
+    return (wal.state == WAL_IDS && has_text(status, "member_id", member)) ||
+           usher_error_set(err, "the sidecar at %s does not serve the member in %s", settings->plan_dir, settings->data_dir);
+}
+
+static bool is_serving_voter(const struct settings *settings, struct usher_error *err)
+{
+    struct control_verdict verdict = {.exit = USHER_EXIT_FAILED};
+    struct bounded_text text;
+    bool is_serving;
+
+    bounded_text_init(&text, CONTROL_ANSWER_BYTES);
+    is_serving = control_ask(settings->plan_dir, CONTROL_STATUS, deadline_in_ms(STATUS_LIMIT_MS), NULL, NULL, &verdict, &text, err);
+    if (is_serving) {
+        json_t *status = json_loads(bounded_text_c(&text), 0, NULL);
+        is_serving = check_status(settings, status, err);
+        json_decref(status);
+    }
+    bounded_text_done(&text);
+    return is_serving;
+}
+
+static bool is_deleting(const struct settings *settings) { return settings->deletes_replaced || settings->delete_archive[0] != '\0'; }
+
+/* Reduces the list to the archives that the flags select. */
+static void select_archives(const struct settings *settings, struct archive_list *list)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < list->count; i++) {
+        const char *name = list->archives[i].name;
+        if (strcmp(name, settings->delete_archive) == 0 || (settings->deletes_replaced && archive_is_replaced(name)))
+            list->archives[count++] = list->archives[i];
+    }
+    list->count = count;
+}
+
+/* Afterwards the list holds the archives that were deleted, or that a dry run would delete. `err` has the details of a refusal or failure. */
+static enum reason delete_archives(const struct settings *settings, struct archive_list *list, struct usher_error *err)
+{
+    select_archives(settings, list);
+    if (list->count == 0 && !settings->deletes_replaced) {
+        usher_error_set(err, "%s in %s", settings->delete_archive, settings->data_dir);
+        return REASON_ARCHIVE_NOT_FOUND;
+    }
+    if (list->count > 0 && settings->deletes_replaced && !is_serving_voter(settings, err)) {
+        list->count = 0;
+        return REASON_ARCHIVES_STILL_NEEDED;
+    }
+    if (settings->is_dry_run)
+        return REASON_ARCHIVES_LISTED;
+    for (size_t i = 0; i < list->count; i++) {
+        if (!archive_delete(settings->data_dir, settings->wal_dir, &list->archives[i], err)) {
+            list->count = i;
+            return REASON_ARCHIVES_FAILED;
+        }
+    }
+    return REASON_ARCHIVES_DELETED;
+}
+
+static bool print_json(const struct settings *settings, const struct archive_list *list, enum reason reason, const char *message)
+{
+    struct archive_usage usage = archive_list_usage(list);
+    json_t *rows = json_array(), *root;
+    bool is_complete = true;
+
+    for (size_t i = 0; i < list->count; i++) {
+        const struct archive *archive = &list->archives[i];
+        json_t *row =
+            json_pack("{s:o, s:s?, s:o, s:I}", "name", foreign_text(archive->name), "time", archive->time[0] != '\0' ? archive->time : NULL,
+                      "why", archive->why[0] != '\0' ? foreign_text(archive->why) : json_null(), "bytes", (json_int_t)archive->bytes);
+        is_complete &= json_array_append_new(rows, row) == 0;
+    }
+    root = json_pack("{s:s, s:o, s:b, s:o, s:I, s:I}", "reason", reason_name(reason), "message", foreign_text(message), "dry_run",
+                     settings->is_dry_run, "archives", rows, "bytes", (json_int_t)usage.bytes, "replaced_bytes",
+                     (json_int_t)usage.replaced_bytes);
+    is_complete = is_complete && root != NULL && json_dumpf(root, stdout, JSON_COMPACT) == 0 && putchar('\n') != EOF;
+    json_decref(root);
+    return is_complete;
+}
+
+static void print_rows(const struct archive_list *list)
+{
+    if (list->count > 0)
+        printf("%-20s  %-10s  %11s  %s\n", "TIME", "WHY", "SIZE", "NAME");
+    for (size_t i = 0; i < list->count; i++) {
+        const struct archive *archive = &list->archives[i];
+        printf("%-20s  %-10s  %8.1f MB  %s\n", archive->time[0] != '\0' ? archive->time : "-", archive->why[0] != '\0' ? archive->why : "-",
+               MB(archive->bytes), archive->name);
+    }
+}
+
+static void summarize(const struct settings *settings, const struct archive_list *list, char *out, size_t out_bytes)
+{
+    struct archive_usage usage = archive_list_usage(list);
+    const char *plural = list->count == 1 ? "" : "s";
+
+    if (is_deleting(settings))
+        snprintf(out, out_bytes, "%s %zu archive%s (%.1f MB)", settings->is_dry_run ? "dry run: would delete" : "deleted", list->count,
+                 plural, MB(usage.bytes));
+    else if (usage.replaced_count > 0)
+        snprintf(out, out_bytes, "%zu archive%s (%.1f MB); `etcd-usher archives --delete-replaced` frees %.1f MB", list->count, plural,
+                 MB(usage.bytes), MB(usage.replaced_bytes));
+    else
+        snprintf(out, out_bytes, "%zu archive%s (%.1f MB)", list->count, plural, MB(usage.bytes));
+}
+
+static enum usher_exit run(const struct settings *settings)
+{
+    struct archive_list list = {0};
+    struct usher_error err = {0};
+    enum reason reason = REASON_ARCHIVES_FAILED;
+    enum usher_exit result;
+    char message[sizeof err.text + 512];
+
+    if (archive_list_read(settings->data_dir, settings->wal_dir, &list, &err))
+        reason = is_deleting(settings) ? delete_archives(settings, &list, &err) : REASON_ARCHIVES_LISTED;
+    if (reason == REASON_ARCHIVES_LISTED || reason == REASON_ARCHIVES_DELETED) {
+        result = USHER_EXIT_DONE;
+        summarize(settings, &list, message, sizeof message);
+    } else {
+        result = reason == REASON_ARCHIVES_FAILED ? USHER_EXIT_FAILED : USHER_EXIT_REFUSED;
+        snprintf(message, sizeof message, "%s" TEXT_SEEN "%s" TEXT_NEXT "%s", reason_sentence(reason), err.text, reason_remedy(reason));
+        text_parts_print(stderr, "etcd-usher archives: ", message, "");
+    }
+    if (settings->output != STATUS_OUTPUT_JSON) {
+        print_rows(&list);
+        if (result == USHER_EXIT_DONE)
+            puts(message);
+    } else if (!print_json(settings, &list, reason, message)) {
+        result = USHER_EXIT_FAILED;
+    }
+    archive_list_done(&list);
+    return result;
+}
+
+enum usher_exit command_archives(int argc, char *argv[])
+{
+    struct settings *settings = calloc(1, sizeof *settings);
+    enum usher_exit result = USHER_EXIT_FAILED;
+
+    if (settings != NULL && command_settings(SETTINGS_FOR_ARCHIVES, "archives", argc, argv, settings, &result))
+        result = run(settings);
+    free(settings);
+    return result;
+}

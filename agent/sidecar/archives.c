@@ -1,0 +1,48 @@
+/* Measures the archives of old data for status and metrics. Creating or deleting one changes the data directory's modification time, so the
+ * archives are walked only then, and at a long interval in case files inside them were deleted by hand. */
+#include <sys/stat.h>
+
+#include "usher/host/archives.h"
+#include "usher/host/log.h"
+#include "usher/sidecar/duty.h"
+
+enum { MEASURE_EVERY_MS = 10 * 60 * 1000 };
+
+struct memory {
+    struct timespec modified; /* of the data directory, at the last measurement */
+    int64_t measure_at_ms;
+    struct archive_usage usage;
+};
+
+static void take_turn(void *own, const struct turn *turn)
+{
+    struct memory *memory = own;
+    const struct settings *settings = turn->usher->settings;
+    int64_t now_ms = turn->usher->world->now_ms(turn->usher->world->self);
+    struct usher_error err = {0};
+    struct archive_list list;
+    struct stat directory;
+
+    if (stat(settings->data_dir, &directory) != 0) {
+        *memory = (struct memory){0};
+        return;
+    }
+    if (now_ms < memory->measure_at_ms && directory.st_mtim.tv_sec == memory->modified.tv_sec &&
+        directory.st_mtim.tv_nsec == memory->modified.tv_nsec)
+        return;
+    *memory = (struct memory){.modified = directory.st_mtim, .measure_at_ms = now_ms + MEASURE_EVERY_MS};
+    if (!archive_list_read(settings->data_dir, settings->wal_dir, &list, &err)) {
+        log_warn("the size of the archives is unknown: %s", err.text);
+        return;
+    }
+    memory->usage = archive_list_usage(&list);
+    archive_list_done(&list);
+}
+
+static void report(const void *own, struct report *out)
+{
+    const struct memory *memory = own;
+    out->archives = memory->usage;
+}
+
+const struct duty duty_archives = {take_turn, report, sizeof(struct memory)};

@@ -1,0 +1,17 @@
+/* 650 to 669: archives of old data, alarms, and other conditions that the sidecar reports. Columns as in reason.h. */
+#ifndef USHER_CORE_REASON_REPORT_H
+#define USHER_CORE_REASON_REPORT_H
+
+#define USHER_REASONS_REPORT(X)                                                                                                            \
+    X(650, ARCHIVES_LISTED, "archives-listed", "I5", "the archives were listed, and none was deleted", "nothing")                          \
+    X(651, ARCHIVES_DELETED, "archives-deleted", "I5", "the selected archives were deleted", "nothing")                                    \
+    X(652, ARCHIVES_STILL_NEEDED, "archives-still-needed", "I5",                                                                           \
+      "nothing was deleted: this member is not a ready voter of a cluster with a quorum",                                                  \
+      "wait until the member is ready: the archives may hold the only copy of the data. If a full volume keeps it from starting, grow "    \
+      "the volume, or delete one archive with `etcd-usher archives --delete=NAME`")                                                        \
+    X(653, ARCHIVE_NOT_FOUND, "archive-not-found", "I5", "nothing was deleted: there is no archive of that name",                          \
+      "use a name that `etcd-usher archives` lists")                                                                                       \
+    X(654, ARCHIVES_FAILED, "archives-failed", "I5", "the archives could not be read or deleted",                                          \
+      "check --data-dir, --wal-dir and their permissions, and run the command again")
+
+#endif

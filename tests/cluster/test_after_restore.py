@@ -1,0 +1,72 @@
+"""What the sidecar keeps and reports after a restore."""
+import json
+import os
+import subprocess
+
+import pytest
+from bed.bed import USHER, etcd_binary
+from bed.process import wait_until
+from test_restore import archives_of, put, snapshot_of
+
+
+def status_of(pod):
+    return json.loads(pod.probe("/status")[1])
+
+
+def metric(pod, name):
+    samples = dict(line.rsplit(" ", 1) for line in pod.probe("/metrics")[1].splitlines() if not line.startswith("#"))
+    return float(samples[f"etcd_usher_{name}"])
+
+
+def usher(pod, *words):
+    return subprocess.run([USHER, *words, f"--plan-dir={pod.plan}"], env={"PATH": os.environ["PATH"], "USHER_DATA_DIR": str(pod.data)},
+                          capture_output=True, text=True, timeout=60)
+
+
+def archives(pod, *flags):
+    """The exit code, the reason, and the names of the archives."""
+    done = usher(pod, "archives", "--output=json", *flags)
+    result = json.loads(done.stdout)
+    return done.returncode, result["reason"], [archive["name"] for archive in result["archives"]]
+
+
+def prepare_restore(pod, file):
+    """Stops the pod. Its next start bootstraps a new cluster from the snapshot."""
+    etcd_binary(pod.version, "etcdutl")
+    pod.kill()
+    pod.flags["restore-from"] = f"file:{file}"
+    record = pod.bed.record(pod.set_name)
+    pod.bed.record_path(pod.set_name).write_text(json.dumps({**record, "permit": f"restore={record['cluster-id']}"}))
+
+
+@pytest.mark.one_version
+def test_replaced_data_is_deleted_only_on_request(bed):
+    pod, = bed.grow(bed.set(1, keep_archives="0"))
+    file = snapshot_of(pod)
+    put(pod, "in-no-snapshot")
+    for _ in range(3):
+        prepare_restore(pod, file)
+        pod.start_and_wait()
+    wait_until(lambda: (status_of(pod)["archives"] or {}).get("replaced_count") == 3, lambda: status_of(pod)["archives"])
+    paths = sorted(archives_of(pod), reverse=True)
+    names = [path.name for path in paths]
+    assert any(b"in-no-snapshot" in wal.read_bytes() for wal in paths[-1].glob("member/wal/*.wal"))
+    size = sum(path.stat().st_blocks * 512 for archive in paths for path in archive.rglob("*") if path.is_file())
+    assert status_of(pod)["archives"]["replaced_bytes"] == metric(pod, 'archive_bytes{kind="replaced"}') == size
+    assert "from before 3 restores" in usher(pod, "status", "--output=table").stdout
+    assert all(name in usher(pod, "archives").stdout for name in names)
+    assert archives(pod, "--delete-replaced", "--dry-run") == (0, "archives-listed", names)
+
+    pod.etcd.kill()
+    wait_until(lambda: pod.probe()[0] == 503, "the member is not ready")
+    assert archives(pod, "--delete-replaced") == (3, "archives-still-needed", [])
+    pod.kill()
+    assert archives(pod, "--delete-replaced") == (3, "archives-still-needed", [])
+    assert archives(pod, "--delete=member") == (3, "archive-not-found", [])
+    assert archives(pod, f"--delete={names[0]}") == (0, "archives-deleted", names[:1])
+    assert archives(pod) == (0, "archives-listed", names[1:])
+
+    pod.start_and_wait()
+    assert archives(pod, "--delete-replaced") == (0, "archives-deleted", names[1:])
+    assert not archives_of(pod)
+    wait_until(lambda: metric(pod, 'archive_bytes{kind="replaced"}') == 0, "the metric follows")
