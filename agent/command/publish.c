@@ -28,7 +28,9 @@ static enum reason held_for(const struct sidecar *sidecar)
         return REASON_ARCHIVE_REPLACED;
     if (sidecar->report.urls_lead_nowhere != REASON_UNKNOWN)
         return sidecar->report.urls_lead_nowhere;
-    return sidecar->report.is_reached ? REASON_UNKNOWN : sidecar->turn.access;
+    if (sidecar->report.may_have_inherited_alarms && sidecar->turn.access == REASON_UNKNOWN)
+        return REASON_ALARMS_INHERITED;
+    return sidecar->report.is_reached && !sidecar->report.may_have_inherited_alarms ? REASON_UNKNOWN : sidecar->turn.access;
 }
 
 /* Said of this machine before anything is said of the others: a person who sits here looks at etcd's own log first. */
@@ -117,17 +119,22 @@ static void fill_schedule(const struct sidecar *sidecar, struct snapshot *out)
         snapshot_add_warning(out, "%s" TEXT_NEXT "%s", reason_sentence(REASON_SCHEDULE_LATE), reason_remedy(REASON_SCHEDULE_LATE));
 }
 
-/* The worst of them: one sentence about room is enough. */
-static void fill_room(const struct sidecar *sidecar, struct snapshot *out)
+/* False if `text` is NULL or empty. */
+static bool add_warning(struct snapshot *out, const char *text)
 {
-    const char *is_full = sidecar->report.database_is_full, *is_near = sidecar->report.quota_is_near;
+    if (text == NULL || text[0] == '\0')
+        return false;
+    snapshot_add_warning(out, "%s", text);
+    return true;
+}
 
-    if (is_full != NULL && is_full[0] != '\0')
-        snapshot_add_warning(out, "%s", is_full);
-    else if (publish_has_no_space(out))
-        snapshot_add_warning(out, "alarm NOSPACE: etcd takes no writes" TEXT_NEXT "%s; then `etcdctl alarm disarm`", ROOM_BY_HAND);
-    else if (is_near != NULL && is_near[0] != '\0')
-        snapshot_add_warning(out, "%s", is_near);
+/* Of the warnings about space, the most specific one is enough. */
+static void fill_alarms(const struct report *report, struct snapshot *out)
+{
+    out->alarms = report->alarms;
+    (void)add_warning(out, report->corrupt_alarm);
+    if (!add_warning(out, report->database_is_full) && !add_warning(out, report->no_space_alarm))
+        (void)add_warning(out, report->quota_is_near);
 }
 
 static void fill_counters(const struct usher_counters *from, struct snapshot_counters *out)
@@ -185,12 +192,7 @@ void publish_fill(const struct sidecar *sidecar, struct snapshot *out)
     out->is_leaving = sidecar->turn.leaving_since_ms >= 0;
     if (out->is_leaving)
         snprintf(out->leave_text, sizeof out->leave_text, "%s", reason_sentence(sidecar->report.leave));
-    if (sidecar->turn.is_corrupt) {
-        char hex[ID_TEXT_BYTES];
-        id_to_hex(sidecar->turn.corrupt_member.value, hex);
-        snapshot_add_warning(out, "alarm CORRUPT about member %s" TEXT_NEXT "%s", hex, reason_remedy(REASON_UNREADY_CORRUPT));
-    }
-    fill_room(sidecar, out);
+    fill_alarms(&sidecar->report, out);
     if (sidecar->turn.access != REASON_UNKNOWN)
         snapshot_add_warning(out, "%s. Next: %s", reason_sentence(sidecar->turn.access), reason_remedy(sidecar->turn.access));
     out->certificate_until_s = sidecar->report.certificate_until_s;

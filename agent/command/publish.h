@@ -13,7 +13,6 @@ void publish_note_status(struct snapshot *out, const char *address, const struct
 
 /* -- publish_members.c, for publish_fill -- */
 void publish_members(const struct sidecar *sidecar, const struct snapshot_member *before, size_t before_count, struct snapshot *out);
-bool publish_has_no_space(const struct snapshot *snapshot);
 void publish_ports(const struct settings *settings, struct snapshot *out);
 
 #endif

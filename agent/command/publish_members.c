@@ -88,19 +88,6 @@ static void take_answer(const struct sidecar *sidecar, struct snapshot_member *r
     }
 }
 
-/* etcd tells of the alarms about all members. */
-static void take_alarms(const struct sidecar *sidecar, struct snapshot_member *row)
-{
-    const struct cluster_view *view = &sidecar->usher.view;
-
-    row->is_corrupt = sidecar->turn.is_corrupt && member_id_equals(row->id, sidecar->turn.corrupt_member);
-    if (!sidecar->turn.own.answered || view->endpoint_count == 0)
-        return;
-    row->has_no_space = false;
-    for (size_t i = 0; i < view->endpoints[0].no_space.count; i++)
-        row->has_no_space |= member_id_equals(row->id, view->endpoints[0].no_space.members[i]);
-}
-
 void publish_members(const struct sidecar *sidecar, const struct snapshot_member *before, size_t before_count, struct snapshot *out)
 {
     const struct usher *usher = &sidecar->usher;
@@ -114,16 +101,9 @@ void publish_members(const struct sidecar *sidecar, const struct snapshot_member
         if (slot != NULL)
             memcpy(row->slot, slot->name, sizeof row->slot);
         take_answer(sidecar, row, now_ms);
-        take_alarms(sidecar, row);
+        row->is_corrupt = alarm_list_has(&sidecar->report.alarms, ALARM_CORRUPT, row->id);
+        row->has_no_space = alarm_list_has(&sidecar->report.alarms, ALARM_NO_SPACE, row->id);
     }
-}
-
-bool publish_has_no_space(const struct snapshot *snapshot)
-{
-    for (size_t i = 0; i < snapshot->member_count; i++)
-        if (snapshot->members[i].has_no_space)
-            return true;
-    return false;
 }
 
 void publish_note_status(struct snapshot *out, const char *address, const struct etcd_status *status_or_null, int64_t now_ms)

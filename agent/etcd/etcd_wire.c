@@ -182,7 +182,13 @@ bool etcd_wire_is_proxys_list(const char *text, size_t bytes)
     return is_proxys;
 }
 
-/* Of a status: each alarm that stands is a text, "memberID:1234 alarm:CORRUPT", with more blanks in some versions. Beside them stands "no leader". */
+static void add_alarm(struct alarm_members *alarms, struct member_id member)
+{
+    if (alarms->count < ALARMS_MAX)
+        alarms->members[alarms->count++] = member;
+}
+
+/* A status lists each active alarm among its errors, as "memberID:1234 alarm:CORRUPT", with more blanks in some versions. An ID of 0 is omitted. */
 static void read_alarms(const json_t *root, struct etcd_status *out)
 {
     const json_t *value;
@@ -191,15 +197,17 @@ static void read_alarms(const json_t *root, struct etcd_status *out)
     json_array_foreach(json_object_get(root, "errors"), i, value)
     {
         const char *text = json_string_value(value), *about = text != NULL ? strstr(text, "memberID:") : NULL;
+        struct member_id member = {about != NULL ? strtoull(about + strlen("memberID:"), NULL, 10) : 0};
         if (text == NULL)
             continue;
-        if (about != NULL && strstr(text, "alarm:NOSPACE") != NULL && out->no_space.count < ALARMS_MAX)
-            out->no_space.members[out->no_space.count++].value = strtoull(about + strlen("memberID:"), NULL, 10);
+        if (strstr(text, "alarm:NOSPACE") != NULL)
+            add_alarm(&out->no_space, member);
         if (strstr(text, "alarm:CORRUPT") == NULL)
             continue;
+        add_alarm(&out->corrupt, member);
         out->is_corrupt = true;
-        if (about != NULL && out->corrupt_member.value == 0)
-            out->corrupt_member.value = strtoull(about + strlen("memberID:"), NULL, 10);
+        if (out->corrupt_member.value == 0)
+            out->corrupt_member = member;
     }
 }
 

@@ -176,6 +176,7 @@ void look_note_status(struct endpoint_view *endpoint, const struct etcd_status *
     endpoint->db_size_bytes = status->db_size_bytes;
     endpoint->db_in_use_bytes = status->db_in_use_bytes;
     endpoint->no_space = status->no_space;
+    endpoint->corrupt = status->corrupt;
     endpoint->is_corrupt = status->is_corrupt;
     endpoint->corrupt_member = status->corrupt_member;
     memcpy(endpoint->version, status->version, sizeof endpoint->version);

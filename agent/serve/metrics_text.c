@@ -230,6 +230,15 @@ static void write_schedule(struct bounded_text *text, const struct snapshot_sche
     counter(text, "snapshot_failures_total", "Snapshots by the schedule that our own sidecar could not take.", schedule->failures);
 }
 
+static void write_alarms(struct bounded_text *text, const struct alarm_list *list)
+{
+    family(text, "alarms", "gauge", "Active etcd alarms by type, including those of members that have left.");
+    if (!list->is_known)
+        return;
+    labelled(text, "alarms", "type", alarm_type_name(ALARM_NO_SPACE), alarm_list_count(list, ALARM_NO_SPACE));
+    labelled(text, "alarms", "type", alarm_type_name(ALARM_CORRUPT), alarm_list_count(list, ALARM_CORRUPT));
+}
+
 static void write_archives(struct bounded_text *text, const struct archive_usage *usage)
 {
     family(text, "archive_bytes", "gauge", "Disk space of archived data: replaced by a restore (deleted only on request), or other.");
@@ -270,6 +279,7 @@ bool metrics_text_write(const struct snapshot *snapshot, const struct http_count
     write_clients(out_text, &snapshot->clients);
     write_certificates(out_text, snapshot->certificate_until_s);
     write_schedule(out_text, &snapshot->schedule);
+    write_alarms(out_text, &snapshot->alarms);
     write_archives(out_text, &snapshot->archives);
     write_counters(out_text, &snapshot->counters);
     counter(out_text, "http_requests_total", "HTTP requests answered.", http->requests);

@@ -308,6 +308,19 @@ static void put_last_data(struct document *document, json_t *root, const struct 
     put(document, told, "members", members);
 }
 
+static void put_alarms(struct document *document, json_t *root, const struct alarm_list *list)
+{
+    json_t *alarms = list->is_known ? json_array() : json_null();
+
+    for (size_t i = 0; list->is_known && i < list->count; i++) {
+        json_t *alarm = json_object();
+        put(document, alarm, "type", json_string(alarm_type_name(list->alarms[i].type)));
+        put(document, alarm, "member_id", id_or_null(list->alarms[i].member.value));
+        append(document, alarms, alarm);
+    }
+    put(document, root, "alarms", alarms);
+}
+
 static void put_archives(struct document *document, json_t *root, const struct archive_usage *usage)
 {
     json_t *object = usage->is_known ? json_object() : json_null();
@@ -380,6 +393,7 @@ json_t *status_json_new(const struct snapshot *snapshot, const char *version, in
     put_learners(&document, root, snapshot, now_ms);
     put_schedule(&document, root, &snapshot->schedule);
     put_last_data(&document, root, &snapshot->last_data);
+    put_alarms(&document, root, &snapshot->alarms);
     put_archives(&document, root, &snapshot->archives);
     put_rest(&document, root, snapshot);
     if (document.is_whole)

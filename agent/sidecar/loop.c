@@ -29,6 +29,7 @@ static const struct {
     enum when when;
 } duties[] = {
     {&duty_join, EACH_TURN},              /* etcd is down: may it start, join, found a cluster? */
+    {&duty_inherited_alarms, EACH_TURN},  /* from the snapshot; must run before duty_keep confirms the bootstrap */
     {&duty_keep, EACH_TURN},              /* the plan, the notes, the set record; and what follows when our member was removed */
     {&duty_snapshot, EACH_TURN},          /* by the schedule: is one due, and is it our turn? */
     {&duty_promote, UNLESS_ASKED},        /* our learner becomes a voter, and our voter ready */
@@ -45,6 +46,7 @@ static const struct {
     {&duty_certificates, AS_TIME_ALLOWS}, /* one that ends soon */
     {&duty_archives, AS_TIME_ALLOWS},     /* how much space does old data take? */
     {&duty_grace, AS_TIME_ALLOWS},        /* how long our pod's end may take: when it comes, the API may be away */
+    {&duty_alarms, AS_TIME_ALLOWS},       /* which alarms are active, and what clears them? */
     {&duty_quota, AS_TIME_ALLOWS},        /* is our database nearly full? */
     {&duty_room,
      AS_TIME_ALLOWS}, /* at the hour for it: are files of the databases half empty? And at once: can a full one be made small? */

@@ -92,13 +92,14 @@ static void tell(struct no_space_memory *memory, const struct turn *turn, enum r
 static void disarm(struct no_space_memory *memory, const struct turn *turn, int64_t now_ms)
 {
     const struct usher *usher = turn->usher;
-    const struct no_space_alarms *alarms = no_space_alarms(&usher->view);
+    const struct alarm_members *alarms = no_space_alarms(&usher->view);
     struct etcd_answer answer = {.outcome = CALL_NOT_SENT};
     char text[SEEN_BYTES + 256];
     int64_t largest_bytes = 0;
 
     for (size_t i = 0; i < alarms->count && (i == 0 || answer.outcome == CALL_OK); i++)
-        usher->world->disarm(usher->world->self, usher->settings->local_endpoint, alarms->members[i], deadline_in_ms(WRITE_MS), &answer);
+        usher->world->disarm(usher->world->self, usher->settings->local_endpoint, (struct alarm){ALARM_NO_SPACE, alarms->members[i]},
+                             deadline_in_ms(WRITE_MS), &answer);
     if (answer.outcome != CALL_OK) {
         memory->again_at_ms = now_ms + REFUSED_AGAIN_MS;
         log_warn("the alarm NOSPACE could not be taken off: %s", answer.message);

@@ -35,6 +35,8 @@ static void take_turn(void *own, const struct turn *turn)
     int64_t now_ms = usher->world->now_ms(usher->world->self);
     bool was_near = memory->text[0] != '\0';
 
+    if (!turn->own.answered)
+        memory->ask_at_ms = 0; /* etcd may come back with another quota */
     if (!turn->own.answered || usher->world->ask_flags == NULL)
         return;
     /* Before it is said, too: etcd may have been started with a larger one meanwhile. */

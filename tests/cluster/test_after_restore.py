@@ -4,9 +4,12 @@ import os
 import subprocess
 
 import pytest
+from bed import call
+from bed import client as plain
 from bed.bed import USHER, etcd_binary
 from bed.process import wait_until
-from test_restore import archives_of, put, snapshot_of
+from test_restore import archives_of, left_over, put, snapshot_of
+from test_tls_and_auth import enable_auth, login, secret  # noqa: F401
 
 
 def status_of(pod):
@@ -70,3 +73,36 @@ def test_replaced_data_is_deleted_only_on_request(bed):
     assert archives(pod, "--delete-replaced") == (0, "archives-deleted", names[1:])
     assert not archives_of(pod)
     wait_until(lambda: metric(pod, 'archive_bytes{kind="replaced"}') == 0, "the metric follows")
+
+
+def raise_alarm(pod, kind, member_id):
+    call(pod.client, "/v3/maintenance/alarm", {"action": "ACTIVATE", "memberID": str(member_id), "alarm": kind})
+
+
+def warnings_of(pod):
+    return " ".join(status_of(pod)["warnings"])
+
+
+def test_inherited_alarms_are_cleared_and_later_ones_reported(bed, secret):  # noqa: F811
+    pod, = bed.grow(bed.set(1, user="root", password_file=secret))
+    enable_auth(pod)
+    for kind, member_id in (("NOSPACE", pod.member_id), ("NOSPACE", 0), ("CORRUPT", pod.member_id), ("CORRUPT", 0)):
+        raise_alarm(pod, kind, member_id)
+    wait_until(lambda: len(status_of(pod)["alarms"]) == 4, lambda: status_of(pod)["alarms"])
+    file = bed.folder / "alarms.db"
+    subprocess.run(["etcdctl", f"--endpoints={pod.client}", "snapshot", "save", file], check=True, capture_output=True, timeout=60)
+    prepare_restore(pod, file)
+    pod.start_and_wait()
+    plain.HEADERS.clear()
+    login(pod)
+    put(pod, "accepted")
+    wait_until(lambda: status_of(pod)["alarms"] == [] and not left_over(pod), lambda: (status_of(pod)["alarms"], left_over(pod)))
+
+    raise_alarm(pod, "NOSPACE", 0xdead)
+    pod.sidecar.kill()
+    pod.start_sidecar()
+    pod.wait_ready()
+    wait_until(lambda: "although the database is below its quota" in warnings_of(pod), lambda: warnings_of(pod))
+    assert "dead (no longer in the cluster)" in warnings_of(pod) and "etcdctl alarm disarm" in warnings_of(pod)
+    assert status_of(pod)["alarms"] == [{"type": "NOSPACE", "member_id": "dead"}]
+    assert metric(pod, 'alarms{type="NOSPACE"}') == 1 and metric(pod, 'alarms{type="CORRUPT"}') == 0

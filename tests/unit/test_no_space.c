@@ -41,11 +41,12 @@ static void ask_flags(void *self, const char *const *addresses, size_t count, st
     }
 }
 
-static void disarm(void *self, const char *address, struct member_id about, struct deadline deadline, struct etcd_answer *out)
+static void disarm(void *self, const char *address, struct alarm alarm, struct deadline deadline, struct etcd_answer *out)
 {
     (void)self, (void)deadline;
     assert_string_equal(address, fake.settings.local_endpoint);
-    assert_int_equal(about.value, 2);
+    assert_int_equal(alarm.type, ALARM_NO_SPACE);
+    assert_int_equal(alarm.member.value, 2);
     disarmed++;
     out->outcome = CALL_OK;
 }
@@ -66,7 +67,7 @@ static void size(size_t member, int64_t megabytes, int64_t in_use)
 static void set_alarm(bool stands)
 {
     for (size_t i = 0; i < MEMBERS; i++)
-        fake.view.endpoints[i].no_space = (struct no_space_alarms){.count = stands ? 1 : 0, .members = {{2}}};
+        fake.view.endpoints[i].no_space = (struct alarm_members){.count = stands ? 1 : 0, .members = {{2}}};
 }
 
 /* Three members at their quota of 1000 MB, and auto-compaction has just dropped the history; ours leads. */

@@ -98,7 +98,7 @@ static void in_a_downgrade(struct pair *p) { bench_set(join(p)->downgrade_to, VE
 static void with_v2_keys(struct pair *p) { join(p)->has_v2_keys = TRI_YES; }
 static void faulty_36(struct pair *p) { we_run(p, "3.6.17"), all_run(p, "3.6.17"), bench_set(second(p)->version, VERSION_BYTES, "3.6.3"); }
 static void version_unsaid(struct pair *p) { we_run(p, ""); }
-static void full(struct pair *p) { view(p)->endpoints[0].no_space = (struct no_space_alarms){1, {{BENCH_OURS + 1}}}; }
+static void full(struct pair *p) { view(p)->endpoints[0].no_space = (struct alarm_members){1, {{BENCH_OURS + 1}}}; }
 static void corrupt(struct pair *p) { view(p)->endpoints[0].is_corrupt = true; }
 static void silent_for_clients(struct pair *p) { view(p)->endpoints[SECOND].member.value = 0; }
 static void silent(struct pair *p) { silent_for_clients(p), told(p)->peer = PORT_SILENT, join(p)->ways.members[SECOND][0] = REACH_REFUSED; }

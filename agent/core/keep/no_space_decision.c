@@ -11,7 +11,7 @@ bool quota_is_taken(int64_t bytes, int64_t quota_bytes, int percent)
     return bytes > 0 && quota_bytes > 0 && bytes / percent >= quota_bytes / 100;
 }
 
-const struct no_space_alarms *no_space_alarms(const struct cluster_view *view)
+const struct alarm_members *no_space_alarms(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
         if (cluster_id_equals(view->endpoints[i].cluster, view->cluster) && view->endpoints[i].no_space.count > 0)

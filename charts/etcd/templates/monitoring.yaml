@@ -107,6 +107,12 @@ spec:
           labels: {severity: critical}
           annotations:
             summary: 'The last good snapshot of {{ .Release.Namespace }}/{{ include "etcd.fullname" . }} is older than twice its schedule. `etcd-usher status` in each pod says why.'
+        - alert: EtcdAlarmActive
+          expr: max by (type) (etcd_usher_alarms{ {{- $of -}} }) > 0
+          for: 1m
+          labels: {severity: critical}
+          annotations:
+            summary: '{{ .Release.Namespace }}/{{ include "etcd.fullname" . }} refuses writes: the alarm {{ "{{ $labels.type }}" }} is active. `etcd-usher status` says what to do.'
         {{- if $m.enabled }}
         - alert: EtcdNoLeader
           expr: etcd_server_has_leader{ {{- $of -}} } == 0

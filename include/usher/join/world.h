@@ -4,6 +4,7 @@
 #ifndef USHER_JOIN_WORLD_H
 #define USHER_JOIN_WORLD_H
 
+#include "usher/core/cluster/alarms.h"
 #include "usher/core/cluster/api_facts.h"
 #include "usher/core/cluster/certificate_times.h"
 #include "usher/core/cluster/data_health.h"
@@ -51,7 +52,7 @@ struct etcd_status { /* one member's own word */
     uint64_t revision; /* of the keys; 0 = unknown */
     int64_t db_size_bytes;
     int64_t db_in_use_bytes; /* 0 = unknown */
-    struct no_space_alarms no_space;
+    struct alarm_members no_space, corrupt;
     bool is_corrupt;                 /* an alarm CORRUPT stands */
     struct member_id corrupt_member; /* about whom; 0 = nobody in particular */
     char version[VERSION_BYTES];
@@ -191,8 +192,9 @@ struct world {
     USHER_MUST_CHECK bool (*begin_shrink)(void *self, struct deadline deadline, struct usher_error *err);
     /* UNKNOWN: it goes on, or none was begun; NO: err has its last words. Never waits. */
     enum tri (*ask_shrink)(void *self, struct usher_error *err);
-    /* The alarm NOSPACE about this member ends; while another one stands, no writes are taken all the same. */
-    void (*disarm)(void *self, const char *address, struct member_id about, struct deadline, struct etcd_answer *out);
+
+    /* Clears one alarm; etcd refuses writes until all are cleared. NULL = alarms are never cleared. */
+    void (*disarm)(void *self, const char *address, struct alarm alarm, struct deadline, struct etcd_answer *out);
 
     /* -- for `etcd-usher preflight` alone; may be NULL -- */
     /* What answers at each URL, in parallel. `files_or_null`: shown and trusted there, in the place of a client's. They live as long as the world. */

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "usher/compiler.h"
+#include "usher/core/cluster/alarms.h"
 #include "usher/core/cluster/archive_usage.h"
 #include "usher/core/cluster/last_data.h"
 #include "usher/core/cluster/member_list.h"
@@ -154,6 +155,7 @@ struct snapshot {
     struct last_data last_data; /* of our volume, while there is no quorum */
 
     struct archive_usage archives;
+    struct alarm_list alarms; /* including those that name no current member */
 
     int64_t certificate_until_s; /* when the first one ends; since 1970, 0 = not known */
     size_t warning_count;

@@ -2,6 +2,7 @@
 #ifndef USHER_SIDECAR_REPORT_H
 #define USHER_SIDECAR_REPORT_H
 
+#include "usher/core/cluster/alarms.h"
 #include "usher/core/cluster/archive_usage.h"
 #include "usher/core/cluster/last_data.h"
 #include "usher/core/cluster/pod_end.h"
@@ -35,6 +36,11 @@ struct report {
     bool may_found_again; /* --bootstrap=once: nothing but its volume keeps our member from a second founding */
 
     struct archive_usage archives; /* archives.c */
+
+    /* -- alarms.c and inherited_alarms.c -- */
+    struct alarm_list alarms;
+    const char *no_space_alarm, *corrupt_alarm; /* a warning while one is active, else "" or NULL */
+    bool may_have_inherited_alarms;             /* our member bootstrapped the cluster, and must not report ready yet */
 
     /* -- certificates.c -- */
     int64_t certificate_until_s;  /* when the first one ends, of those that were seen; since 1970, 0 = none was */

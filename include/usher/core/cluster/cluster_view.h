@@ -18,8 +18,8 @@ enum endpoint_state {
     ENDPOINT_REFUSES,     /* something lives there that we cannot use: TLS, 401/403, HTML ... (problem says) */
 };
 
-/* About whom an alarm NOSPACE stands: while there is one, etcd takes no writes anywhere. Those that do not fit are left out. */
-struct no_space_alarms {
+/* The members that the active alarms of one type name; ID 0 = an alarm that names none. Those that do not fit are left out. */
+struct alarm_members {
     size_t count;
     struct member_id members[ALARMS_MAX];
 };
@@ -37,7 +37,7 @@ struct endpoint_view {
     uint64_t revision;       /* of the keys, as it has applied them; 0 = unknown */
     int64_t db_size_bytes;   /* -1 unknown */
     int64_t db_in_use_bytes; /* of these; 0 = unknown */
-    struct no_space_alarms no_space;
+    struct alarm_members no_space, corrupt;
     bool is_corrupt;                 /* it tells of an alarm CORRUPT */
     struct member_id corrupt_member; /* about whom; 0 = nobody in particular */
     char version[VERSION_BYTES];

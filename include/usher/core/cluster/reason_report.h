@@ -2,6 +2,8 @@
 #ifndef USHER_CORE_REASON_REPORT_H
 #define USHER_CORE_REASON_REPORT_H
 
+#include "usher/core/cluster/reason_room.h"
+
 #define USHER_REASONS_REPORT(X)                                                                                                            \
     X(650, ARCHIVES_LISTED, "archives-listed", "I5", "the archives were listed, and none was deleted", "nothing")                          \
     X(651, ARCHIVES_DELETED, "archives-deleted", "I5", "the selected archives were deleted", "nothing")                                    \
@@ -12,6 +14,13 @@
     X(653, ARCHIVE_NOT_FOUND, "archive-not-found", "I5", "nothing was deleted: there is no archive of that name",                          \
       "use a name that `etcd-usher archives` lists")                                                                                       \
     X(654, ARCHIVES_FAILED, "archives-failed", "I5", "the archives could not be read or deleted",                                          \
-      "check --data-dir, --wal-dir and their permissions, and run the command again")
+      "check --data-dir, --wal-dir and their permissions, and run the command again")                                                      \
+    X(655, ALARMS_INHERITED, "alarms-inherited", "HTTP", "alarms that came with the snapshot may still be active",                         \
+      "they are cleared automatically. If this lasts, check that --user has the role root in the restored data, or run `etcdctl alarm "    \
+      "disarm`")                                                                                                                           \
+    X(656, ALARM_CLEARED, "alarm-cleared", "HTTP", "cleared an alarm that came with the snapshot", "nothing")                              \
+    X(657, ALARM_NO_SPACE, "alarm-active", "Room", "alarm NOSPACE: etcd takes no writes", ROOM_BY_HAND "; then `etcdctl alarm disarm`")    \
+    X(658, ALARM_OUTDATED, "alarm-outdated", "Room", "alarm NOSPACE: etcd takes no writes, although the database is below its quota",      \
+      "run `etcdctl alarm disarm`: etcd keeps the alarm after the quota was raised, space was freed or the member left")
 
 #endif

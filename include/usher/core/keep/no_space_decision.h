@@ -36,7 +36,7 @@ struct no_space_decision {
 };
 
 /* By the word of anybody in our cluster; NULL = no such alarm stands. */
-const struct no_space_alarms *no_space_alarms(const struct cluster_view *view);
+const struct alarm_members *no_space_alarms(const struct cluster_view *view);
 struct no_space_decision no_space_decide(const struct no_space_facts *facts);
 
 /* Is more than `percent` of a known quota taken? */

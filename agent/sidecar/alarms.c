@@ -1,0 +1,147 @@
+/* Reports every active alarm, whichever member it names, with the remedy that applies. etcd never clears an alarm by itself: not when the quota
+ * is raised, and not when the member leaves. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "usher/core/keep/no_space_decision.h"
+#include "usher/host/log.h"
+#include "usher/host/text_parts.h"
+#include "usher/sidecar/duty.h"
+
+enum { MEASURE_EVERY_MS = 10 * 1000, CALL_MS = 500, ASKED_MAX = ALARMS_MAX + 1, NAMES_BYTES = 200, WARNING_BYTES = 512 };
+
+struct memory {
+    struct alarm_list list; /* as our etcd last reported them */
+    int64_t measure_at_ms;
+    enum reason no_space; /* the reason last logged for NOSPACE; UNKNOWN = no such alarm */
+    char no_space_text[WARNING_BYTES], corrupt_text[WARNING_BYTES];
+};
+
+/* NULL also while no member list is known. */
+static const struct member *find_member(const struct turn *turn, struct member_id id)
+{
+    return turn_is_listed(turn) ? member_list_find(&turn->usher->view.list, id) : NULL;
+}
+
+static bool has_left(const struct turn *turn, struct member_id id)
+{
+    return turn_is_listed(turn) && member_id_is_known(id) && find_member(turn, id) == NULL;
+}
+
+/* Lists the members that the alarms of this type name. Returns true if all of them have left. */
+static bool name_members(const struct turn *turn, const struct alarm_list *list, enum alarm_type type, char out[NAMES_BYTES])
+{
+    bool all_have_left = true;
+    size_t used = 0;
+
+    out[0] = '\0';
+    for (size_t i = 0; i < list->count; i++) {
+        const struct alarm *alarm = &list->alarms[i];
+        char hex[ID_TEXT_BYTES];
+        if (alarm->type != type)
+            continue;
+        all_have_left &= has_left(turn, alarm->member);
+        id_to_hex(alarm->member.value, hex);
+        if (used < NAMES_BYTES)
+            used += (size_t)snprintf(out + used, NAMES_BYTES - used, "%s%s%s", used > 0 ? ", " : "", hex,
+                                     has_left(turn, alarm->member) ? " (no longer in the cluster)" : "");
+    }
+    return all_have_left;
+}
+
+/* Our own etcd, and the remaining members that a NOSPACE alarm names. Returns 0 if one of them has no address. */
+static size_t choose_addresses(const struct turn *turn, const struct alarm_list *list, const char *out[ASKED_MAX])
+{
+    size_t count = 0;
+
+    out[count++] = turn->usher->settings->local_endpoint;
+    for (size_t i = 0; i < list->count; i++) {
+        const struct alarm *alarm = &list->alarms[i];
+        if (alarm->type != ALARM_NO_SPACE || member_id_equals(alarm->member, turn->id) || find_member(turn, alarm->member) == NULL)
+            continue;
+        out[count] = usher_address_of(turn->usher, alarm->member);
+        if (out[count++] == NULL)
+            return 0;
+    }
+    return count;
+}
+
+/* False also if a size or a quota is unknown. */
+static bool are_below_quota(const struct turn *turn, const struct alarm_list *list)
+{
+    const struct world *world = turn->usher->world;
+    const char *addresses[ASKED_MAX];
+    size_t count = choose_addresses(turn, list, addresses);
+    struct etcd_status statuses[ASKED_MAX];
+    struct started_how *how = calloc(ASKED_MAX, sizeof *how);
+    bool known[ASKED_MAX] = {false}, is_below = how != NULL && count > 0 && world->ask_flags != NULL && turn_is_listed(turn);
+
+    if (is_below) {
+        world->statuses(world->self, addresses, count, deadline_in_ms(CALL_MS), statuses, known);
+        world->ask_flags(world->self, addresses, count, deadline_in_ms(CALL_MS), how);
+    }
+    for (size_t i = 0; i < count && is_below; i++)
+        is_below = known[i] && statuses[i].db_size_bytes > 0 && how[i].quota_bytes > 0 &&
+                   !quota_is_taken(statuses[i].db_size_bytes, how[i].quota_bytes, NEARLY_FULL_PERCENT);
+    free(how);
+    return is_below;
+}
+
+static void describe_no_space(struct memory *memory, const struct turn *turn)
+{
+    int64_t now_ms = turn->usher->world->now_ms(turn->usher->world->self);
+    char names[NAMES_BYTES];
+    enum reason reason;
+
+    if (alarm_list_count(&memory->list, ALARM_NO_SPACE) == 0) {
+        memory->no_space = REASON_UNKNOWN;
+        memory->no_space_text[0] = '\0';
+        return;
+    }
+    if (memory->no_space != REASON_UNKNOWN && now_ms < memory->measure_at_ms)
+        return;
+    memory->measure_at_ms = now_ms + MEASURE_EVERY_MS;
+    reason = are_below_quota(turn, &memory->list) ? REASON_ALARM_OUTDATED : REASON_ALARM_NO_SPACE;
+    (void)name_members(turn, &memory->list, ALARM_NO_SPACE, names);
+    snprintf(memory->no_space_text, sizeof memory->no_space_text, "%s" TEXT_SEEN "raised for member %s" TEXT_NEXT "%s",
+             reason_sentence(reason), names, reason_remedy(reason));
+    if (reason != memory->no_space)
+        log_line(LOG_LEVEL_WARN, reason_name(reason), "%s", memory->no_space_text);
+    memory->no_space = reason;
+}
+
+/* look.c logs this alarm, because readiness depends on it. */
+static void describe_corrupt(struct memory *memory, const struct turn *turn)
+{
+    char names[NAMES_BYTES];
+    bool all_have_left = name_members(turn, &memory->list, ALARM_CORRUPT, names);
+
+    memory->corrupt_text[0] = '\0';
+    if (names[0] != '\0')
+        snprintf(memory->corrupt_text, sizeof memory->corrupt_text, "alarm CORRUPT about member %s" TEXT_NEXT "%s", names,
+                 all_have_left ? "run `etcd-usher verify`. If the remaining members agree, run `etcdctl alarm disarm`"
+                               : reason_remedy(REASON_UNREADY_CORRUPT));
+}
+
+static void take_turn(void *own, const struct turn *turn)
+{
+    struct memory *memory = own;
+    struct alarm_list list = alarm_list_of(&turn->usher->view.endpoints[0]);
+
+    if (!turn->own.answered || !list.is_known)
+        return;
+    memory->list = list;
+    describe_corrupt(memory, turn);
+    describe_no_space(memory, turn);
+}
+
+static void report(const void *own, struct report *out)
+{
+    const struct memory *memory = own;
+
+    out->alarms = memory->list;
+    out->no_space_alarm = memory->no_space_text;
+    out->corrupt_alarm = memory->corrupt_text;
+}
+
+const struct duty duty_alarms = {take_turn, report, sizeof(struct memory)};

@@ -1,0 +1,147 @@
+/* Clears the alarms that a new cluster inherited from its snapshot, before the bootstrap member reports ready.
+ *
+ * usher.json marks the bootstrap as unconfirmed until keep.c has recorded the cluster. This duty runs before keep.c. If its work is not finished
+ * at that point, it leaves a marker file with the cluster ID, so that it resumes after a restart. It does not wait for a member list from a
+ * linearizable read, because etcd can refuse reads while a CORRUPT alarm is active. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "usher/core/ready/record_verdict.h"
+#include "usher/host/log.h"
+#include "usher/host/text_file.h"
+#include "usher/host/text_parts.h"
+#include "usher/sidecar/duty.h"
+
+#define MARKER_FILE ".usher-restore-alarms"
+
+enum { CALL_MS = 1000, CONFIRM_MS = 10, MARKER_PATH_BYTES = PATH_BYTES + 32 };
+
+struct memory {
+    struct cluster_id cluster; /* that the fields below are about */
+    bool has_marker, is_pending, is_done, has_warned;
+};
+
+static void marker_path(const struct turn *turn, char out[MARKER_PATH_BYTES])
+{
+    snprintf(out, MARKER_PATH_BYTES, "%s/" MARKER_FILE, turn->usher->settings->data_dir);
+}
+
+static bool marker_names_our_cluster(const struct turn *turn)
+{
+    char path[MARKER_PATH_BYTES], hex[ID_TEXT_BYTES];
+    struct bounded_text text;
+    bool is_ours;
+
+    marker_path(turn, path);
+    id_to_hex(turn->cluster.value, hex);
+    bounded_text_init(&text, ID_TEXT_BYTES);
+    is_ours = text_file_read(path, ID_TEXT_BYTES, &text, NULL) == TEXT_FILE_READ && strcmp(bounded_text_c(&text), hex) == 0;
+    bounded_text_done(&text);
+    return is_ours;
+}
+
+static void warn_once(struct memory *memory, const char *problem)
+{
+    if (!memory->has_warned)
+        log_line(LOG_LEVEL_WARN, reason_name(REASON_ALARMS_INHERITED), "%s" TEXT_SEEN "%s" TEXT_NEXT "%s",
+                 reason_sentence(REASON_ALARMS_INHERITED), problem, reason_remedy(REASON_ALARMS_INHERITED));
+    memory->has_warned = true;
+}
+
+static void write_marker(struct memory *memory, const struct turn *turn)
+{
+    char path[MARKER_PATH_BYTES], hex[ID_TEXT_BYTES];
+    struct usher_error err = {0};
+
+    if (memory->has_marker)
+        return;
+    marker_path(turn, path);
+    id_to_hex(turn->cluster.value, hex);
+    memory->has_marker = text_file_write(path, hex, strlen(hex), 0600, true, &err);
+    if (!memory->has_marker)
+        warn_once(memory, err.text);
+}
+
+static void finish(struct memory *memory, const struct turn *turn)
+{
+    char path[MARKER_PATH_BYTES];
+    struct usher_error err = {0};
+
+    marker_path(turn, path);
+    if (!text_file_remove(path, &err))
+        log_warn("%s", err.text);
+    memory->is_done = true;
+    memory->is_pending = memory->has_marker = false;
+}
+
+/* Reduces the list to the inherited alarms. False, with an empty list, if our etcd did not return its member list. */
+static bool select_inherited(const struct turn *turn, struct alarm_list *list)
+{
+    const struct world *world = turn->usher->world;
+    struct member_list *members = calloc(1, sizeof *members);
+    struct cluster_id cluster = {0};
+    struct member_id from = {0};
+    size_t count = 0;
+    bool is_read = members != NULL &&
+                   world->own_list(world->self, turn->usher->settings->local_endpoint, deadline_in_ms(CALL_MS), &cluster, &from, members) &&
+                   cluster_id_equals(cluster, turn->cluster) && member_list_find(members, turn->id) != NULL;
+
+    for (size_t i = 0; is_read && i < list->count; i++)
+        if (alarm_is_inherited(list->alarms[i], members))
+            list->alarms[count++] = list->alarms[i];
+    list->count = count;
+    free(members);
+    return is_read;
+}
+
+static void disarm_all(struct memory *memory, const struct turn *turn, const struct alarm_list *list)
+{
+    const struct usher *usher = turn->usher;
+    char hex[ID_TEXT_BYTES], text[256];
+
+    for (size_t i = 0; i < list->count; i++) {
+        struct etcd_answer answer = {0};
+        usher->world->disarm(usher->world->self, usher->settings->local_endpoint, list->alarms[i], deadline_in_ms(CALL_MS), &answer);
+        if (answer.outcome != CALL_OK) {
+            warn_once(memory, answer.message);
+            return;
+        }
+        id_to_hex(list->alarms[i].member.value, hex);
+        snprintf(text, sizeof text, "%s" TEXT_SEEN "%s, raised for member %s of the original cluster",
+                 reason_sentence(REASON_ALARM_CLEARED), alarm_type_name(list->alarms[i].type), hex);
+        usher_warn(usher, REASON_ALARM_CLEARED, "AlarmCleared", text);
+    }
+    turn_again_in(turn, CONFIRM_MS);
+}
+
+static void take_turn(void *own, const struct turn *turn)
+{
+    struct memory *memory = own;
+    const struct usher *usher = turn->usher;
+    struct alarm_list list;
+
+    if (usher->world->disarm == NULL || !turn->own.answered)
+        return;
+    if (!cluster_id_equals(memory->cluster, turn->cluster))
+        *memory = (struct memory){.cluster = turn->cluster, .has_marker = marker_names_our_cluster(turn)};
+    memory->is_pending |= !memory->is_done && (memory->has_marker || founding_is_unconfirmed(usher->notes.nonce, usher->notes.was_voter));
+    if (!memory->is_pending)
+        return;
+    list = alarm_list_of(&usher->view.endpoints[0]);
+    if (list.is_known && (list.count == 0 || select_inherited(turn, &list)) && list.count == 0) {
+        finish(memory, turn);
+        return;
+    }
+    write_marker(memory, turn);
+    if (list.count > 0)
+        disarm_all(memory, turn, &list);
+}
+
+static void report(const void *own, struct report *out)
+{
+    const struct memory *memory = own;
+    out->may_have_inherited_alarms = memory->is_pending;
+}
+
+const struct duty duty_inherited_alarms = {take_turn, report, sizeof(struct memory)};
