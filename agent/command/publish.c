@@ -192,6 +192,9 @@ void publish_fill(const struct sidecar *sidecar, struct snapshot *out)
     out->is_leaving = sidecar->turn.leaving_since_ms >= 0;
     if (out->is_leaving)
         snprintf(out->leave_text, sizeof out->leave_text, "%s", reason_sentence(sidecar->report.leave));
+    out->other_cluster = sidecar->report.other_cluster;
+    out->former_clusters = former_clusters_of(&usher->record);
+    (void)add_warning(out, sidecar->report.other_cluster_warning);
     fill_alarms(&sidecar->report, out);
     if (sidecar->turn.access != REASON_UNKNOWN)
         snapshot_add_warning(out, "%s. Next: %s", reason_sentence(sidecar->turn.access), reason_remedy(sidecar->turn.access));

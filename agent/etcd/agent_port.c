@@ -231,6 +231,40 @@ void etcd_neighbours(struct etcd_client *client, const char *const *client_urls,
             out_neighbours[i].word = NEIGHBOUR_NO_CLUSTER;
 }
 
+static void take_identity(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+{
+    const struct cluster_id *ours = self;
+    struct agent_identity *out = tag;
+    json_t *status = status_of(reply);
+    const json_t *former = json_object_get(status, "former_cluster_ids");
+    const char *ready_reason = json_string_value(json_object_get(status, "ready_reason"));
+    struct cluster_id cluster = {told_id(status, "cluster_id")};
+
+    (void)batch;
+    if (cluster_id_differs(cluster, *ours)) {
+        *out = (struct agent_identity){.cluster = cluster, .former.is_known = json_is_array(former)};
+        out->is_ready = ready_reason != NULL && strcmp(ready_reason, reason_name(REASON_READY)) == 0;
+        for (size_t i = 0; i < json_array_size(former) && out->former.count < FORGOTTEN_MAX; i++) {
+            const char *hex = json_string_value(json_array_get(former, i));
+            if (hex != NULL && id_from_hex(hex, &out->former.ids[out->former.count].value))
+                out->former.count++;
+        }
+    }
+    json_decref(status);
+}
+
+void etcd_identify_agent(struct etcd_client *client, const char *client_url, struct cluster_id ours, struct deadline deadline,
+                         struct agent_identity *out)
+{
+    struct http_batch *batch;
+
+    *out = (struct agent_identity){0};
+    if (!http_batch_begin(client->http, deadline, take_identity, &ours, &batch, NULL))
+        return;
+    ask(batch, client_url, client->settings, out);
+    (void)http_batch_run(batch, false);
+}
+
 static void take_last_data(const json_t *told, struct last_data *out)
 {
     const json_t *members = json_object_get(told, "members");

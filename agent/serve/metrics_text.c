@@ -279,6 +279,8 @@ bool metrics_text_write(const struct snapshot *snapshot, const struct http_count
     write_clients(out_text, &snapshot->clients);
     write_certificates(out_text, snapshot->certificate_until_s);
     write_schedule(out_text, &snapshot->schedule);
+    gauge(out_text, "split_brain", "1 while a cluster that replaced ours, or that ours replaced, also has a quorum.",
+          snapshot->other_cluster.has_quorum);
     write_alarms(out_text, &snapshot->alarms);
     write_archives(out_text, &snapshot->archives);
     write_counters(out_text, &snapshot->counters);

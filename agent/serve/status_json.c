@@ -308,6 +308,24 @@ static void put_last_data(struct document *document, json_t *root, const struct 
     put(document, told, "members", members);
 }
 
+static void put_other_clusters(struct document *document, json_t *root, const struct snapshot *snapshot)
+{
+    const struct other_cluster *other = &snapshot->other_cluster;
+    json_t *object = cluster_id_is_known(other->id) ? json_object() : json_null();
+    json_t *former = snapshot->former_clusters.is_known ? json_array() : json_null();
+
+    if (cluster_id_is_known(other->id)) {
+        put(document, object, "cluster_id", id_or_null(other->id.value));
+        put(document, object, "address", text_or_null(other->address));
+        put(document, object, "has_quorum", json_boolean(other->has_quorum));
+    }
+    for (size_t i = 0; i < snapshot->former_clusters.count; i++)
+        append(document, former, id_or_null(snapshot->former_clusters.ids[i].value));
+    put(document, root, "split_brain", json_boolean(other->has_quorum));
+    put(document, root, "other_cluster", object);
+    put(document, root, "former_cluster_ids", former);
+}
+
 static void put_alarms(struct document *document, json_t *root, const struct alarm_list *list)
 {
     json_t *alarms = list->is_known ? json_array() : json_null();
@@ -393,6 +411,7 @@ json_t *status_json_new(const struct snapshot *snapshot, const char *version, in
     put_learners(&document, root, snapshot, now_ms);
     put_schedule(&document, root, &snapshot->schedule);
     put_last_data(&document, root, &snapshot->last_data);
+    put_other_clusters(&document, root, snapshot);
     put_alarms(&document, root, &snapshot->alarms);
     put_archives(&document, root, &snapshot->archives);
     put_rest(&document, root, snapshot);

@@ -321,6 +321,8 @@ void picture_say(const struct picture *picture, const json_t *status, const stru
     bool next_is_said;
     size_t i;
 
+    if (value_is_true(status, "split_brain"))
+        say(listener, "cluster", TONE_BAD, "SPLIT BRAIN: a second cluster accepts writes (see the warning below)");
     say_quorum(status, listener);
     next_is_said = say_who_is_missing(picture, status, listener);
     picture_say_sides(picture, status, listener);

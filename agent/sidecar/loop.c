@@ -42,7 +42,8 @@ static const struct {
     {&duty_urls, AS_TIME_ALLOWS},         /* our own entry in the list */
     {&duty_data, AS_TIME_ALLOWS},         /* an etcd that ends again and again: is it its data? */
     {&duty_flags, AS_TIME_ALLOWS},        /* we have just joined: was our etcd started like the others? */
-    {&duty_clusters, AS_TIME_ALLOWS},     /* outside Kubernetes: two clusters where one should be */
+    {&duty_clusters, AS_TIME_ALLOWS},     /* without a set record: could our member bootstrap a second cluster? */
+    {&duty_split_brain, AS_TIME_ALLOWS},  /* is a cluster that ours replaced, or that replaced ours, running too? */
     {&duty_certificates, AS_TIME_ALLOWS}, /* one that ends soon */
     {&duty_archives, AS_TIME_ALLOWS},     /* how much space does old data take? */
     {&duty_grace, AS_TIME_ALLOWS},        /* how long our pod's end may take: when it comes, the API may be away */

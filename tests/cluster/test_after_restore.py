@@ -106,3 +106,40 @@ def test_inherited_alarms_are_cleared_and_later_ones_reported(bed, secret):  # n
     assert "dead (no longer in the cluster)" in warnings_of(pod) and "etcdctl alarm disarm" in warnings_of(pod)
     assert status_of(pod)["alarms"] == [{"type": "NOSPACE", "member_id": "dead"}]
     assert metric(pod, 'alarms{type="NOSPACE"}') == 1 and metric(pod, 'alarms{type="CORRUPT"}') == 0
+
+
+def restart_sidecar(pod):
+    """A sidecar checks for a second cluster soon after its start, and then only every 30 s."""
+    pod.sidecar.kill()
+    pod.start_sidecar()
+    pod.wait_ready()
+
+
+@pytest.mark.one_version
+def test_a_split_brain_is_reported_on_both_sides(bed, secret):  # noqa: F811
+    large = bed.grow(bed.set(2, "large", user="root", password_file=secret))
+    small, = bed.grow(bed.set(1, join=large, bootstrap="never", user="root", password_file=secret))
+    enable_auth(small)
+    file = bed.folder / "rescued.db"
+    subprocess.run(["etcdctl", f"--endpoints={small.client}", "snapshot", "save", file], check=True, capture_output=True, timeout=60)
+    for pod in large:
+        pod.kill()
+    prepare_restore(small, file)
+    small.flags |= {"bootstrap": "record", "endpoints": f"http://{small.client}"}
+    small.start_and_wait()
+    small.flags["endpoints"] = f"dns:{large[0].client}"
+
+    large[0].start()
+    restart_sidecar(small)
+    wait_until(lambda: "it has no quorum" in warnings_of(small), lambda: warnings_of(small))
+    assert not status_of(small)["split_brain"] and metric(small, "split_brain") == 0
+
+    large[1].start_and_wait()
+    restart_sidecar(small)
+    for pod, other in ((large[0], small), (large[1], small), (small, large[0])):
+        wait_until(lambda: status_of(pod)["split_brain"], lambda: warnings_of(pod))
+        assert status_of(pod)["other_cluster"]["cluster_id"] == status_of(other)["cluster_id"]
+        assert metric(pod, "split_brain") == 1 and "restore --join" in warnings_of(pod)
+        assert "SPLIT BRAIN" in usher(pod, "status", "--output=table").stdout
+        assert status_of(pod)["ready"] and '"reason":"two-clusters"' in (pod.folder / "sidecar.log").read_text()
+    assert status_of(small)["former_cluster_ids"] == [status_of(large[0])["cluster_id"]]

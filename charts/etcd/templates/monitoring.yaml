@@ -113,6 +113,11 @@ spec:
           labels: {severity: critical}
           annotations:
             summary: '{{ .Release.Namespace }}/{{ include "etcd.fullname" . }} refuses writes: the alarm {{ "{{ $labels.type }}" }} is active. `etcd-usher status` says what to do.'
+        - alert: EtcdSplitBrain
+          expr: max(etcd_usher_split_brain{ {{- $of -}} }) == 1
+          labels: {severity: critical}
+          annotations:
+            summary: 'Split brain: {{ .Release.Namespace }}/{{ include "etcd.fullname" . }} and a second cluster both accept writes. `etcd-usher status` names the other one.'
         {{- if $m.enabled }}
         - alert: EtcdNoLeader
           expr: etcd_server_has_leader{ {{- $of -}} } == 0

@@ -21,4 +21,8 @@ void etcd_agents_volumes(struct etcd_client *client, const char *const *client_u
 void etcd_neighbours(struct etcd_client *client, const char *const *client_urls, size_t count, struct deadline deadline,
                      struct neighbour *out_neighbours);
 
+/* As identify_agent() of struct world. */
+void etcd_identify_agent(struct etcd_client *client, const char *client_url, struct cluster_id ours, struct deadline deadline,
+                         struct agent_identity *out);
+
 #endif

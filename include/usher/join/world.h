@@ -10,6 +10,7 @@
 #include "usher/core/cluster/data_health.h"
 #include "usher/core/cluster/etcd_answer.h"
 #include "usher/core/cluster/key_hash.h"
+#include "usher/core/cluster/other_cluster.h"
 #include "usher/core/cluster/pod_end.h"
 #include "usher/core/cluster/port_answer.h"
 #include "usher/core/cluster/reach.h"
@@ -141,6 +142,9 @@ struct world {
     /* What does the etcd-usher beside each client URL know, whether its etcd runs or not? In parallel. NULL = nobody is asked. */
     void (*neighbours)(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
                        struct neighbour *out_neighbours);
+    /* Asks the agent next to this client URL. Answers from agents of cluster `ours` are ignored. NULL = agents are not asked. */
+    void (*identify_agent)(void *self, const char *client_url, struct cluster_id ours, struct deadline deadline,
+                           struct agent_identity *out);
     /* One entry in raft's log that changes nothing (a list of the alarms, asked of a voter): what waits for the next entry goes on. */
     void (*nudge)(void *self, const char *address, struct deadline deadline, struct etcd_answer *out);
     /* A person's orders alone: all that a member holds, byte by byte what `etcdctl snapshot save` writes. Ends when nothing came for 30 s, or somebody wants

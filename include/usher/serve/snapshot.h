@@ -16,6 +16,7 @@
 #include "usher/core/cluster/archive_usage.h"
 #include "usher/core/cluster/last_data.h"
 #include "usher/core/cluster/member_list.h"
+#include "usher/core/cluster/other_cluster.h"
 #include "usher/core/cluster/pod_end.h"
 #include "usher/core/cluster/reason.h"
 #include "usher/core/cluster/taken_snapshot.h"
@@ -154,6 +155,8 @@ struct snapshot {
     struct snapshot_schedule schedule;
     struct last_data last_data; /* of our volume, while there is no quorum */
 
+    struct other_cluster other_cluster;
+    struct former_clusters former_clusters; /* the other side of a split brain asks for them */
     struct archive_usage archives;
     struct alarm_list alarms; /* including those that name no current member */
 

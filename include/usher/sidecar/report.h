@@ -5,6 +5,7 @@
 #include "usher/core/cluster/alarms.h"
 #include "usher/core/cluster/archive_usage.h"
 #include "usher/core/cluster/last_data.h"
+#include "usher/core/cluster/other_cluster.h"
 #include "usher/core/cluster/pod_end.h"
 #include "usher/core/cluster/taken_snapshot.h"
 #include "usher/core/promote/promote_decision.h"
@@ -34,6 +35,10 @@ struct report {
 
     /* -- clusters.c -- */
     bool may_found_again; /* --bootstrap=once: nothing but its volume keeps our member from a second founding */
+
+    /* -- split_brain.c -- */
+    struct other_cluster other_cluster;
+    const char *other_cluster_warning; /* "" or NULL = none */
 
     struct archive_usage archives; /* archives.c */
 

@@ -36,8 +36,9 @@
       "from here")                                                                                                                         \
     X(217, SET_IS_READY, "set-is-ready", "J16", "pods of this set are ready: a cluster runs that cannot be reached from here",             \
       "look at the network between the pods, and at --endpoints. The readiness probe must ask etcd-usher's /readyz")                       \
-    X(218, TWO_CLUSTERS, "two-clusters", "J16", "a given endpoint answers as another cluster than ours: two stand where one should",       \
-      "one of the two must go: look at both before anything else (docs/operations.md, Two clusters)")                                      \
+    X(218, TWO_CLUSTERS, "two-clusters", "J16", "split brain: another cluster with a quorum is running, and both accept writes",           \
+      "stop the clients of the side to give up, take a snapshot of it, then run `kubectl usher restore --join` there "                     \
+      "(docs/operations.md, Two clusters)")                                                                                                \
     X(220, CLUSTER_REMEMBERED, "cluster-remembered", "J16",                                                                                \
       "no member answers, but the etcd-usher beside one remembers a cluster: none is created",                                             \
       "start the etcds of the other members: this pod then joins them. If none comes up, restore a snapshot (docs/operations.md, "         \

@@ -21,6 +21,10 @@
     X(656, ALARM_CLEARED, "alarm-cleared", "HTTP", "cleared an alarm that came with the snapshot", "nothing")                              \
     X(657, ALARM_NO_SPACE, "alarm-active", "Room", "alarm NOSPACE: etcd takes no writes", ROOM_BY_HAND "; then `etcdctl alarm disarm`")    \
     X(658, ALARM_OUTDATED, "alarm-outdated", "Room", "alarm NOSPACE: etcd takes no writes, although the database is below its quota",      \
-      "run `etcdctl alarm disarm`: etcd keeps the alarm after the quota was raised, space was freed or the member left")
+      "run `etcdctl alarm disarm`: etcd keeps the alarm after the quota was raised, space was freed or the member left")                   \
+    X(659, OTHER_CLUSTER_MEMBER, "other-cluster-member", "J16",                                                                            \
+      "a member of another cluster is running; it has no quorum and accepts no writes",                                                    \
+      "do not start more of its members: with a quorum this becomes a split brain. Stop it, or let its site join this cluster "            \
+      "(docs/operations.md, Two clusters)")
 
 #endif

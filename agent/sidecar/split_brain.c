@@ -1,0 +1,276 @@
+/* Detects a split brain: a cluster that replaced ours, or that ours replaced, is running at the same time.
+ *
+ * A check has three steps. Each takes at most a second and has a loop iteration of its own, so that readiness stays fresh:
+ *   poll     one status request to each other member. If all answer as our cluster, and ours replaced none, the check ends here;
+ *   scan     a linearizable read at every address that we know, including names and the endpoints from before the last restore;
+ *   inspect  for each address where another cluster may run: is it related to ours (core/cluster/other_cluster.h)? */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "usher/host/log.h"
+#include "usher/host/text_parts.h"
+#include "usher/join/observe.h"
+#include "usher/sidecar/duty.h"
+
+enum {
+    FIRST_CHECK_MS = 5000, /* after the sidecar's start, when a join has more urgent work */
+    CHECK_EVERY_MS = 30 * 1000,
+    STEP_MS = 1000,
+    NEXT_STEP_MS = 100,
+    UNREACHABLE_KEPT_MS = 5 * 60 * 1000, /* a network partition does not end a split brain */
+    EVENT_EVERY_MS = 30 * 60 * 1000,     /* Kubernetes deletes events after an hour */
+    CANDIDATES_MAX = 16,
+    POLLED_MAX = MEMBERS_MAX + ENDPOINT_TEXTS_MAX,
+};
+
+enum step { STEP_POLL = 0, STEP_SCAN, STEP_INSPECT };
+
+struct memory {
+    enum step step;
+    int64_t poll_at_ms;
+    bool members_are_suspect; /* in the last poll, an address did not answer as our cluster */
+    bool scan_is_conclusive;  /* about the address in `found` */
+    size_t candidate_count, inspected;
+    struct other_cluster candidates[CANDIDATES_MAX]; /* an ID of 0: the port accepts connections, but etcd did not identify itself */
+    struct other_cluster best;                       /* of this check so far */
+
+    struct cluster_id ours; /* that `found` was compared with */
+    struct other_cluster found;
+    int64_t seen_at_ms, event_at_ms;
+    char warning[512];
+};
+
+/* In Kubernetes the set record defines the cluster, and --endpoints may name a source of a migration that is long gone. */
+static bool is_fixed_endpoint(const struct usher *usher, const char *address)
+{
+    const struct settings *settings = usher->settings;
+
+    if (usher->record_store.read != NULL && settings->in_kubernetes)
+        return false;
+    for (size_t i = 0; i < settings->endpoint_count; i++)
+        if (strncmp(address, "http", strlen("http")) == 0 && url_equals(settings->endpoints[i], address))
+            return true;
+    return false;
+}
+
+static const struct member *member_at(const struct member_list *list, const char *address)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (url_list_contains(&list->members[i].client_urls, address))
+            return &list->members[i];
+    return NULL;
+}
+
+static size_t choose_polled(const struct turn *turn, const char *out[POLLED_MAX])
+{
+    const struct usher *usher = turn->usher;
+    const struct member_list *list = &usher->view.list;
+    size_t count = 0;
+
+    for (size_t i = 0; i < list->count; i++)
+        if (member_is_started(&list->members[i]) && !member_id_equals(list->members[i].id, turn->id))
+            out[count++] = list->members[i].client_urls.url[0];
+    for (size_t i = 0; i < usher->settings->endpoint_count; i++)
+        if (is_fixed_endpoint(usher, usher->settings->endpoints[i]) && member_at(list, usher->settings->endpoints[i]) == NULL)
+            out[count++] = usher->settings->endpoints[i];
+    return count;
+}
+
+static void poll_members(struct memory *memory, const struct turn *turn)
+{
+    const struct world *world = turn->usher->world;
+    const char *addresses[POLLED_MAX];
+    struct etcd_status statuses[POLLED_MAX];
+    bool known[POLLED_MAX] = {false};
+    size_t count = choose_polled(turn, addresses);
+
+    if (count > 0)
+        world->statuses(world->self, addresses, count, deadline_in_ms(STEP_MS), statuses, known);
+    memory->members_are_suspect = false;
+    for (size_t i = 0; i < count; i++)
+        memory->members_are_suspect |= !known[i] || !cluster_id_equals(statuses[i].cluster, turn->cluster);
+    if (memory->members_are_suspect || cluster_id_is_known(memory->found.id) || turn->usher->record.forgotten_count > 0)
+        memory->step = STEP_SCAN;
+}
+
+static void add_unless_member(const struct usher *usher, struct look_request *request, const char *address)
+{
+    if (member_at(&usher->view.list, address) == NULL)
+        observe_add_address(request, address, false);
+}
+
+static void choose_scanned(const struct memory *memory, const struct turn *turn, struct look_request *request)
+{
+    const struct usher *usher = turn->usher;
+    const char *polled[POLLED_MAX];
+    size_t polled_count = memory->members_are_suspect ? choose_polled(turn, polled) : 0;
+
+    observe_add_address(request, usher->settings->local_endpoint, true);
+    observe_add_address(request, memory->found.address, true);
+    for (size_t i = 0; i < polled_count; i++)
+        observe_add_address(request, polled[i], true);
+    for (size_t i = 0; i < usher->record.restore.old_endpoint_count; i++)
+        add_unless_member(usher, request, usher->record.restore.old_endpoints[i]);
+    for (size_t i = 0; i < usher->settings->remote_endpoint_count; i++)
+        add_unless_member(usher, request, usher->settings->remote_endpoints[i]);
+    for (size_t i = 0; i < usher->settings->endpoint_count; i++)
+        add_unless_member(usher, request, usher->settings->endpoints[i]);
+}
+
+/* Only a member with a quorum keeps a leader: raft's leader steps down without one. */
+static void take_endpoint(struct memory *memory, const struct turn *turn, const struct endpoint_view *endpoint)
+{
+    bool is_identified = cluster_id_is_known(endpoint->cluster);
+    struct other_cluster *candidate;
+
+    if (url_equals(endpoint->address, memory->found.address))
+        memory->scan_is_conclusive = is_identified || endpoint->reach == REACH_REFUSED || endpoint->reach == REACH_NO_NAME;
+    if (cluster_id_equals(endpoint->cluster, turn->cluster) || (!is_identified && endpoint->reach != REACH_ACCEPTS) ||
+        memory->candidate_count == CANDIDATES_MAX)
+        return;
+    candidate = &memory->candidates[memory->candidate_count++];
+    candidate->id = endpoint->cluster;
+    candidate->has_quorum = endpoint->has_quorum || member_id_is_known(endpoint->leader);
+    memcpy(candidate->address, endpoint->address, sizeof candidate->address);
+}
+
+/* Into a view of its own: the other duties rely on the loop's view. A scan that was interrupted is repeated. */
+static void scan(struct memory *memory, const struct turn *turn)
+{
+    const struct world *world = turn->usher->world;
+    struct look_request request = {.includes_own = true, .wanted = turn->cluster};
+    struct cluster_view *view = calloc(1, sizeof *view);
+
+    choose_scanned(memory, turn, &request);
+    if (view != NULL && world->look(world->self, &request, deadline_in_ms(STEP_MS), view, NULL)) {
+        memory->step = STEP_INSPECT;
+        memory->best = (struct other_cluster){0};
+        memory->candidate_count = memory->inspected = 0;
+        memory->scan_is_conclusive = false;
+        for (size_t i = 1; i < view->endpoint_count; i++)
+            take_endpoint(memory, turn, &view->endpoints[i]);
+    }
+    free(view);
+}
+
+static bool is_related_by_member_list(const struct turn *turn, const char *address, struct other_cluster_facts facts)
+{
+    const struct world *world = turn->usher->world;
+    struct member_list *list = calloc(1, sizeof *list);
+    struct cluster_id cluster = {0};
+    struct member_id from = {0};
+    bool is_related;
+
+    if (list != NULL && world->own_list(world->self, address, deadline_in_ms(STEP_MS / 2), &cluster, &from, list) &&
+        cluster_id_equals(cluster, facts.theirs))
+        facts.their_entry = member_list_find(list, from);
+    is_related = other_cluster_is_related(&facts);
+    free(list);
+    return is_related;
+}
+
+/* An etcd that starts without a quorum answers no request, and one with other credentials refuses ours. Its agent still reports the cluster ID. */
+static void inspect(struct memory *memory, const struct turn *turn, struct other_cluster candidate)
+{
+    const struct usher *usher = turn->usher;
+    struct agent_identity agent = {0};
+    struct other_cluster_facts facts = {
+        .ours = turn->cluster,
+        .our_former = former_clusters_of(&usher->record),
+        .is_fixed_endpoint = is_fixed_endpoint(usher, candidate.address),
+        .ips_are_reused = usher->settings->in_kubernetes,
+        .our_entry = member_at(&usher->view.list, candidate.address),
+    };
+
+    if (usher->world->identify_agent != NULL)
+        usher->world->identify_agent(usher->world->self, candidate.address, turn->cluster, deadline_in_ms(STEP_MS / 2), &agent);
+    if (!cluster_id_is_known(candidate.id))
+        candidate.id = agent.cluster;
+    if (!cluster_id_is_known(candidate.id))
+        return;
+    if (cluster_id_equals(agent.cluster, candidate.id)) {
+        facts.their_former = agent.former;
+        candidate.has_quorum |= agent.is_ready;
+    }
+    facts.theirs = candidate.id;
+    facts.was_related = cluster_id_equals(candidate.id, memory->found.id);
+    if (other_cluster_is_related(&facts) || (facts.our_entry != NULL && is_related_by_member_list(turn, candidate.address, facts)))
+        memory->best = candidate;
+}
+
+static void set_found(struct memory *memory, const struct turn *turn, int64_t now_ms)
+{
+    const struct other_cluster *other = &memory->best;
+    enum reason reason = other->has_quorum ? REASON_TWO_CLUSTERS : REASON_OTHER_CLUSTER_MEMBER;
+    bool is_new = !cluster_id_equals(other->id, memory->found.id) || other->has_quorum != memory->found.has_quorum;
+    char theirs[ID_TEXT_BYTES], ours[ID_TEXT_BYTES], text[1024];
+
+    memory->found = *other;
+    memory->seen_at_ms = now_ms;
+    id_to_hex(other->id.value, theirs);
+    id_to_hex(turn->cluster.value, ours);
+    snprintf(text, sizeof text, "%s" TEXT_SEEN "%s: %s, ours: %s" TEXT_NEXT "%s", reason_sentence(reason), other->address, theirs, ours,
+             reason_remedy(reason));
+    text_parts_fit(text, memory->warning, sizeof memory->warning);
+    if (!is_new && now_ms < memory->event_at_ms)
+        return;
+    memory->event_at_ms = now_ms + EVENT_EVERY_MS;
+    log_line(other->has_quorum ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN, reason_name(reason), "%s", text);
+    usher_event(turn->usher, true, other->has_quorum ? "TwoClusters" : "OtherClusterMember", text);
+}
+
+static void clear_found(struct memory *memory)
+{
+    if (cluster_id_is_known(memory->found.id))
+        log_info("the other cluster is no longer seen at %s", memory->found.address);
+    memory->found = (struct other_cluster){0};
+    memory->warning[0] = '\0';
+}
+
+static void inspect_next(struct memory *memory, const struct turn *turn, int64_t now_ms)
+{
+    if (memory->inspected < memory->candidate_count)
+        inspect(memory, turn, memory->candidates[memory->inspected++]);
+    if (memory->inspected < memory->candidate_count && !memory->best.has_quorum)
+        return;
+    memory->step = STEP_POLL;
+    if (cluster_id_is_known(memory->best.id))
+        set_found(memory, turn, now_ms);
+    else if (memory->scan_is_conclusive)
+        clear_found(memory);
+}
+
+static void take_turn(void *own, const struct turn *turn)
+{
+    struct memory *memory = own;
+    int64_t now_ms = turn->usher->world->now_ms(turn->usher->world->self);
+
+    if (cluster_id_differs(memory->ours, turn->cluster))
+        *memory = (struct memory){0};
+    memory->ours = turn->cluster;
+    if (now_ms - memory->seen_at_ms >= UNREACHABLE_KEPT_MS)
+        clear_found(memory);
+    if (!turn_is_listed(turn) || turn->leaving_since_ms >= 0 || now_ms - turn->started_at_ms < FIRST_CHECK_MS)
+        return;
+    if (memory->step == STEP_INSPECT) {
+        inspect_next(memory, turn, now_ms);
+    } else if (memory->step == STEP_SCAN) {
+        scan(memory, turn);
+    } else if (now_ms >= memory->poll_at_ms) {
+        memory->poll_at_ms = now_ms + CHECK_EVERY_MS;
+        poll_members(memory, turn);
+    }
+    if (memory->step == STEP_INSPECT && memory->inspected < memory->candidate_count)
+        turn_again_in(turn, NEXT_STEP_MS);
+}
+
+static void report(const void *own, struct report *out)
+{
+    const struct memory *memory = own;
+
+    out->other_cluster = memory->found;
+    out->other_cluster_warning = memory->warning;
+}
+
+const struct duty duty_split_brain = {take_turn, report, sizeof(struct memory)};
