@@ -196,6 +196,8 @@ void publish_fill(const struct sidecar *sidecar, struct snapshot *out)
     out->former_clusters = former_clusters_of(&usher->record);
     (void)add_warning(out, sidecar->report.other_cluster_warning);
     fill_alarms(&sidecar->report, out);
+    out->auth_is_enabled = sidecar->report.auth_is_enabled;
+    (void)add_warning(out, sidecar->report.auth_warning);
     if (sidecar->turn.access != REASON_UNKNOWN)
         snapshot_add_warning(out, "%s. Next: %s", reason_sentence(sidecar->turn.access), reason_remedy(sidecar->turn.access));
     out->certificate_until_s = sidecar->report.certificate_until_s;

@@ -281,6 +281,7 @@ bool metrics_text_write(const struct snapshot *snapshot, const struct http_count
     write_schedule(out_text, &snapshot->schedule);
     gauge(out_text, "split_brain", "1 while a cluster that replaced ours, or that ours replaced, also has a quorum.",
           snapshot->other_cluster.has_quorum);
+    gauge(out_text, "auth_disabled", "1 when --user is set, but etcd accepts anonymous clients.", snapshot->auth_is_enabled == TRI_NO);
     write_alarms(out_text, &snapshot->alarms);
     write_archives(out_text, &snapshot->archives);
     write_counters(out_text, &snapshot->counters);

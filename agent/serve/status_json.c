@@ -412,6 +412,7 @@ json_t *status_json_new(const struct snapshot *snapshot, const char *version, in
     put_schedule(&document, root, &snapshot->schedule);
     put_last_data(&document, root, &snapshot->last_data);
     put_other_clusters(&document, root, snapshot);
+    put(&document, root, "auth_enabled", tri_or_null(snapshot->auth_is_enabled));
     put_alarms(&document, root, &snapshot->alarms);
     put_archives(&document, root, &snapshot->archives);
     put_rest(&document, root, snapshot);

@@ -46,6 +46,7 @@ static const struct {
     {&duty_split_brain, AS_TIME_ALLOWS},  /* is a cluster that ours replaced, or that replaced ours, running too? */
     {&duty_certificates, AS_TIME_ALLOWS}, /* one that ends soon */
     {&duty_archives, AS_TIME_ALLOWS},     /* how much space does old data take? */
+    {&duty_auth, AS_TIME_ALLOWS},         /* we have credentials: does etcd require them? */
     {&duty_grace, AS_TIME_ALLOWS},        /* how long our pod's end may take: when it comes, the API may be away */
     {&duty_alarms, AS_TIME_ALLOWS},       /* which alarms are active, and what clears them? */
     {&duty_quota, AS_TIME_ALLOWS},        /* is our database nearly full? */

@@ -9,7 +9,7 @@ from bed import client as plain
 from bed.bed import USHER, etcd_binary
 from bed.process import wait_until
 from test_restore import archives_of, left_over, put, snapshot_of
-from test_tls_and_auth import enable_auth, login, secret  # noqa: F401
+from test_tls_and_auth import Authority, enable_auth, login, secret, tls_set  # noqa: F401
 
 
 def status_of(pod):
@@ -99,12 +99,11 @@ def test_inherited_alarms_are_cleared_and_later_ones_reported(bed, secret):  # n
     wait_until(lambda: status_of(pod)["alarms"] == [] and not left_over(pod), lambda: (status_of(pod)["alarms"], left_over(pod)))
 
     raise_alarm(pod, "NOSPACE", 0xdead)
-    pod.sidecar.kill()
-    pod.start_sidecar()
-    pod.wait_ready()
+    restart_sidecar(pod)
     wait_until(lambda: "although the database is below its quota" in warnings_of(pod), lambda: warnings_of(pod))
     assert "dead (no longer in the cluster)" in warnings_of(pod) and "etcdctl alarm disarm" in warnings_of(pod)
     assert status_of(pod)["alarms"] == [{"type": "NOSPACE", "member_id": "dead"}]
+    wait_until(lambda: status_of(pod)["auth_enabled"], "the restored cluster requires authentication")
     assert metric(pod, 'alarms{type="NOSPACE"}') == 1 and metric(pod, 'alarms{type="CORRUPT"}') == 0
 
 
@@ -143,3 +142,20 @@ def test_a_split_brain_is_reported_on_both_sides(bed, secret):  # noqa: F811
         assert "SPLIT BRAIN" in usher(pod, "status", "--output=table").stdout
         assert status_of(pod)["ready"] and '"reason":"two-clusters"' in (pod.folder / "sidecar.log").read_text()
     assert status_of(small)["former_cluster_ids"] == [status_of(large[0])["cluster_id"]]
+
+
+def test_a_snapshot_from_before_auth_enable(bed, secret):  # noqa: F811
+    """Over TLS, with a client certificate that etcd accepts as root: a read without a token succeeds even with authentication enabled."""
+    authority = Authority(bed.folder, "ours")
+    pod, = tls_set(bed, authority, 1, authority.client("/O=usher/CN=root"), user="root", password_file=secret)
+    pod.start_and_wait()
+    file = snapshot_of(pod)
+    wait_until(lambda: status_of(pod)["auth_enabled"] is False, "authentication was never enabled")
+    enable_auth(pod)
+    wait_until(lambda: status_of(pod)["auth_enabled"], "authentication is enabled")
+    assert "authentication" not in warnings_of(pod) and metric(pod, "auth_disabled") == 0
+    (pod.folder / "sidecar.log").write_text("")
+    prepare_restore(pod, file)
+    pod.start_and_wait()
+    wait_until(lambda: "etcdctl auth enable" in warnings_of(pod), lambda: warnings_of(pod))
+    assert metric(pod, "auth_disabled") == 1 and (pod.folder / "sidecar.log").read_text().count('"reason":"auth-disabled"') == 1

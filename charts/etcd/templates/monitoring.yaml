@@ -118,6 +118,12 @@ spec:
           labels: {severity: critical}
           annotations:
             summary: 'Split brain: {{ .Release.Namespace }}/{{ include "etcd.fullname" . }} and a second cluster both accept writes. `etcd-usher status` names the other one.'
+        - alert: EtcdAuthDisabled
+          expr: max(etcd_usher_auth_disabled{ {{- $of -}} }) == 1
+          for: 5m
+          labels: {severity: critical}
+          annotations:
+            summary: '{{ .Release.Namespace }}/{{ include "etcd.fullname" . }} has credentials configured, but accepts anonymous clients. `etcd-usher status` shows the commands that enable authentication.'
         {{- if $m.enabled }}
         - alert: EtcdNoLeader
           expr: etcd_server_has_leader{ {{- $of -}} } == 0

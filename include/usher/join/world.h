@@ -170,6 +170,8 @@ struct world {
     /* For `etcd-usher import-v2` alone: one call to one member, in etcd's own JSON. `body` NULL = a GET, of the v2 API; it may bring all that etcd holds. Whatever it writes
      * has to bear being sent twice. */
     void (*ask)(void *self, const char *address, const char *path, const char *body, struct deadline deadline, struct plain_answer *out);
+    /* Is etcd's authentication enabled? Sends no credentials. NULL = it is never checked. */
+    enum tri (*auth_is_enabled)(void *self, const char *address, struct deadline deadline);
     /* Does a TCP connect succeed? TRI_NO only for a refusal; a time-out is TRI_UNKNOWN. */
     enum tri (*port_accepts)(void *self, const char *address, struct deadline deadline);
 

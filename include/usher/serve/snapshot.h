@@ -157,6 +157,7 @@ struct snapshot {
 
     struct other_cluster other_cluster;
     struct former_clusters former_clusters; /* the other side of a split brain asks for them */
+    enum tri auth_is_enabled;               /* checked only with --user */
     struct archive_usage archives;
     struct alarm_list alarms; /* including those that name no current member */
 

@@ -47,6 +47,10 @@ struct report {
     const char *no_space_alarm, *corrupt_alarm; /* a warning while one is active, else "" or NULL */
     bool may_have_inherited_alarms;             /* our member bootstrapped the cluster, and must not report ready yet */
 
+    /* -- auth.c -- */
+    enum tri auth_is_enabled; /* checked only with --user */
+    const char *auth_warning; /* "" or NULL = none */
+
     /* -- certificates.c -- */
     int64_t certificate_until_s;  /* when the first one ends, of those that were seen; since 1970, 0 = none was */
     const char *certificate_ends; /* a sentence when it is time to renew one, else "" or NULL */
