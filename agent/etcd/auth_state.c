@@ -50,3 +50,9 @@ enum tri etcd_auth_is_enabled(struct etcd_client *client, const char *address, s
     result = call_anonymously(client, address, "/v3/auth/authenticate", "{}", deadline);
     return result.refusal == REFUSAL_AUTH_NOT_ENABLED ? TRI_NO : result.refusal == REFUSAL_AUTH_FAILED ? TRI_YES : TRI_UNKNOWN;
 }
+
+void etcd_auth_renew_token(struct etcd_client *client, const char *address, struct deadline deadline)
+{
+    if (etcd_client_has_user(client, address) && etcd_auth_is_enabled(client, address, deadline) == TRI_YES)
+        etcd_client_token_refused(client, address);
+}

@@ -139,6 +139,27 @@ static void take_roles(struct etcd_login *login, const struct http_reply *reply)
     login->is_wanted = is_root == TRI_NO; /* it may be given to it later */
 }
 
+/* A login at another cluster says nothing about our rights in ours. */
+static bool take_token(struct etcd_client *client, const char *address, const struct http_reply *reply, struct usher_error *err)
+{
+    struct etcd_login *login = &client->login;
+    struct etcd_header header = {{0}, {0}};
+    char token[TOKEN_BYTES] = "";
+
+    if (!etcd_wire_read_token(reply->body, reply->body_bytes, token, sizeof token, err))
+        return false;
+    login->has_new_token = true;
+    login->is_wanted = false;
+    etcd_client_token_given(client, address, token);
+    if (!etcd_wire_read_header(reply->body, reply->body_bytes, &header, NULL) || !cluster_id_differs(login->cluster, header.cluster)) {
+        memcpy(login->token, token, sizeof token);
+        say_problem(login, REASON_UNKNOWN, "");
+        ask_for_roles(client, address);
+    }
+    OPENSSL_cleanse(token, sizeof token);
+    return true;
+}
+
 /* The first token counts; a learner refuses to log anybody in, and whoever keeps silent is passed over. */
 static void take_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
@@ -153,14 +174,8 @@ static void take_reply(void *self, struct http_batch *batch, void *tag, const st
     }
     if (login->has_new_token)
         return;
-    if (reply->outcome == HTTP_ANSWERED && reply->status == 200 &&
-        etcd_wire_read_token(reply->body, reply->body_bytes, login->token, TOKEN_BYTES, &err)) {
-        login->has_new_token = true;
-        login->is_wanted = false;
-        etcd_client_token_given(client, tag);
-        say_problem(login, REASON_UNKNOWN, "");
+    if (reply->outcome == HTTP_ANSWERED && reply->status == 200 && take_token(client, tag, reply, &err)) {
         http_batch_end_by(batch, deadline_in_ms(KNOCK_MS)); /* for the roles; nobody else is waited for */
-        ask_for_roles(client, tag);
         return;
     }
     snprintf(words, sizeof words, "%.250s", reply->outcome == HTTP_ANSWERED ? err.text : reply->problem);

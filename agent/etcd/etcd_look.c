@@ -254,6 +254,8 @@ bool etcd_client_look(struct etcd_client *client, const struct look_request *req
 
     if (look == NULL)
         return usher_error_set(err, "out of memory");
+    if (request->wanted_is_ours)
+        etcd_client_set_cluster(client, request->wanted);
     *look = (struct look){.client = client, .request = request, .view = out_view, .deadline = deadline};
     is_done = look_once(look, err);
     if (is_done && look->token_was_refused && log_in(look)) {

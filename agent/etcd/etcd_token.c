@@ -1,6 +1,9 @@
 /* Which token is shown to whom. A simple token ends with an index in raft's log, which each member works out for itself when it applies the login: 3.4
  * takes that entry's own (it moves its consistent index first), 3.5.33 and later the one before it. So beside each other each refuses all that the other
- * gives ("invalid auth token"), and every member is shown what it took before. */
+ * gives ("invalid auth token"), and every member is shown what it took before.
+ *
+ * A member does not refuse a simple token whose index it has not reached: it waits for that index. A token of another cluster therefore makes requests
+ * time out, so it is kept only for the address that gave it. */
 #include <stdio.h>
 #include <string.h>
 
@@ -32,15 +35,26 @@ static struct held_token *find_or_add(struct etcd_client *client, const char *ad
     return held;
 }
 
-void etcd_client_token_given(struct etcd_client *client, const char *address)
+void etcd_client_token_given(struct etcd_client *client, const char *address, const char *token)
 {
-    memcpy(find_or_add(client, address)->token, client->login.token, TOKEN_BYTES);
+    memcpy(find_or_add(client, address)->token, token, TOKEN_BYTES);
+}
+
+void etcd_client_set_cluster(struct etcd_client *client, struct cluster_id cluster)
+{
+    if (cluster_id_is_known(client->login.cluster) && !cluster_id_equals(client->login.cluster, cluster)) {
+        etcd_client_forget_login(client);
+        client->login.is_wanted = true;
+        client->login.again_at_ms = 0;
+        client->voter_count = 0;
+    }
+    client->login.cluster = cluster;
 }
 
 void etcd_client_token_taken(struct etcd_client *client, const char *address)
 {
     if (client->login.token[0] != '\0' && etcd_client_token(client, address) == client->login.token)
-        etcd_client_token_given(client, address);
+        etcd_client_token_given(client, address, client->login.token);
 }
 
 void etcd_client_voter_refused(struct etcd_client *client, const char *address)

@@ -187,8 +187,11 @@ static void inspect(struct memory *memory, const struct turn *turn, struct other
         usher->world->identify_agent(usher->world->self, candidate.address, turn->cluster, deadline_in_ms(STEP_MS / 2), &agent);
     if (!cluster_id_is_known(candidate.id))
         candidate.id = agent.cluster;
-    if (!cluster_id_is_known(candidate.id))
+    if (!cluster_id_is_known(candidate.id)) {
+        if (usher->world->renew_token != NULL) /* for the next check */
+            usher->world->renew_token(usher->world->self, candidate.address, deadline_in_ms(STEP_MS / 2));
         return;
+    }
     if (cluster_id_equals(agent.cluster, candidate.id)) {
         facts.their_former = agent.former;
         candidate.has_quorum |= agent.is_ready;

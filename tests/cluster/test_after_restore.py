@@ -1,6 +1,7 @@
 """What the sidecar keeps and reports after a restore."""
 import json
 import os
+import signal
 import subprocess
 
 import pytest
@@ -31,6 +32,13 @@ def archives(pod, *flags):
     done = usher(pod, "archives", "--output=json", *flags)
     result = json.loads(done.stdout)
     return done.returncode, result["reason"], [archive["name"] for archive in result["archives"]]
+
+
+def save_snapshot(pod):
+    """With etcdctl, which has the credentials and ignores alarms."""
+    file = pod.bed.folder / "saved.db"
+    subprocess.run(["etcdctl", f"--endpoints={pod.client}", "snapshot", "save", file], check=True, capture_output=True, timeout=60)
+    return file
 
 
 def prepare_restore(pod, file):
@@ -89,8 +97,7 @@ def test_inherited_alarms_are_cleared_and_later_ones_reported(bed, secret):  # n
     for kind, member_id in (("NOSPACE", pod.member_id), ("NOSPACE", 0), ("CORRUPT", pod.member_id), ("CORRUPT", 0)):
         raise_alarm(pod, kind, member_id)
     wait_until(lambda: len(status_of(pod)["alarms"]) == 4, lambda: status_of(pod)["alarms"])
-    file = bed.folder / "alarms.db"
-    subprocess.run(["etcdctl", f"--endpoints={pod.client}", "snapshot", "save", file], check=True, capture_output=True, timeout=60)
+    file = save_snapshot(pod)
     prepare_restore(pod, file)
     pod.start_and_wait()
     plain.HEADERS.clear()
@@ -119,8 +126,7 @@ def test_a_split_brain_is_reported_on_both_sides(bed, secret):  # noqa: F811
     large = bed.grow(bed.set(2, "large", user="root", password_file=secret))
     small, = bed.grow(bed.set(1, join=large, bootstrap="never", user="root", password_file=secret))
     enable_auth(small)
-    file = bed.folder / "rescued.db"
-    subprocess.run(["etcdctl", f"--endpoints={small.client}", "snapshot", "save", file], check=True, capture_output=True, timeout=60)
+    file = save_snapshot(small)
     for pod in large:
         pod.kill()
     prepare_restore(small, file)
@@ -159,3 +165,26 @@ def test_a_snapshot_from_before_auth_enable(bed, secret):  # noqa: F811
     pod.start_and_wait()
     wait_until(lambda: "etcdctl auth enable" in warnings_of(pod), lambda: warnings_of(pod))
     assert metric(pod, "auth_disabled") == 1 and (pod.folder / "sidecar.log").read_text().count('"reason":"auth-disabled"') == 1
+
+
+@pytest.mark.one_version
+def test_the_token_of_the_replaced_cluster_is_discarded(bed, secret):  # noqa: F811
+    """The sidecar outlives the restore. The new cluster would not refuse its old token, but wait for the raft index in it."""
+    pod, = bed.grow(bed.set(1, user="root", password_file=secret))
+    enable_auth(pod)
+    for number in range(100):
+        put(pod, f"key-{number}")
+    restart_sidecar(pod)
+    file, old = save_snapshot(pod), status_of(pod)["cluster_id"]
+    sidecar, pod.sidecar = pod.sidecar, None
+    prepare_restore(pod, file)
+    pod.sidecar = sidecar
+    sidecar.signal(signal.SIGSTOP)
+    try:
+        assert pod.init().returncode == 0
+        pod.start_etcd()
+        wait_until(lambda: list(pod.data.glob("member/wal/*.wal")), "the snapshot is restored")
+    finally:
+        sidecar.signal(signal.SIGCONT)
+    wait_until(lambda: (status := status_of(pod))["cluster_id"] != old and (status["age_seconds"]["quorum_read"] or 9) < 1 and
+               [member["id"] for member in status["cluster"]["members"]] == [status["member_id"]], lambda: status_of(pod))

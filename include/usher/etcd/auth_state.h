@@ -7,4 +7,8 @@
 /* Sends no password or token, and writes nothing to raft's log. TRI_UNKNOWN if etcd gives no answer that decides it. */
 enum tri etcd_auth_is_enabled(struct etcd_client *client, const char *address, struct deadline deadline);
 
+/* For an etcd that leaves our requests unanswered, as it does with a token of another cluster: if it refuses an anonymous request in time, the next
+ * login goes to that address. */
+void etcd_auth_renew_token(struct etcd_client *client, const char *address, struct deadline deadline);
+
 #endif

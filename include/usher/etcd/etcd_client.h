@@ -24,6 +24,7 @@ struct etcd_login {
     bool is_wanted;              /* a call was refused for want of a (newer) token, or none was ever asked for */
     bool has_new_token;          /* from the login that runs, or ran last */
     char token[TOKEN_BYTES];     /* the newest; empty = none; a refused one stays until there is a newer one */
+    struct cluster_id cluster;   /* of our own member, which `token` is for; 0 = unknown */
     char refuser[URL_BYTES];     /* who refused a token last is asked for one first */
     enum reason access;          /* what keeps us out, or from acting; UNKNOWN = nothing */
     char problem[PROBLEM_BYTES]; /* in etcd's words */
@@ -108,8 +109,10 @@ bool etcd_client_authenticate(struct etcd_client *client, const char *const *add
 const char *etcd_client_token(const struct etcd_client *client, const char *address);
 /* It took the token that it was shown: it is shown that one until it refuses it, whatever others give. */
 void etcd_client_token_taken(struct etcd_client *client, const char *address);
-/* login.token is new, and this member gave it. */
-void etcd_client_token_given(struct etcd_client *client, const char *address);
+/* This member gave `token` (TOKEN_BYTES), and is shown that one from now on. */
+void etcd_client_token_given(struct etcd_client *client, const char *address, const char *token);
+/* Sets the cluster of our own member. A change, as after a restore, discards all tokens. */
+void etcd_client_set_cluster(struct etcd_client *client, struct cluster_id cluster);
 /* A call to it was refused for its token, or for having none: another one is wanted, from there if it can. */
 void etcd_client_token_refused(struct etcd_client *client, const char *address);
 /* And it is a voter: the first time it need not wait until the next login is due, since it may never take what others give. */

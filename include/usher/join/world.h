@@ -43,6 +43,8 @@ struct look_request {
     /* The sidecar's own turn: ask our own etcd, too, the first of `addresses` (init never does: an etcd that answers there is not another member). Others that
      * are faster do not end its chance before half a second. */
     bool includes_own;
+    /* `wanted` is the cluster of our own data, or 0 if there is none. When it changes, the tokens of the previous cluster are discarded. */
+    bool wanted_is_ours;
 };
 
 struct etcd_status { /* one member's own word */
@@ -172,6 +174,8 @@ struct world {
     void (*ask)(void *self, const char *address, const char *path, const char *body, struct deadline deadline, struct plain_answer *out);
     /* Is etcd's authentication enabled? Sends no credentials. NULL = it is never checked. */
     enum tri (*auth_is_enabled)(void *self, const char *address, struct deadline deadline);
+    /* Later calls to this address use a token from the etcd there, if that requires one. May be NULL. */
+    void (*renew_token)(void *self, const char *address, struct deadline deadline);
     /* Does a TCP connect succeed? TRI_NO only for a refusal; a time-out is TRI_UNKNOWN. */
     enum tri (*port_accepts)(void *self, const char *address, struct deadline deadline);
 
