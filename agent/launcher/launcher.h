@@ -55,6 +55,14 @@ const char *object_to_version(const struct launch_plan *plan, const char *progra
 /* Does its tool take --bump-revision? */
 bool can_bump_revision(const char *program);
 
+/* Leaves etcd's quota and the image's restore tool in the plan directory, as far as `argv` shows them. Best effort. */
+void tell_etcd_limits(char **argv);
+
+/* Binds ETCD_STOP_SOCKET, which etcd inherits. Best effort: without it, etcd is stopped by its liveness probe or by hand. */
+void stop_socket_open(void);
+/* Right before exec: from now on, a datagram on that socket sends SIGTERM to the calling process. */
+void stop_socket_arm(void);
+
 /* The plan founds from a snapshot: has etcd's own tool make the data, and moves that into place. Whatever ends it, the next call goes on or begins anew; data that is
  * there is left alone. False: there is no data, and the reason was said; *out_is_final: nor will there be. */
 bool restore_snapshot(const struct launch_plan *plan, const char *program, const volatile sig_atomic_t *stop_signal, bool *out_is_final);

@@ -169,11 +169,20 @@ static bool wait_for_plan(char **argv)
     }
 }
 
+/* The agent writes a hold and then looks for the stop socket; we open the socket and then look for a hold. One of us sees the other. */
+static bool is_held_again(void)
+{
+    static struct launch_plan latest; /* argv points into the first one */
+
+    return plan_file_read(&latest) == PLAN_READING_WHOLE && strcmp(latest.state, "start") != 0;
+}
+
 static int launch(char **argv, bool leaves_first)
 {
     bool is_listened_to, is_final = false;
 
     catch_signals(true);
+    tell_etcd_limits(argv);
     if (!wait_for_plan(argv))
         return stop_signal != 0 ? 128 + stop_signal : EXIT_REFUSED;
     if (!rewrite_for_plan(&plan, argv))
@@ -187,12 +196,18 @@ static int launch(char **argv, bool leaves_first)
         say("cannot write the mark `launched` in the plan directory", END);
         return EXIT_FAILED;
     }
+    stop_socket_open();
+    if (is_held_again()) {
+        say("the plan changed while etcd was about to start: exiting, to be restarted", END);
+        return EXIT_FAILED;
+    }
     catch_signals(false);
     if (stop_signal != 0) /* it came after the plan: etcd would never hear of it */
         return 128 + stop_signal;
     if (leaves_first ||
         (is_listened_to && getpid() == 1)) /* with a container's first process all others end: it waits for the last words */
         return supervise(argv, leaves_first);
+    stop_socket_arm();
     execvp(argv[0], argv);
     say("cannot start ", argv[0], END);
     return 127;

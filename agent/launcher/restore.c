@@ -104,6 +104,8 @@ static bool make_data(const struct launch_plan *plan, const char *program, const
         sync();
         return rename(places->folder, places->done) == 0;
     }
+    if (child > 0)
+        errno = 0;
     /* The etcdctl of 3.6 does not know how, shows its help, and ends well. */
     *out_is_final = child > 0 && (status == 0 || (WIFEXITED(status) && WEXITSTATUS(status) == NO_TOOL));
     if (*out_is_final)
@@ -141,8 +143,9 @@ bool restore_snapshot(const struct launch_plan *plan, const char *program, const
     lock = open(plan->restore_from, O_RDONLY | O_CLOEXEC); /* locked, it tells the usher beside us that the volume is not empty any more */
     is_done = lock >= 0 && flock(lock, LOCK_EX) == 0 &&
               (is_there(places.done) || make_data(plan, program, &places, stop_signal, out_is_final)) && move_into_place(plan, &places);
-    if (!is_done && !*out_is_final)
-        say("the snapshot was not restored, and no empty cluster is founded: ", strerror(errno), END);
+    if (!is_done && !*out_is_final) /* errno is 0 where the tool failed: it has printed its own error */
+        say("the snapshot was not restored, and no empty cluster is founded: ", errno != 0 ? strerror(errno) : "etcd's restore tool failed",
+            END);
     if (lock >= 0)
         close(lock);
     return is_done;

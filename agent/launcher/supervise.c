@@ -13,6 +13,7 @@ static pid_t start_child(char **argv, const sigset_t *old_mask)
 
     if (child == 0) {
         sigprocmask(SIG_SETMASK, old_mask, NULL);
+        stop_socket_arm();
         execvp(argv[0], argv);
         say("cannot start ", argv[0], END);
         _exit(127);

@@ -14,6 +14,11 @@
  * one into ETCD_END_FILE. */
 #define ETCD_STARTS_FILE "etcd-starts"
 #define ETCD_END_FILE "etcd-end"
+/* Written by the launcher when it starts, for the checks of a restore: "etcdutl", "etcdctl" or "none"; and etcd's --quota-backend-bytes. */
+#define ETCD_TOOL_FILE "etcd-restore-tool"
+#define ETCD_QUOTA_FILE "etcd-quota"
+/* A datagram socket that etcd inherits from the launcher. A datagram makes the kernel send it SIGTERM. */
+#define ETCD_STOP_SOCKET "etcd.sock"
 
 /* Beside member/, while a cluster is founded from a snapshot: the usher fetches, the launcher restores. It all goes when the member serves. */
 #define RESTORE_SNAPSHOT ".usher-restore.db" /* whole, or not there; locked while it is restored */
