@@ -89,6 +89,7 @@ enum usher_exit command_shrink(int argc, char *argv[]) { return command("shrink"
 enum usher_exit command_move(int argc, char *argv[]) { return command("move", SETTINGS_FOR_MOVE, NULL, argc, argv); }
 enum usher_exit command_snapshot(int argc, char *argv[]) { return command("snapshot", SETTINGS_FOR_SNAPSHOT, &order_snapshot, argc, argv); }
 enum usher_exit command_rescue(int argc, char *argv[]) { return command("rescue", SETTINGS_FOR_RESCUE, &order_rescue, argc, argv); }
+enum usher_exit command_restore(int argc, char *argv[]) { return command("restore", SETTINGS_FOR_RESTORE, &order_restore, argc, argv); }
 enum usher_exit command_import_v2(int argc, char *argv[])
 {
     return command("import-v2", SETTINGS_FOR_IMPORT_V2, &order_import_v2, argc, argv);

@@ -21,11 +21,18 @@ static enum snapshot_membership membership_of(const struct sidecar *sidecar)
     return SNAPSHOT_MEMBERSHIP_UNKNOWN;
 }
 
+static bool is_stopping_for_restore(const struct sidecar *sidecar)
+{
+    return set_record_restore_phase(&sidecar->usher.record) == RESTORE_PHASE_STOPPING;
+}
+
 /* One that was ready in this life stays so while etcd refuses us alone: it serves its clients. */
 static enum reason held_for(const struct sidecar *sidecar)
 {
     if (set_record_replaced(&sidecar->usher.record, sidecar->turn.cluster)) /* until it ends, clients would write what is moved aside */
         return REASON_ARCHIVE_REPLACED;
+    if (is_stopping_for_restore(sidecar))
+        return REASON_RESTORE_STOPPING;
     if (sidecar->report.urls_lead_nowhere != REASON_UNKNOWN)
         return sidecar->report.urls_lead_nowhere;
     if (sidecar->report.may_have_inherited_alarms && sidecar->turn.access == REASON_UNKNOWN)
@@ -48,7 +55,8 @@ static void fill_health(const struct sidecar *sidecar, struct health_facts *out)
     out->port_accepted_at_ms = sidecar->turn.port_accepted_at_ms;
     out->etcd_expected_since_ms = sidecar->turn.etcd_expected_since_ms;
     out->runs_though_held =
-        (sidecar->turn.plan == PLAN_REFUSED || sidecar->turn.plan == PLAN_REMOVED) && sidecar->turn.own.port_accepts == TRI_YES;
+        (sidecar->turn.plan == PLAN_REFUSED || sidecar->turn.plan == PLAN_REMOVED || is_stopping_for_restore(sidecar)) &&
+        sidecar->turn.own.port_accepts == TRI_YES;
     out->is_reached = sidecar->report.is_reached;
     out->held_for = held_for(sidecar);
     out->no_quorum_for = sidecar->turn.access != REASON_UNKNOWN ? sidecar->turn.access
@@ -137,6 +145,20 @@ static void fill_alarms(const struct report *report, struct snapshot *out)
         (void)add_warning(out, report->quota_is_near);
 }
 
+static void fill_restore(const struct sidecar *sidecar, struct snapshot *out)
+{
+    const struct set_record *record = &sidecar->usher.record;
+    const struct restore_member *ours = restore_request_find(&record->restore, out->slot);
+    const char *advice = sidecar->report.restore_advice;
+
+    out->restore.phase = set_record_restore_phase(record);
+    out->restore.is_stopped = out->restore.phase == RESTORE_PHASE_STOPPING && ours != NULL && ours->has_stopped;
+    out->restore.replaced_count = record->replaced_count;
+    memcpy(out->restore.replaced, record->replaced, sizeof out->restore.replaced);
+    if (advice != NULL && advice[0] != '\0')
+        snapshot_add_warning(out, "no quorum" TEXT_NEXT "%s", advice);
+}
+
 static void fill_counters(const struct usher_counters *from, struct snapshot_counters *out)
 {
     out->turns = from->looks;
@@ -205,6 +227,7 @@ void publish_fill(const struct sidecar *sidecar, struct snapshot *out)
         snapshot_add_warning(out, "%s", sidecar->report.certificate_ends);
     fill_schedule(sidecar, out);
     out->archives = sidecar->report.archives;
+    fill_restore(sidecar, out);
     out->end = sidecar->report.end;
     if (sidecar->report.last_data != NULL)
         out->last_data = *sidecar->report.last_data;

@@ -87,6 +87,12 @@ static bool take_poke(void *self)
     return wake_take_poke(parts->wake);
 }
 
+static bool take_prompt(void *self)
+{
+    struct parts *parts = self;
+    return snapshot_board_take_prompt(parts->board);
+}
+
 static bool start(struct parts *parts, struct usher_error *err)
 {
     const struct settings *settings = &parts->settings;
@@ -120,6 +126,7 @@ static bool start(struct parts *parts, struct usher_error *err)
         return false;
     parts->sidecar.publish = publish;
     parts->sidecar.take_poke = take_poke;
+    parts->sidecar.take_prompt = take_prompt;
     parts->sidecar.publish_self = parts->sidecar.take_poke_self = parts;
     return true;
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "usher/host/taken_snapshot_json.h"
 
@@ -56,15 +57,22 @@ static unsigned long port_beside(const char *member_url, const struct settings *
 }
 
 /* At our own port; while --listen is being changed on one machine after another, at the one where it was by default; and where a mapped one would be. */
-static void ask(struct http_batch *batch, const char *member_url, const struct settings *settings, void *tag)
+static void ask_with(struct http_batch *batch, const char *member_url, const char *argument, const struct settings *settings, void *tag)
 {
     const unsigned long ports[] = {port_of(settings), DEFAULT_PORT, port_beside(member_url, settings)};
     char url[HTTP_URL_BYTES];
     const struct http_request request = {.url = url, .max_body_bytes = STATUS_BYTES, .tag = tag};
 
     for (size_t i = 0; i < sizeof ports / sizeof ports[0]; i++)
-        if ((i == 0 || ports[i] != ports[0]) && ports[i] <= UINT16_MAX && etcd_agent_url(member_url, ports[i], url))
+        if ((i == 0 || ports[i] != ports[0]) && ports[i] <= UINT16_MAX && etcd_agent_url(member_url, ports[i], url)) {
+            snprintf(url + strlen(url), sizeof url - strlen(url), "%s", argument);
             http_batch_add(batch, &request);
+        }
+}
+
+static void ask(struct http_batch *batch, const char *member_url, const struct settings *settings, void *tag)
+{
+    ask_with(batch, member_url, "", settings, tag);
 }
 
 struct asked {
@@ -288,6 +296,21 @@ static void take_last_data(const json_t *told, struct last_data *out)
     out->applied_index = (uint64_t)applied;
 }
 
+static void take_restore(const json_t *restore, struct told_volume *out)
+{
+    const json_t *id;
+    size_t i;
+
+    out->takes_requests = json_is_object(restore);
+    out->is_stopped = json_is_true(json_object_get(restore, "is_stopped"));
+    json_array_foreach(json_object_get(restore, "replaced_clusters"), i, id)
+    {
+        if (out->replaced_count < FORGOTTEN_MAX && json_is_string(id) &&
+            id_from_hex(json_string_value(id), &out->replaced[out->replaced_count].value))
+            out->replaced_count++;
+    }
+}
+
 /* Of several ports the one counts that says most. An older program tells whose its data is, and no more. */
 static void take_volume(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
@@ -303,8 +326,13 @@ static void take_volume(void *self, struct http_batch *batch, void *tag, const s
     told.has_quorum = json_is_number(quorum_age) && json_number_value(quorum_age) < (double)LAST_DATA_AFTER_MS / 1000;
     copy_text(status, "slot", told.slot, sizeof told.slot);
     take_last_data(json_object_get(status, "last_data"), &told.data);
+    if (json_is_number(quorum_age) && json_number_value(quorum_age) >= 0 && json_number_value(quorum_age) < INT32_MAX)
+        told.quorum_at_s = time(NULL) - (int64_t)json_number_value(quorum_age);
+    told.has_agent = json_is_string(json_object_get(status, "version"));
+    take_restore(json_object_get(status, "restore"), &told);
     json_decref(status);
-    if (member_id_is_known(told.member) && told.data.applied_index >= out->data.applied_index)
+    if (member_id_is_known(told.member) ? told.data.applied_index >= out->data.applied_index
+                                        : told.has_agent && !member_id_is_known(out->member))
         *out = told;
 }
 
@@ -316,6 +344,6 @@ void etcd_agents_volumes(struct etcd_client *client, const char *const *client_u
     if (!http_batch_begin(client->http, deadline, take_volume, NULL, &batch, NULL))
         return;
     for (size_t i = 0; i < count; i++)
-        ask(batch, client_urls[i], client->settings, &out[i]);
+        ask_with(batch, client_urls[i], "&reread", client->settings, &out[i]);
     (void)http_batch_run(batch, false);
 }

@@ -357,6 +357,18 @@ uint64_t data_file_revision(const char *path)
     return look_into_file(path, take_revision, &revision) == TRI_NO ? revision : 0;
 }
 
+static bool take_key_revision(void *self, const struct database *database, const struct bucket *bucket)
+{
+    return strcmp(bucket->name, "key") == 0 && take_revision(self, database, bucket);
+}
+
+uint64_t data_file_key_revision(const char *path)
+{
+    uint64_t revision = 0;
+
+    return look_into_file(path, take_key_revision, &revision) == TRI_NO ? revision : 0;
+}
+
 enum tri data_file_has_auth(const char *path)
 {
     enum tri is_enabled = TRI_NO;

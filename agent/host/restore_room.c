@@ -2,6 +2,7 @@
 
 #include <sys/statvfs.h>
 
+#include "usher/core/join/restore_objection.h"
 #include "usher/host/text_parts.h"
 
 enum { MB = 1000 * 1000 };

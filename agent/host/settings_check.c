@@ -76,6 +76,17 @@ static void check_retire(const struct settings *settings, struct usher_error *pr
     check_record(settings, problems);
 }
 
+static void check_restore(const struct settings *settings, struct usher_error *problems)
+{
+    if (settings->word_count + settings->from_volume + settings->restore.joins + settings->restore.cancels > 1)
+        settings_problem(problems, "give only one of: a snapshot, --from-volume, --join, --cancel");
+    if (settings->set_record[0] == '\0')
+        settings_problem(problems, "--set-record is missing: run this with the agent's settings. Without a set record, follow "
+                                   "docs/without-kubernetes.md, Restore");
+    else
+        check_record(settings, problems);
+}
+
 void settings_check(enum settings_command command, const struct settings *settings, const struct settings_given *given,
                     struct usher_error *problems)
 {
@@ -90,6 +101,8 @@ void settings_check(enum settings_command command, const struct settings *settin
     check_tls("remote-", &settings->remote_tls, problems);
     if (command == SETTINGS_FOR_RETIRE)
         check_retire(settings, problems);
+    if (command == SETTINGS_FOR_RESTORE)
+        check_restore(settings, problems);
     if (!is_init && command != SETTINGS_FOR_SIDECAR)
         return;
     check_name(settings, problems);

@@ -26,6 +26,7 @@ enum {
     FOR_READER = 32, /* orders that change nothing: snapshot, verify */
     FOR_PREFLIGHT = 256,
     FOR_ARCHIVES = 512,
+    FOR_RESTORE = 1 << 20,
     FOR_RETIRE = 64,
     FOR_MOVE = 128,
     FOR_SHRINK = 1024,
@@ -50,7 +51,7 @@ struct setting {
     const char *help;
 };
 
-enum { SETTING_COUNT = 77 };
+enum { SETTING_COUNT = 83 };
 extern const struct setting settings_table[SETTING_COUNT];
 
 /* "snapshot-to" of USHER is USHER_SNAPSHOT_TO. */

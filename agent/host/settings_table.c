@@ -88,6 +88,12 @@ WORD_SETTING(set_output, output, enum status_output, {"table", STATUS_OUTPUT_TAB
 WORD_SETTING(set_delete_replaced, deletes_replaced, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_dry_run, is_dry_run, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_other_side, other_side, bool, {"true", 1}, {"false", 0})
+WORD_SETTING(set_yes, restore.is_confirmed, bool, {"true", 1}, {"false", 0})
+WORD_SETTING(set_allow_older, restore.allows_older, bool, {"true", 1}, {"false", 0})
+WORD_SETTING(set_again, restore.is_again, bool, {"true", 1}, {"false", 0})
+WORD_SETTING(set_join, restore.joins, bool, {"true", 1}, {"false", 0})
+WORD_SETTING(set_cancel, restore.cancels, bool, {"true", 1}, {"false", 0})
+TEXT_SETTING(set_expect_sha256, restore.sha256)
 WORD_SETTING(set_from_volume, from_volume, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_check, only_checks, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_writers_moved, writers_moved, bool, {"true", 1}, {"false", 0})
@@ -445,7 +451,13 @@ const struct setting settings_table[] = {
     {"min-voters", {NULL}, set_min_voters, "3", "N", FOR_SIDECAR, "--janitor-after leaves at least so many voters"},
     {"listen", {NULL}, set_listen, ":2383", "ADDR", FOR_AGENT | FOR_RETIRE | FOR_PREFLIGHT, "address of probes and metrics"},
     {"timeout", {NULL}, set_timeout, "0", "DURATION", FOR_ETCD, "how long the command may take (0: no limit)"},
-    {"dry-run", {NULL}, set_dry_run, "false", NULL, FOR_ORDER | FOR_IMPORT | FOR_ARCHIVES, "only show each step, and change nothing"},
+    {"dry-run",
+     {NULL},
+     set_dry_run,
+     "false",
+     NULL,
+     FOR_ORDER | FOR_IMPORT | FOR_ARCHIVES | FOR_RESTORE,
+     "only show each step, and change nothing"},
     {"other-side",
      {NULL},
      set_other_side,
@@ -453,14 +465,20 @@ const struct setting settings_table[] = {
      NULL,
      FOR_RETIRE,
      "all members of other StatefulSets than this pod's (by --set-record)"},
-    {"gone", {NULL}, set_gone, NULL, "MEMBERS", FOR_RESCUE, "members whose volumes are lost for good, by name or ID: do not wait for them"},
+    {"gone",
+     {NULL},
+     set_gone,
+     NULL,
+     "MEMBERS",
+     FOR_RESCUE | FOR_RESTORE,
+     "members whose volumes are lost for good, by name or ID: do not wait for them"},
     {"from-volume",
      {NULL},
      set_from_volume,
      "false",
      NULL,
-     FOR_SNAPSHOT,
-     "read the database in --data-dir, without any etcd: after a quorum was lost"},
+     FOR_SNAPSHOT | FOR_RESTORE,
+     "use the database in --data-dir as the source, after the quorum was lost"},
     {"check",
      {NULL},
      set_check,
@@ -468,6 +486,12 @@ const struct setting settings_table[] = {
      NULL,
      FOR_SNAPSHOT,
      "take none: read FILE, or the newest snapshot in PLACE, to its end, and say whether it is whole"},
+    {"yes", {NULL}, set_yes, "false", NULL, FOR_RESTORE, "do not ask for confirmation"},
+    {"allow-older", {NULL}, set_allow_older, "false", NULL, FOR_RESTORE, "during an outage, accept a source that is not the newest"},
+    {"again", {NULL}, set_again, "false", NULL, FOR_RESTORE, "restore even if this cluster was restored from the same source"},
+    {"join", {NULL}, set_join, "false", NULL, FOR_RESTORE, "stop this site, and join the cluster that another site restores"},
+    {"cancel", {NULL}, set_cancel, "false", NULL, FOR_RESTORE, "withdraw a restore whose members are still stopping"},
+    {"expect-sha256", {NULL}, set_expect_sha256, NULL, "HEX", FOR_RESTORE, "refuse a snapshot with another checksum"},
     {"keep", {NULL}, set_keep_revisions, NULL, "N", FOR_SHRINK, "drop old revisions of keys, except the last N (default: keep all)"},
     {"prefix", {NULL}, set_prefix, NULL, "KEY", FOR_IMPORT, "copy only keys that begin with KEY (default: all)"},
     {"dest-prefix", {NULL}, set_dest_prefix, NULL, "KEY", FOR_IMPORT, "write KEY in the place of --prefix (default: keep the names)"},
@@ -491,7 +515,7 @@ const struct setting settings_table[] = {
      set_output,
      NULL,
      "FORMAT",
-     FOR_STATUS | FOR_PREFLIGHT | FOR_SNAPSHOT | FOR_ARCHIVES,
+     FOR_STATUS | FOR_PREFLIGHT | FOR_SNAPSHOT | FOR_ARCHIVES | FOR_RESTORE,
      "table | json (default: table; for status without a terminal, json)"},
     {"snapshot-every",
      {NULL},
@@ -500,7 +524,13 @@ const struct setting settings_table[] = {
      "DURATION",
      FOR_SIDECAR,
      "how often one member's sidecar takes a snapshot (default: off)"},
-    {"snapshot-to", {NULL}, set_snapshot_to, NULL, "PLACE", FOR_SIDECAR, "where the snapshots go: s3://BUCKET/PREFIX or file:DIR"},
+    {"snapshot-to",
+     {NULL},
+     set_snapshot_to,
+     NULL,
+     "PLACE",
+     FOR_SIDECAR | FOR_RESTORE,
+     "where the snapshots go: s3://BUCKET/PREFIX or file:DIR"},
     {"snapshot-keep",
      {NULL},
      set_snapshot_keep,

@@ -78,6 +78,7 @@ static bool read_lists(const json_t *root, struct usher_file *out)
 static bool read_root(const json_t *root, struct usher_file *out)
 {
     return read_switch(root, "nonce-used", &out->nonce_was_used) && read_switch(root, "was-voter", &out->was_voter) &&
+           read_switch(root, "stopped-for-restore", &out->is_stopped_for_restore) &&
            json_read_text(root, "namespace", out->pod_namespace, sizeof out->pod_namespace) &&
            json_read_text(root, "slot", out->slot, sizeof out->slot) && json_read_text(root, "nonce", out->nonce, sizeof out->nonce) &&
            json_read_id(root, "cluster-id", &out->cluster.value) &&
@@ -183,7 +184,9 @@ static json_t *render(const struct usher_file *file)
     bool is_put = root != NULL && put_id(root, "cluster-id", file->cluster.value) &&
                   put_pair(root, "join-record", file->join_record.cluster, file->join_record.member) &&
                   put_pair(root, "left", file->left.cluster, file->left.member) &&
-                  (file->nonce[0] == '\0' || json_object_set_new(root, "nonce", json_string(file->nonce)) == 0) && put_lists(root, file);
+                  (file->nonce[0] == '\0' || json_object_set_new(root, "nonce", json_string(file->nonce)) == 0) &&
+                  (!file->is_stopped_for_restore || json_object_set_new(root, "stopped-for-restore", json_true()) == 0) &&
+                  put_lists(root, file);
 
     if (is_put)
         return root;

@@ -12,10 +12,12 @@
 #include "usher/host/text_parts.h"
 #include "usher/join/apply_parts.h"
 #include "usher/join/observe.h"
+#include "usher/join/restore.h"
 #include "usher/join/whom.h"
 
 /* How long a voter may be away before it is asked for, and how often then. etcd wants each voter connected for 5 s. */
 enum { AWAY_AFTER_MS = 8000, AWAY_EVERY_MS = 10000 };
+enum { RESTORE_STEP_AGAIN_MS = 250 };
 
 /* How a membership call ended, in the loop's words. `err` gets etcd's message. */
 static enum apply_result judge_answer(struct usher *usher, const struct etcd_answer *answer, const char *what, int64_t *out_again_in_ms,
@@ -284,8 +286,10 @@ static void keep_start_notes(struct usher *usher)
     bool has_new_wal = usher->facts.wal.state == WAL_IDS && usher->notes.nonce[0] != '\0' && !usher->notes.nonce_was_used;
     struct usher_error err = {0};
 
-    if (usher->notes_state == USHER_FILE_UNREADABLE || (usher->notes.slot[0] != '\0' && !has_new_wal))
+    if (usher->notes_state == USHER_FILE_UNREADABLE ||
+        (usher->notes.slot[0] != '\0' && !has_new_wal && !usher->notes.is_stopped_for_restore))
         return;
+    usher->notes.is_stopped_for_restore = false;
     usher->notes.nonce_was_used |= has_new_wal;
     if (!apply_notes(usher, &err))
         log_warn("ignoring: %s", err.text);
@@ -326,6 +330,13 @@ enum apply_result apply_join(struct usher *usher, const struct join_decision *de
     case JOIN_DROP:
     case JOIN_DELETE_REMAINS:
         return apply_set_aside(usher, decision, out_again_in_ms, err);
+    case JOIN_CONFIRM_STOP:
+    case JOIN_WITHDRAW_RESTORE:
+    case JOIN_BEGIN_RESTORE:
+        if (apply_restore_step(usher, decision, err))
+            return APPLY_DONE;
+        *out_again_in_ms = RESTORE_STEP_AGAIN_MS; /* most often the members wrote the record at the same moment */
+        return APPLY_REFUSED;
     case JOIN_FORGET:
         return apply_forget(usher, &decision->used_permit, err) ? APPLY_DONE : failed(out_again_in_ms);
     case JOIN_FOUND:

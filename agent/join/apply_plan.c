@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "usher/core/join/initial_cluster.h"
+#include "usher/core/join/restore_objection.h"
 #include "usher/host/data_dir.h"
 #include "usher/join/apply_parts.h"
 #include "usher/join/plan.h"
@@ -65,10 +66,19 @@ bool apply_hold(struct usher *usher, enum plan_state state, enum reason reason, 
 static int64_t database_for_quota(const struct usher *usher, enum join_action action)
 {
     if (action == JOIN_FOUND)
-        return usher->settings->join.restores ? usher->snapshot_bytes : 0;
+        return usher->facts.snapshot.bytes;
     if (!join_may_stop_writes(&usher->view))
         return 0;
     return action == JOIN_START ? data_dir_snap_bytes(usher->settings->data_dir) : join_size_to_come(&usher->view);
+}
+
+static void fill_restore(const struct usher *usher, struct plan *plan)
+{
+    const struct snapshot_file *snapshot = &usher->facts.snapshot;
+
+    plan->restores = true;
+    plan->revision_bump = restore_revision_bump(snapshot, usher->record.restore.min_revision, usher->settings->restore_bump);
+    memcpy(plan->snapshot_version, snapshot->version, sizeof plan->snapshot_version);
 }
 
 /* The launcher judges the quota of the etcd that it tries, too. */
@@ -84,8 +94,8 @@ bool apply_plan(struct usher *usher, const struct join_decision *decision, struc
     plan->state = state_for(decision->action);
     plan->reason = reason_name(decision->reason);
     plan->is_new = decision->action == JOIN_FOUND;
-    plan->restores = plan->is_new && usher->settings->join.restores;
-    snprintf(plan->snapshot_version, sizeof plan->snapshot_version, "%s", usher->snapshot_version);
+    if (plan->is_new && decision->reason == REASON_FOUND_FROM_SNAPSHOT)
+        fill_restore(usher, plan);
     snprintf(plan->message, sizeof plan->message, "%s", usher->message[0] != '\0' ? usher->message : reason_sentence(decision->reason));
     if (plan->state == PLAN_START && !fill_initial_cluster(usher, decision->action, decision->target, plan))
         return usher_error_set(err,

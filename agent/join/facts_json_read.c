@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "facts_json_restore.h"
 #include "facts_words.h"
 #include "usher/host/json_fields.h"
 #include "usher/host/record_json.h"
@@ -422,6 +423,8 @@ static void read_root(struct reading *reading, json_t *root, struct facts_storag
         read_record(reading, record, &storage->record);
         out->record = &storage->record;
     }
+    if (!facts_json_take_restore(root, &storage->record, out))
+        bad(reading, "restore-facts", "what etcd-usher writes there");
 }
 
 bool facts_json_read(const char *text, size_t length_bytes, struct facts_storage *storage, struct join_facts *out, struct usher_error *err)

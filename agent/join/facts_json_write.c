@@ -1,6 +1,7 @@
 #include <jansson.h>
 #include <stdlib.h>
 
+#include "facts_json_restore.h"
 #include "facts_words.h"
 #include "usher/host/foreign_text.h"
 #include "usher/join/facts_json.h"
@@ -219,6 +220,7 @@ bool facts_json_write(const struct join_facts *facts, struct bounded_text *out_t
         json_object_set_new(root, "ways", ways_json(facts));
     if (facts->view != NULL)
         json_object_set_new(root, "view", view_json(facts->view, facts->view->live == LIVE_REACHABLE || facts->has_own_list));
+    facts_json_put_restore(facts, root);
     if (facts->record != NULL)
         json_object_set_new(root, "record", record_json(facts->record));
     dump = json_dumps(root, JSON_INDENT(2));

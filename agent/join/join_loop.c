@@ -9,6 +9,7 @@
 #include "usher/join/message.h"
 #include "usher/join/observe.h"
 #include "usher/join/plan.h"
+#include "usher/join/restore.h"
 #include "usher/join/whom.h"
 
 enum { WAIT_LINE_EVERY_MS = 10 * 1000, TAKE_BACK_MS = 3000 };
@@ -30,6 +31,8 @@ static void write_message(struct usher *usher, const struct join_decision *decis
     whom_describe(usher, decision, whom, sizeof whom);
     if (decision->reason == REASON_LEARNER_BEFORE_US)
         details.gone_learner = whom_is_gone(usher);
+    if (join_needs_restore(&usher->facts, decision))
+        details.restore_advice = restore_advice(usher);
     message_for_join(&usher->facts, decision, &details, usher->message, sizeof usher->message);
 }
 

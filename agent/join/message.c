@@ -39,8 +39,6 @@ static const char *cost_of(const struct join_facts *facts, const struct join_dec
                    ? "gives that cluster up for good and founds a new one from the snapshot of --restore-from"
                    : "gives that cluster up for good and founds a new, empty one: no volume that the set record knows still holds it";
     case PERMIT_RESTORE:
-        return "gives that cluster up for good, with all that was written since the snapshot: every volume is moved aside, and the set "
-               "founds a new cluster";
     case PERMIT_RESCUE:
     case PERMIT_UNKNOWN:
         break;
@@ -226,6 +224,10 @@ static void add_remedy(struct bounded_text *text, const struct join_facts *facts
 {
     enum reason reason = decision->reason;
 
+    if (details->restore_advice != NULL && details->restore_advice[0] != '\0') {
+        bounded_text_add_c(text, details->restore_advice);
+        return;
+    }
     if (reason == REASON_LEARNER_BEFORE_US && member_id_is_known(details->gone_learner)) {
         message_add_hex(text, "bring its pod back; or, if that is gone for good, remove it: `etcdctl member remove ",
                         details->gone_learner.value);

@@ -1,61 +1,158 @@
-/* The snapshot that a cluster is founded from: fetched, and looked at, only where all else says that this one founds. */
+/* The facts of a restore. A snapshot is fetched and read only where everything else says that this member bootstraps from it. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include "usher/core/cluster/version.h"
+#include "usher/core/cluster/record_restore.h"
+#include "usher/core/join/restore_objection.h"
 #include "usher/core/join/trial_words.h"
-#include "usher/host/data_health.h"
-#include "usher/host/restore_room.h"
+#include "usher/host/snapshot_file.h"
+#include "usher/host/text_file.h"
 #include "usher/join/last_words.h"
 #include "usher/join/observe.h"
 #include "usher/join/plan.h"
+#include "usher/join/restore.h"
 
-enum { PODS_MS = 2000, MB = 1000 * 1000 };
+enum { PODS_MS = 2000, ASK_VOLUMES_MS = 2000, REPORT_BYTES = 64 };
 
-/* Older ones start on it, and go on from there; a newer one's cluster they would have to downgrade, and end. */
-static bool is_too_new(struct usher *usher, const char *path)
+/* One of the launcher's small files in the plan directory. False if it has not written it. */
+static bool read_launcher_report(const struct settings *settings, const char *name, char out[REPORT_BYTES])
 {
-    struct etcd_version ours = version_parse(usher->facts.etcd_version);
+    char path[PATH_BYTES + 32];
+    struct bounded_text text;
+    bool is_read;
 
-    data_cluster_version(path, usher->snapshot_version);
-    if (!version_is_known(ours) || ours.minor >= version_parse(usher->snapshot_version).minor)
-        return false;
-    snprintf(usher->restore_words, sizeof usher->restore_words, "it is of etcd %s, and this pod's is %s", usher->snapshot_version,
-             usher->facts.etcd_version);
-    return true;
+    snprintf(path, sizeof path, "%s/%s", settings->plan_dir, name);
+    bounded_text_init(&text, REPORT_BYTES - 1);
+    is_read = text_file_read(path, REPORT_BYTES - 1, &text, NULL) == TEXT_FILE_READ;
+    snprintf(out, REPORT_BYTES, "%s", is_read ? bounded_text_c(&text) : "");
+    bounded_text_done(&text);
+    return is_read;
 }
 
-/* What is restored is as large as the snapshot, which lies there, too. */
-static bool has_room(struct usher *usher)
+/* Behind an init container the launcher has not run yet: then the pod's spec is all there is. */
+static void observe_limits(struct usher *usher)
 {
-    int64_t free_bytes = usher->facts.free_bytes, needed_bytes = usher->snapshot_bytes + (usher->facts.has_wal_dir ? 0 : RESTORE_LOG_BYTES);
+    const struct world *world = usher->world;
+    struct join_facts *facts = &usher->facts;
+    struct etcd_flags flags = {0};
+    char report[REPORT_BYTES];
 
-    if (free_bytes < 0 || free_bytes >= needed_bytes)
-        return true;
-    snprintf(usher->restore_words, sizeof usher->restore_words, "to restore it takes %lld MB on the data volume, and %lld MB are free",
-             (long long)(needed_bytes / MB), (long long)(free_bytes / MB));
+    if (read_launcher_report(usher->settings, ETCD_QUOTA_FILE, report)) {
+        flags.is_whole = true;
+        etcd_flags_take(&flags, "--quota-backend-bytes", report);
+        facts->quota_bytes = etcd_flags_quota(&flags);
+    } else if (facts->quota_bytes == 0 && world->own_flags != NULL) {
+        world->own_flags(world->self, deadline_in_ms(API_READ_MS), &flags);
+        facts->quota_bytes = etcd_flags_quota(&flags);
+    }
+    (void)read_launcher_report(usher->settings, ETCD_TOOL_FILE, report);
+    facts->restore_tool = strcmp(report, "etcdutl") == 0   ? RESTORE_TOOL_ETCDUTL
+                          : strcmp(report, "etcdctl") == 0 ? RESTORE_TOOL_ETCDCTL
+                          : strcmp(report, "none") == 0    ? RESTORE_TOOL_NONE
+                                                           : RESTORE_TOOL_UNKNOWN;
+    facts->has_credentials = usher->settings->tls.user[0] != '\0' || usher->settings->tls.cert[0] != '\0' ? TRI_YES : TRI_NO;
+}
+
+void observe_snapshot_file(struct usher *usher, const char *path)
+{
+    snapshot_file_read(path, &usher->facts.snapshot);
+    observe_limits(usher);
+}
+
+void observe_volumes(const struct usher *usher, struct asked_volumes *out)
+{
+    const struct world *world = usher->world;
+
+    out->count = 0;
+    for (size_t i = 0; i < usher->view.endpoint_count; i++)
+        out->urls[out->count++] = usher->view.endpoints[i].address;
+    for (size_t i = 0; i < usher->record.endpoint_count; i++) {
+        size_t at = 0;
+        while (at < out->count && !url_equals(out->urls[at], usher->record.endpoints[i]))
+            at++;
+        if (at == out->count)
+            out->urls[out->count++] = usher->record.endpoints[i];
+    }
+    memset(out->volumes, 0, out->count * sizeof out->volumes[0]);
+    if (world->told_volumes != NULL && out->count > 0)
+        world->told_volumes(world->self, out->urls, out->count, deadline_in_ms(ASK_VOLUMES_MS), out->volumes);
+}
+
+void observe_prompt_agents(const struct usher *usher)
+{
+    struct asked_volumes *asked = calloc(1, sizeof *asked);
+
+    if (asked != NULL)
+        observe_volumes(usher, asked);
+    free(asked);
+}
+
+static bool has_replaced(const struct told_volume *volume, struct cluster_id restored, struct cluster_id old)
+{
+    for (size_t i = 0; i < volume->replaced_count; i++)
+        if (cluster_id_equals(volume->replaced[i], old))
+            return cluster_id_equals(volume->cluster, restored);
     return false;
 }
 
-/* It is here. What the launcher met that restores it is told, and decides nothing. */
-static enum restore_state judge(struct usher *usher, const char *path)
+/* A remembered address may belong to an unrelated etcd by now. It counts only if the agent there confirms that it replaced our cluster. */
+static bool is_successor(const struct usher *usher, const struct endpoint_view *endpoint)
+{
+    const struct world *world = usher->world;
+    const char *address = endpoint->address;
+    struct told_volume volume = {0};
+
+    if (endpoint->state != ENDPOINT_SERVING || !cluster_id_differs(endpoint->cluster, usher->record.cluster) ||
+        set_record_forgot(&usher->record, endpoint->cluster))
+        return false;
+    if (endpoint->is_remembered && world->told_volumes != NULL)
+        world->told_volumes(world->self, &address, 1, deadline_in_ms(ASK_VOLUMES_MS), &volume);
+    return !endpoint->is_remembered || has_replaced(&volume, endpoint->cluster, usher->record.cluster);
+}
+
+void observe_restored_cluster(struct usher *usher)
+{
+    struct join_facts *facts = &usher->facts;
+
+    facts->restored.cluster = (struct cluster_id){0};
+    if (set_record_restore_phase(&usher->record) != RESTORE_PHASE_STOPPING || !restore_request_joins(&usher->record.restore))
+        return;
+    for (size_t i = 0; i < usher->view.endpoint_count && !cluster_id_is_known(facts->restored.cluster); i++)
+        if (is_successor(usher, &usher->view.endpoints[i])) {
+            facts->restored.cluster = usher->view.endpoints[i].cluster;
+            memcpy(facts->restored.address, usher->view.endpoints[i].address, URL_BYTES);
+        }
+}
+
+/* The launcher's last error is reported, and decides nothing. */
+static void describe_snapshot(struct usher *usher)
 {
     char words[LAST_WORDS_BYTES];
 
-    if (is_too_new(usher, path))
-        return RESTORE_TOO_NEW;
-    if (!has_room(usher))
-        return RESTORE_FAILED;
+    restore_describe_objection(&usher->facts, usher->restore_words, sizeof usher->restore_words);
+    if (usher->restore_words[0] != '\0')
+        return;
     last_words_of_etcd(usher->settings, words);
     if (words[0] != '\0')
         snprintf(usher->restore_words, sizeof usher->restore_words, "the last try to restore it ended with: %.600s", words);
-    return RESTORE_READY;
 }
 
-/* Asked at the last moment, right before the record gives the cluster up: silence on the network is no end, and the API has the pods of a node that is cut off until somebody has seen them
- * end. */
+static void observe_staged(struct usher *usher)
+{
+    const struct restore_request *request = &usher->record.restore;
+    char path[STAGED_PATH_BYTES];
+
+    snapshot_file_staged_path(usher->settings->data_dir, request->id, path);
+    observe_snapshot_file(usher, path);
+    if (strcmp(usher->facts.snapshot.sha256, request->sha256) != 0)
+        usher->facts.snapshot = (struct snapshot_file){0};
+    describe_snapshot(usher);
+}
+
+/* For the permit restore=, right before the record gives the cluster up. Silence on the network is no proof, and the API keeps the pods of a
+ * node that is cut off until they are known to have terminated. */
 static bool others_may_run(const struct usher *usher)
 {
     const struct world *world = usher->world;
@@ -73,25 +170,36 @@ static bool others_may_run(const struct usher *usher)
     return false;
 }
 
-void observe_restore(struct usher *usher)
+/* The snapshot that --restore-from names. */
+static void observe_configured(struct usher *usher)
 {
-    const struct settings *settings = usher->settings;
     struct join_facts *facts = &usher->facts;
     char path[PATH_BYTES + 32];
-    struct stat file;
 
-    usher->restore_words[0] = '\0';
-    if (join_decide(facts).reason == REASON_FOUND)
-        facts->plan_restores = facts->has_plan && plan_restores(settings);
-    if (join_decide(facts).reason != REASON_SNAPSHOT_COMES)
-        return;
-    snprintf(path, sizeof path, "%s/" RESTORE_SNAPSHOT, settings->data_dir);
-    if (stat(path, &file) == 0) {
-        usher->snapshot_bytes = file.st_size;
-        facts->restore = judge(usher, path);
+    snprintf(path, sizeof path, "%s/" RESTORE_SNAPSHOT, usher->settings->data_dir);
+    if (access(path, F_OK) == 0) {
+        enum restore_objection objection;
+        observe_snapshot_file(usher, path);
+        objection = restore_object(facts);
+        facts->restore = objection == OBJECTION_NONE ? RESTORE_READY : objection == OBJECTION_TOO_NEW ? RESTORE_TOO_NEW : RESTORE_FAILED;
+        describe_snapshot(usher);
     } else if (usher->world->fetch != NULL) {
         facts->restore = usher->world->fetch(usher->world->self, path, usher->restore_words);
     }
     if (join_decide(facts).reason == REASON_RESTORE_BEGINS)
         facts->others_may_run = others_may_run(usher);
+}
+
+void observe_restore(struct usher *usher)
+{
+    struct join_facts *facts = &usher->facts;
+
+    usher->restore_words[0] = '\0';
+    facts->snapshot = (struct snapshot_file){0};
+    if (join_bootstraps_restore(facts))
+        observe_staged(usher);
+    else if (join_decide(facts).reason == REASON_FOUND)
+        facts->plan_restores = facts->has_plan && plan_restores(usher->settings);
+    else if (join_decide(facts).reason == REASON_SNAPSHOT_COMES)
+        observe_configured(usher);
 }

@@ -41,7 +41,8 @@ static const char *state_of_cluster(const struct plan *plan) { return plan->is_n
 
 static void render_restore(struct bounded_text *text, const struct settings *settings, const struct plan *plan)
 {
-    bounded_text_printf(text, "\nrestore-from=%s/" RESTORE_SNAPSHOT "\nrestore-bump=%u", settings->data_dir, settings->restore_bump);
+    bounded_text_printf(text, "\nrestore-from=%s/" RESTORE_SNAPSHOT "\nrestore-bump=%llu", settings->data_dir,
+                        (unsigned long long)plan->revision_bump);
     if (plan->snapshot_version[0] != '\0')
         bounded_text_printf(text, "\nrestore-version=%s", plan->snapshot_version);
 }

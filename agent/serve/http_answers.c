@@ -100,6 +100,8 @@ static enum MHD_Result answer_status(struct http_server *server, struct MHD_Conn
     enum MHD_Result result = MHD_NO;
     if (!has_argument(connection, "own")) /* another sidecar, in its round: this pod's own word is all that it wants */
         snapshot_board_look(server->parts.board);
+    if (has_argument(connection, "reread"))
+        snapshot_board_prompt(server->parts.board);
     read_clients(server);
     if (status_json_write(&server->seen, server->parts.version, monotonic_ms(), true, &text, &err))
         result = send_text(connection, MHD_HTTP_OK, &text, CONTENT_JSON);

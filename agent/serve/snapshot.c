@@ -17,6 +17,7 @@ struct snapshot_board {
     pthread_mutex_t lock;
     _Atomic uint64_t version;
     _Atomic int64_t next_round_at_ms;
+    atomic_bool is_prompted;
     int look_fd;
     struct snapshot value, round; /* under the lock */
 };
@@ -200,6 +201,10 @@ uint64_t snapshot_board_read(struct snapshot_board *board, struct snapshot *out_
     (void)pthread_mutex_unlock(&board->lock);
     return version;
 }
+
+void snapshot_board_prompt(struct snapshot_board *board) { atomic_store(&board->is_prompted, true); }
+
+bool snapshot_board_take_prompt(struct snapshot_board *board) { return atomic_exchange(&board->is_prompted, false); }
 
 void snapshot_board_look(struct snapshot_board *board)
 {

@@ -352,6 +352,18 @@ static void put_archives(struct document *document, json_t *root, const struct a
     put(document, root, "archives", object);
 }
 
+static void put_restore(struct document *document, json_t *root, const struct snapshot *snapshot)
+{
+    json_t *restore = json_object(), *replaced = json_array();
+
+    for (size_t i = 0; i < snapshot->restore.replaced_count; i++)
+        append(document, replaced, id_or_null(snapshot->restore.replaced[i].value));
+    put(document, restore, "phase", json_string(restore_phase_name(snapshot->restore.phase)));
+    put(document, restore, "is_stopped", json_boolean(snapshot->restore.is_stopped));
+    put(document, restore, "replaced_clusters", replaced);
+    put(document, root, "restore", restore);
+}
+
 static void put_rest(struct document *document, json_t *root, const struct snapshot *snapshot)
 {
     json_t *leave = json_object();
@@ -415,6 +427,7 @@ json_t *status_json_new(const struct snapshot *snapshot, const char *version, in
     put(&document, root, "auth_enabled", tri_or_null(snapshot->auth_is_enabled));
     put_alarms(&document, root, &snapshot->alarms);
     put_archives(&document, root, &snapshot->archives);
+    put_restore(&document, root, snapshot);
     put_rest(&document, root, snapshot);
     if (document.is_whole)
         return root;

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "usher/core/cluster/record_restore.h"
 #include "usher/core/join/trial_words.h"
 #include "usher/core/ready/record_verdict.h"
 #include "usher/host/data_dir.h"
@@ -290,7 +291,7 @@ static void take_turn(void *own, const struct turn *turn)
         turn_to_removed(turn);
     settle_removal(memory, turn, is_fresh);
     is_given_up = end_replaced(memory, turn);
-    if (!turn_is_listed(turn))
+    if (!turn_is_listed(turn) || set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING)
         return;
     if (!turn->standing.start_is_settled && !is_given_up && !(turn->standing.other_cluster_is_recorded && is_fresh_founder(turn)))
         settle_start(turn);

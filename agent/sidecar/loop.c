@@ -28,6 +28,7 @@ static const struct {
     const struct duty *duty;
     enum when when;
 } duties[] = {
+    {&duty_restore, EACH_TURN},           /* a restore request stops etcd; during an outage, name the best source */
     {&duty_join, EACH_TURN},              /* etcd is down: may it start, join, found a cluster? */
     {&duty_inherited_alarms, EACH_TURN},  /* from the snapshot; must run before duty_keep confirms the bootstrap */
     {&duty_keep, EACH_TURN},              /* the plan, the notes, the set record; and what follows when our member was removed */
@@ -195,6 +196,7 @@ static void take_turn(struct sidecar *sidecar)
         sidecar->again_in_ms = 1;
         return;
     }
+    sidecar->turn.is_prompted = sidecar->take_prompt != NULL && sidecar->take_prompt(sidecar->take_poke_self);
     take_all(sidecar, EACH_TURN);
     if (sidecar->turn.asked == LEAVE_NOT_ASKED) {
         take_all(sidecar, UNLESS_ASKED);

@@ -8,6 +8,7 @@
 #include "usher/core/remove/seat.h"
 #include "usher/host/log.h"
 #include "usher/host/text_parts.h"
+#include "usher/join/restore.h"
 #include "usher/sidecar/duty.h"
 #include "voters.h"
 
@@ -81,12 +82,14 @@ static void tell(struct memory *memory, const struct turn *turn, enum log_level 
 static bool tell_lost_quorum(struct memory *memory, const struct turn *turn)
 {
     char text[LIST_BYTES];
+    const char *advice;
     size_t lost;
 
     if (memory->voters.may_be_more || !quorum_is_lost(&turn->usher->record, NULL, memory->voters.ids, memory->voters.count, &lost))
         return false;
+    advice = restore_advice(turn->usher);
     snprintf(text, sizeof text, "%zu of %zu voters came up with empty volumes: no quorum comes back by itself" TEXT_NEXT "%s", lost,
-             memory->voters.count, reason_remedy(REASON_QUORUM_LOST));
+             memory->voters.count, advice[0] != '\0' ? advice : reason_remedy(REASON_QUORUM_LOST));
     tell(memory, turn, LOG_LEVEL_ERROR, REASON_QUORUM_LOST, text);
     return true;
 }

@@ -286,6 +286,9 @@ void join_rules_safe(const struct scene *scene, const struct join_decision *deci
     case JOIN_MARK_LEFT:
         say(scene, decision, I4_MARK_FIRST, list_speaks_of_our_data(scene) && scene_own_entry(scene) < 0);
         break;
+    case JOIN_CONFIRM_STOP: /* no scene has a restore request: the simulator covers those */
+    case JOIN_WITHDRAW_RESTORE:
+    case JOIN_BEGIN_RESTORE:
     case JOIN_UNKNOWN:
     case JOIN_WAIT:
     case JOIN_REFUSE:

@@ -551,8 +551,9 @@ static void our_entry_is_the_wals(void **state)
 /* Each action has a name of its own, and those that change nothing are these. */
 static void actions_are_told_apart(void **state)
 {
-    static const char *const names[] = {"unknown", "wait", "refuse",         "keep", "hold-removed", "start", "start-joining", "mark-left",
-                                        "archive", "drop", "delete-remains", "add",  "remove",       "found", "forget"};
+    static const char *const names[] = {"unknown",       "wait",      "refuse",  "keep",         "hold-removed",     "start",
+                                        "start-joining", "mark-left", "archive", "drop",         "delete-remains",   "add",
+                                        "remove",        "found",     "forget",  "confirm-stop", "withdraw-restore", "begin-restore"};
 
     (void)state;
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
@@ -561,8 +562,8 @@ static void actions_are_told_apart(void **state)
         assert_string_equal(join_action_name(action), names[i]);
         assert_int_equal(join_action_mutates(action), !changes_nothing);
     }
-    assert_string_equal(join_action_name((enum join_action)(JOIN_FORGET + 1)), "unknown");
-    assert_false(join_action_mutates((enum join_action)(JOIN_FORGET + 1)));
+    assert_string_equal(join_action_name((enum join_action)(JOIN_BEGIN_RESTORE + 1)), "unknown");
+    assert_false(join_action_mutates((enum join_action)(JOIN_BEGIN_RESTORE + 1)));
 }
 
 int main(void)

@@ -186,7 +186,7 @@ static void whose_snapshot_it_may_be(void **state)
         scratch_write(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir), pages, sizeof pages);
         assert_int_equal(turn(), rows[i].reason);
         if (rows[i].reason == REASON_SNAPSHOT_TOO_NEW)
-            assert_non_null(strstr(usher.message, "it is of etcd 3.6.0, and this pod's is 3.5.21"));
+            assert_non_null(strstr(usher.message, "etcd 3.6.0, and this pod runs 3.5.21"));
     }
 }
 

@@ -12,6 +12,9 @@ bool join_action_mutates(enum join_action action)
     case JOIN_REMOVE:
     case JOIN_FOUND:
     case JOIN_FORGET:
+    case JOIN_CONFIRM_STOP:
+    case JOIN_WITHDRAW_RESTORE:
+    case JOIN_BEGIN_RESTORE:
         return true;
     case JOIN_UNKNOWN:
     case JOIN_WAIT:
@@ -56,6 +59,12 @@ const char *join_action_name(enum join_action action)
         return "found";
     case JOIN_FORGET:
         return "forget";
+    case JOIN_CONFIRM_STOP:
+        return "confirm-stop";
+    case JOIN_WITHDRAW_RESTORE:
+        return "withdraw-restore";
+    case JOIN_BEGIN_RESTORE:
+        return "begin-restore";
     case JOIN_UNKNOWN:
         break;
     }
@@ -187,7 +196,7 @@ struct join_decision join_decide_by_rows(const struct join_facts *facts)
         return decision;
     if (facts->wal.state == WAL_UNKNOWN || join_live(facts) == LIVE_UNKNOWN)
         return join_wait(REASON_FACTS_INCOMPLETE, JOIN_AGAIN_SOON_MS);
-    if (join_is_given_up(facts, &decision))
+    if (join_follows_restore(facts, &decision) || join_is_given_up(facts, &decision))
         return decision;
     if (join_object_to_foreign(facts, &decision) || guard_clusters(facts, &decision) || join_object_to_return(facts, &decision))
         return decision;

@@ -100,6 +100,10 @@ enum stray_verdict stray_judge(const struct join_facts *facts, const struct endp
         ours = facts->wal.cluster;
     if (!cluster_id_is_known(endpoint->cluster))
         return STRAY_NONE;
+    /* A site that returns after a restore must not keep the members of the restored cluster from starting. */
+    if (facts->record != NULL && facts->record->state == RECORD_CLUSTER && facts->record->restore.id[0] != '\0' &&
+        set_record_replaced(facts->record, endpoint->cluster))
+        return STRAY_DROP;
     if (facts->record != NULL && facts->record->state != RECORD_UNREADABLE && set_record_forgot(facts->record, endpoint->cluster) &&
         !cluster_id_equals(endpoint->cluster, ours)) /* also while nothing says which one is ours: it is not that one */
         return endpoint->is_remembered ? STRAY_DROP : STRAY_REFUSE;

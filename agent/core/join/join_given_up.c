@@ -104,8 +104,8 @@ bool join_is_given_up(const struct join_facts *facts, struct join_decision *out)
     }
     if (!set_record_replaced(record, ours))
         return false;
-    /* A quorum of that cluster lives, whatever the record says. */
-    if (join_live(facts) == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, ours))
+    /* A quorum of that cluster lives, whatever the record says. After a request, that quorum is another site's half of a split brain. */
+    if (join_live(facts) == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, ours) && record->restore.id[0] == '\0')
         return false;
     *out = make_way(facts);
     return true;

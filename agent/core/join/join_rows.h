@@ -41,6 +41,8 @@ bool join_copy_answers(const struct join_facts *facts);
 
 /* G4: data of another cluster or slot, neither started nor moved without a person's word (join_foreign.c). True: *out says what happens. */
 bool join_object_to_foreign(const struct join_facts *facts, struct join_decision *out);
+/* A restore request is in progress (join_restore.c). True: *out says what this member does for it. */
+bool join_follows_restore(const struct join_facts *facts, struct join_decision *out);
 /* A set that gives its cluster up for a snapshot (join_given_up.c). True: *out says what happens to this volume. */
 bool join_is_given_up(const struct join_facts *facts, struct join_decision *out);
 /* An empty volume in a set that moved away: does it begin anew, or return? A person says (join_return.c). */

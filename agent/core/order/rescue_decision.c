@@ -55,6 +55,7 @@ static void take_volume(const struct told_volume *volume, struct rescue_facts *o
     if (volume->data.applied_index > out->applied[index]) { /* of two copies the newer one */
         out->applied[index] = volume->data.applied_index;
         out->revisions[index] = volume->data.revision;
+        out->quorum_at_s[index] = volume->quorum_at_s;
     }
     memcpy(out->list.members[index].name, volume->slot, sizeof volume->slot);
 }

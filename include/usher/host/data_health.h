@@ -29,6 +29,9 @@ void data_read_past(const char *data_dir, struct database_facts *out);
  * finished and scheduled compaction revisions. 1 for a database without keys; 0 if it cannot be read. */
 uint64_t data_file_revision(const char *path);
 
+/* The revision of the newest key alone; 0 if there is none, or it cannot be read. */
+uint64_t data_file_key_revision(const char *path);
+
 /* data_file_revision() of the database in a data directory. */
 uint64_t data_newest_revision(const char *data_dir);
 

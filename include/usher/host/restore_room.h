@@ -6,9 +6,6 @@
 
 #include "usher/host/error.h"
 
-/* etcd's tool makes the first piece of the log, and etcd the next. */
-#define RESTORE_LOG_BYTES (2 * 64 * INT64_C(1000000))
-
 /* For the snapshot, for what is made of it, and for etcd's log. True also where nobody can tell: then the restore does. */
 USHER_MUST_CHECK bool restore_has_room(const char *data_dir, uint64_t snapshot_bytes, struct usher_error *err);
 

@@ -30,6 +30,12 @@ struct s3_settings {
     char endpoint[PATH_BYTES], region[PATH_BYTES], cacert[PATH_BYTES], credentials_file[PATH_BYTES];
 };
 
+/* Of `etcd-usher restore`. */
+struct restore_settings {
+    bool is_confirmed, allows_older, is_again, joins, cancels; /* --yes, --allow-older, --again, --join, --cancel */
+    char sha256[SHA256_TEXT_BYTES];                            /* --expect-sha256; "" = any */
+};
+
 struct settings {
     struct join_settings join;   /* name, slot name, peer URLs, policies */
     struct url_list client_urls; /* --client-url */
@@ -90,6 +96,7 @@ struct settings {
     struct day_span shrink_at;          /* both 0 = off */
     char snapshot_to[PATH_BYTES];       /* where such a snapshot goes, as written */
     struct s3_settings s3;
+    struct restore_settings restore;
     size_t word_count;                       /* of an order: what stands without a flag (members, a file); borrowed from argv */
     struct url_list reach_urls;              /* preflight --reach */
     int64_t listen_for_ms;                   /* preflight --listen-for */
@@ -113,6 +120,7 @@ enum settings_command {
     SETTINGS_FOR_VERIFY,
     SETTINGS_FOR_ARCHIVES,
     SETTINGS_FOR_RESCUE,
+    SETTINGS_FOR_RESTORE,
     SETTINGS_FOR_PREFLIGHT,
     SETTINGS_FOR_IMPORT_V2,
 };

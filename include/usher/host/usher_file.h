@@ -13,8 +13,9 @@ struct usher_file {
     } join_record, left;
     char nonce[NONCE_BYTES];
     bool nonce_was_used;
-    bool was_voter;            /* the voter flag (OrderedReady exception) */
-    struct cluster_id cluster; /* of the remembered addresses */
+    bool is_stopped_for_restore; /* see struct volume_facts */
+    bool was_voter;              /* the voter flag (OrderedReady exception) */
+    struct cluster_id cluster;   /* of the remembered addresses */
     size_t endpoint_count;
     char endpoints[REMEMBERED_MAX][URL_BYTES]; /* client URLs last seen */
     size_t voter_count;

@@ -4,6 +4,10 @@
 
 #include "usher/join/apply.h"
 
+/* Returns a copy of the record as last read, to edit. apply_record_swap() writes it by compare-and-swap; false: err says why not. */
+struct set_record *apply_record_edit(struct usher *usher);
+USHER_MUST_CHECK bool apply_record_swap(struct usher *usher, struct deadline deadline, struct usher_error *err);
+
 /* Founding: our nonce durably beside the data, our claim in the set record by compare-and-swap, then the plan. Another's claim or a cluster ID there ends
  * it: false, and the next look shows why. */
 USHER_MUST_CHECK bool apply_found(struct usher *usher, const struct join_decision *decision, struct usher_error *err);

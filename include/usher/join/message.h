@@ -11,6 +11,7 @@
 /* Extra words of this machine that the facts do not hold; any may be NULL or empty. */
 struct message_details {
     const char *wal_problem, *place_detail, *record_problem, *notes_problem, *set_record;
+    const char *restore_advice;           /* replaces the remedy where only a restore helps; NULL or "" = none */
     const char *whom;                     /* for whom or what a join waits, with names and numbers: said in the first sentence */
     const char *data_dir, *pod_namespace; /* for the permit command */
     struct member_id gone_learner;        /* whom this join waits for, when nothing listens where it should be, for long; 0 = none */

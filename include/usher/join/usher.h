@@ -16,7 +16,7 @@ struct usher_counters {
     uint64_t leaves_done, leaves_stayed, leaves_failed; /* evaluations, by how they ended */
 };
 
-enum { LEARNER_TEXT_BYTES = 512, LEARNER_GONE_KEPT_MS = 30 * 1000 };
+enum { LEARNER_TEXT_BYTES = 512, RESTORE_ADVICE_BYTES = 900, LEARNER_GONE_KEPT_MS = 30 * 1000 };
 
 /* The learner of somebody else that takes the place in the list, and since when we see it there. */
 struct learner_watch {
@@ -60,8 +60,8 @@ struct usher {
     bool has_launcher;                       /* our pod's etcd stands behind it, by the API */
     char etcd_words[768];                    /* why this etcd cannot start */
     char restore_words[RESTORE_WORDS_BYTES]; /* of the snapshot to found from: how far it is, or what is wrong; "" = nothing to say */
-    char snapshot_version[VERSION_BYTES];    /* of its etcd; "" = not known */
-    int64_t snapshot_bytes;
+    char advice[RESTORE_ADVICE_BYTES];       /* restore_advice.c */
+    int64_t advice_again_at_ms;
     struct learner_watch other_learner;
     struct version_watch versions;
     size_t learners_refused; /* how many the list had when etcd last refused our ADD for that; 0 = it did not */

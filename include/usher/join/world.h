@@ -194,7 +194,8 @@ struct world {
     /* What the etcd-ushers beside these members say, by index; zeroed = nothing, or nobody answers. */
     void (*told_snapshots)(void *self, const struct member_list *list, struct deadline deadline, struct told_snapshot out[MEMBERS_MAX]);
 
-    /* What the etcd-ushers beside these client URLs say of their volumes, in parallel; `out` comes zeroed, and stays so where nobody answers. NULL = nobody is asked. */
+    /* What the etcd-ushers beside these client URLs say of their volumes, in parallel; `out` comes zeroed, and stays so where nobody answers. Each of them
+     * also reads the set record in its next iteration. NULL = nobody is asked. */
     void (*told_volumes)(void *self, const char *const *client_urls, size_t count, struct deadline deadline, struct told_volume *out);
 
     /* -- for room.c alone; NULL = no database is ever made small by itself -- */

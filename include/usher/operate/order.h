@@ -95,6 +95,7 @@ extern const struct order_kind order_handover;  /* `etcd-usher handover [MEMBER]
 extern const struct order_kind order_retire;    /* `etcd-usher retire MEMBER...`, `etcd-usher retire --other-side` */
 extern const struct order_kind order_snapshot;  /* `etcd-usher snapshot FILE [MEMBER]` */
 extern const struct order_kind order_rescue;    /* `etcd-usher rescue` */
+extern const struct order_kind order_restore;   /* `etcd-usher restore [SNAPSHOT]` */
 extern const struct order_kind order_verify;    /* `etcd-usher verify` */
 extern const struct order_kind order_import_v2; /* `etcd-usher import-v2` */
 extern const struct order_kind order_shrink;    /* `etcd-usher shrink` */

@@ -19,6 +19,7 @@
 #include "usher/core/cluster/other_cluster.h"
 #include "usher/core/cluster/pod_end.h"
 #include "usher/core/cluster/reason.h"
+#include "usher/core/cluster/record_restore.h"
 #include "usher/core/cluster/taken_snapshot.h"
 #include "usher/core/cluster/tcp_clients.h"
 #include "usher/core/join/join_facts.h"
@@ -161,6 +162,13 @@ struct snapshot {
     struct archive_usage archives;
     struct alarm_list alarms; /* including those that name no current member */
 
+    struct { /* from the set record, as last read */
+        enum restore_phase phase;
+        bool is_stopped; /* this member has confirmed the stop of its etcd to a pending request */
+        size_t replaced_count;
+        struct cluster_id replaced[FORGOTTEN_MAX];
+    } restore;
+
     int64_t certificate_until_s; /* when the first one ends; since 1970, 0 = not known */
     size_t warning_count;
     char warnings[SNAPSHOT_WARNINGS_MAX][SNAPSHOT_TEXT_BYTES];
@@ -189,6 +197,11 @@ void snapshot_board_publish(struct snapshot_board *board, const struct snapshot 
 uint64_t snapshot_board_version(const struct snapshot_board *board);
 /* Copies the last value (a zeroed and inited one before the first publish) and returns its number. */
 uint64_t snapshot_board_read(struct snapshot_board *board, struct snapshot *out_snapshot);
+
+/* Asks the loop to read the set record in its next iteration. Anyone may ask: the record alone says what is to be done. */
+void snapshot_board_prompt(struct snapshot_board *board);
+/* True if that was asked since the last call. */
+bool snapshot_board_take_prompt(struct snapshot_board *board);
 
 /* -- rounds: all members are asked about themselves, and only while somebody looks at the cluster as a whole -- */
 /* Somebody looks. Every ROUND_EVERY_MS at most this makes the descriptor below readable, and else costs nothing. */

@@ -16,9 +16,9 @@ struct duty {
     size_t memory_bytes;                                    /* zeroed when the sidecar starts */
 };
 
-extern const struct duty duty_join, duty_keep, duty_clusters, duty_promote, duty_peers, duty_last_data, duty_orphan, duty_blocker,
-    duty_ghost, duty_janitor, duty_urls, duty_data, duty_flags, duty_certificates, duty_grace, duty_snapshot, duty_quota, duty_room,
-    duty_lead, duty_leave;
+extern const struct duty duty_restore, duty_join, duty_keep, duty_clusters, duty_promote, duty_peers, duty_last_data, duty_orphan,
+    duty_blocker, duty_ghost, duty_janitor, duty_urls, duty_data, duty_flags, duty_certificates, duty_grace, duty_snapshot, duty_quota,
+    duty_room, duty_lead, duty_leave;
 extern const struct duty duty_archives, duty_inherited_alarms, duty_alarms, duty_split_brain, duty_auth;
 
 /* -- what any duty may say and ask for (agent/sidecar/turn.c) -- */

@@ -62,6 +62,8 @@ struct report {
     const char *database_is_full; /* why its alarm stays; by the leader's sidecar alone, and with --shrink-at */
     const char *quota_is_near;    /* our own member's */
 
+    const char *restore_advice; /* restore.c: during an outage, the best source and its command; else "" or NULL */
+
     /* -- leave.c -- */
     enum reason leave;  /* the last decision about a leave */
     struct pod_end end; /* our pod's */

@@ -48,8 +48,9 @@ struct sidecar {
     struct leave_door door;
     void (*publish)(void *self, const struct sidecar *sidecar);
     void *publish_self;
-    bool (*take_poke)(void *self); /* the wake-up's: cleared at the start of each turn */
-    void *take_poke_self;
+    bool (*take_poke)(void *self);   /* the wake-up's: cleared at the start of each turn */
+    bool (*take_prompt)(void *self); /* has anyone asked for GET /status?reread since the last call? NULL = never */
+    void *take_poke_self;            /* of both */
 
     struct look_memory look;
     void *memory[DUTIES_MAX]; /* by the lines of the table in loop.c */

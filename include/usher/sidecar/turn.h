@@ -45,6 +45,8 @@ struct turn {
     enum plan_state plan;
     bool plan_founds; /* it says `new`: the launcher starts it once */
 
+    bool is_prompted; /* since the last turn, another agent or a command has asked us to read the set record */
+
     /* -- who wants us to leave, or to stop -- */
     enum leave_asked asked; /* the strongest way */
     bool is_stopping;       /* a stop signal came */

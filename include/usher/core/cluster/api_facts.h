@@ -24,6 +24,8 @@ struct pod_facts {
     enum api_answer answer;
     char uid[UID_BYTES];
     bool is_deleted;                               /* it has a deletionTimestamp */
+    bool is_ready;                                 /* its condition Ready is true */
+    bool is_unscheduled;                           /* it is Pending, and has no node */
     int64_t grace_left_ms;                         /* until the kubelet kills; -1 = not deleted, or not known */
     int64_t grace_ms;                              /* what an end gets, by the pod's spec; 0 = not known */
     char set_name[NAME_BYTES], set_uid[UID_BYTES]; /* the StatefulSet that controls it; "" = none */

@@ -22,6 +22,7 @@
 #include "usher/core/cluster/reason_promote.h"
 #include "usher/core/cluster/reason_report.h"
 #include "usher/core/cluster/reason_restart.h"
+#include "usher/core/cluster/reason_restore.h"
 #include "usher/core/cluster/reason_retire.h"
 #include "usher/core/cluster/reason_retired.h"
 #include "usher/core/cluster/reason_room.h"
@@ -39,6 +40,7 @@ enum { REASON_SENTENCE_BYTES = 90 };
     USHER_REASONS_JOIN(X)                                                                                                                  \
     USHER_REASONS_VERSIONS(X)                                                                                                              \
     USHER_REASONS_FOUNDING(X)                                                                                                              \
+    USHER_REASONS_RESTORE(X)                                                                                                               \
     USHER_REASONS_PROMOTE(X)                                                                                                               \
     USHER_REASONS_LEAVE(X)                                                                                                                 \
     USHER_REASONS_RESTART(X)                                                                                                               \

@@ -47,8 +47,8 @@
       "the set record names members and no cluster: somebody changed it by hand",                                                          \
       "start those members: they write their cluster's ID back. Only if all are gone for good, empty the whole record")                    \
     X(222, QUORUM_LOST, "quorum-lost", "J15", "too many voters came up with empty volumes: no quorum comes back by itself",                \
-      "if a lost volume can be attached again, do that first. If not, restore the cluster from a snapshot, or from the volume that still " \
-      "has its data (docs/operations.md, Restore)")                                                                                        \
+      "if a lost volume can be attached again, do that first. Otherwise `kubectl usher rescue` compares the remaining volumes with the "   \
+      "last snapshot, and restores the newest (docs/operations.md, Restore)")                                                              \
     X(219, MAY_FOUND_AGAIN, "may-found-again", "J16",                                                                                      \
       "this member would create a second cluster if it lost its volume while all others are down",                                         \
       "set --bootstrap=never (USHER_BOOTSTRAP) for it, now that the cluster stands: without data it then waits for the others")            \
@@ -59,9 +59,8 @@
       "correct what is named, or --restore-from: it is tried again by itself. Only if you want an empty cluster, take --restore-from out") \
     X(226, SNAPSHOT_TOO_NEW, "snapshot-too-new", "J16", "a newer etcd than this pod's made the snapshot to create this cluster from",      \
       "start an etcd of that version, or give --restore-from an older snapshot: this one could not start on it")                           \
-    X(227, RESTORE_BEGINS, "restore-begins", "B1", "this set gives its cluster up for a snapshot, which is here: the record forgets it",   \
-      "nothing")                                                                                                                           \
-    X(228, RESTORE_AWAITED, "restore-awaited", "B1", "this set is restored from a snapshot, and another one creates its cluster",          \
+    X(227, RESTORE_BEGINS, "restore-begins", "B1", "starting the restore: the set record gives up the old cluster ID", "nothing")          \
+    X(228, RESTORE_AWAITED, "restore-awaited", "B1", "a restore is in progress: waiting for another member to bootstrap the new cluster",  \
       "nothing: then the old data here is moved aside, and this one joins. If it takes long, read the log of the pod that creates the "    \
       "cluster")                                                                                                                           \
     X(229, RESTORE_HELD_UP, "restore-held-up", "B1", "this set is to be restored, and members of its cluster may still run",               \

@@ -32,6 +32,8 @@ bool set_record_request_restore(struct set_record *record, const struct restore_
 bool set_record_supersede_restore(struct set_record *record, const struct restore_request *request, struct cluster_id unrecorded);
 /* STOPPING: this slot's etcd has exited, and its volume holds `revision`. */
 bool set_record_note_stopped(struct set_record *record, const char *slot, uint64_t revision);
+/* Until the request is verified: nothing waits for this slot any more. Not for the one that bootstraps, nor for one that has just stopped. */
+bool set_record_note_lost(struct set_record *record, const char *slot);
 /* STOPPING only. `why` is cut to fit. */
 bool set_record_withdraw_restore(struct set_record *record, const char *why);
 /* STOPPING: gives up the cluster and claims the bootstrap for the request's pod, in one write, so that no other pod can bootstrap in

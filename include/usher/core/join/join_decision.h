@@ -10,20 +10,23 @@
 
 enum join_action {
     JOIN_UNKNOWN = 0,
-    JOIN_WAIT,           /* look again after again_in_ms */
-    JOIN_REFUSE,         /* a person must decide: plan `refused`, exit 3 */
-    JOIN_KEEP,           /* G1: the plan stays as it is */
-    JOIN_HOLD_REMOVED,   /* G2: plan `removed`, exit 0 */
-    JOIN_START,          /* plan: etcd as it is, on its data */
-    JOIN_START_JOINING,  /* plan: `existing` with our unstarted entry `target` and the list of the look */
-    JOIN_MARK_LEFT,      /* write the left mark with the WAL's ids */
-    JOIN_ARCHIVE,        /* move member/ aside */
-    JOIN_DROP,           /* delete member/ (permit drop=) */
-    JOIN_DELETE_REMAINS, /* delete remains that never had a WAL (our own aborted first start) */
-    JOIN_ADD,            /* member add as a learner, join record, set record */
-    JOIN_REMOVE,         /* member remove `target` */
-    JOIN_FOUND,          /* nonce beside the data, our claim in the set record, then the plan: `new` with our own entry alone */
-    JOIN_FORGET,         /* one compare-and-swap: the record forgets its cluster or claim */
+    JOIN_WAIT,             /* look again after again_in_ms */
+    JOIN_REFUSE,           /* a person must decide: plan `refused`, exit 3 */
+    JOIN_KEEP,             /* G1: the plan stays as it is */
+    JOIN_HOLD_REMOVED,     /* G2: plan `removed`, exit 0 */
+    JOIN_START,            /* plan: etcd as it is, on its data */
+    JOIN_START_JOINING,    /* plan: `existing` with our unstarted entry `target` and the list of the look */
+    JOIN_MARK_LEFT,        /* write the left mark with the WAL's ids */
+    JOIN_ARCHIVE,          /* move member/ aside */
+    JOIN_DROP,             /* delete member/ (permit drop=) */
+    JOIN_DELETE_REMAINS,   /* delete remains that never had a WAL (our own aborted first start) */
+    JOIN_ADD,              /* member add as a learner, join record, set record */
+    JOIN_REMOVE,           /* member remove `target` */
+    JOIN_FOUND,            /* nonce beside the data, our claim in the set record, then the plan: `new` with our own entry alone */
+    JOIN_FORGET,           /* one compare-and-swap: the record forgets its cluster or claim */
+    JOIN_CONFIRM_STOP,     /* tell the restore request that our etcd has exited, and at which revision */
+    JOIN_WITHDRAW_RESTORE, /* the request cannot be carried out safely: the old cluster continues */
+    JOIN_BEGIN_RESTORE,    /* one compare-and-swap: the record gives up its cluster, and claims or records the new one */
 };
 
 /* True when the action changes the member list, the data or the record. */
@@ -72,6 +75,12 @@ enum stray_verdict { STRAY_UNKNOWN = 0, STRAY_NONE, STRAY_DROP, STRAY_REFUSE };
 /* The cluster whose answers count: the WAL's, else the expected one, else the recorded one. 0 = any. */
 struct cluster_id join_wanted_cluster(const struct join_facts *facts);
 enum stray_verdict stray_judge(const struct join_facts *facts, const struct endpoint_view *endpoint);
+
+/* True while a restore request is in progress that names this member as the one that bootstraps. */
+bool join_bootstraps_restore(const struct join_facts *facts);
+
+/* True if `decision` waits for a cluster that cannot come back, because too many of its volumes are lost. */
+bool join_needs_restore(const struct join_facts *facts, const struct join_decision *decision);
 
 /* The founding part (J16), called by join_decide; here for its tests. */
 struct join_decision founding_decide(const struct join_facts *facts);

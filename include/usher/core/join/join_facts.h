@@ -66,10 +66,11 @@ struct volume_facts {
         struct cluster_id cluster;
         struct member_id member;
     } join_record;
-    struct cluster_id cluster; /* that it was part of when its member last ran; 0 = none */
-    char nonce[NONCE_BYTES];   /* of our own founding; empty = none */
-    bool nonce_was_used;       /* a WAL was seen since */
-    bool has_trace;            /* join record, mark, remembered URLs or an archive: no right to found here */
+    struct cluster_id cluster;   /* that it was part of when its member last ran; 0 = none */
+    char nonce[NONCE_BYTES];     /* of our own founding; empty = none */
+    bool nonce_was_used;         /* a WAL was seen since */
+    bool is_stopped_for_restore; /* its agent confirmed a stop to a restore request, and has not started it since */
+    bool has_trace;              /* join record, mark, remembered URLs or an archive: no right to found here */
 };
 
 enum bootstrap_mode { BOOTSTRAP_UNKNOWN = 0, BOOTSTRAP_NEVER, BOOTSTRAP_RECORD, BOOTSTRAP_ONCE };
@@ -81,6 +82,19 @@ enum restore_state {
     RESTORE_TOO_NEW,     /* our etcd could not start on it */
     RESTORE_READY,       /* it lies on our volume, whole */
 };
+
+/* A snapshot file on our volume. Zeroed = there is none. */
+struct snapshot_file {
+    int64_t bytes;
+    uint64_t revision;           /* that etcd would serve from it; 0 = unknown */
+    uint64_t key_revision;       /* of its newest key */
+    char version[VERSION_BYTES]; /* of its cluster; "" = unknown */
+    char sha256[SHA256_TEXT_BYTES];
+    enum tri has_auth;
+};
+
+/* What etcd's image can restore a snapshot with. */
+enum restore_tool { RESTORE_TOOL_UNKNOWN = 0, RESTORE_TOOL_NONE, RESTORE_TOOL_ETCDCTL, RESTORE_TOOL_ETCDUTL };
 
 enum data_policy { DATA_POLICY_UNKNOWN = 0, DATA_POLICY_REFUSE, DATA_POLICY_ACT }; /* act: archive, replace */
 enum rejoin_policy { REJOIN_UNKNOWN = 0, REJOIN_AT_START, REJOIN_ALWAYS, REJOIN_NEVER };
@@ -139,6 +153,13 @@ struct join_facts {
     bool set_was_ready;     /* since this process looks, a pod of our StatefulSet has been ready: a cluster lives, or did a moment ago */
     struct founding_facts founding;
     enum restore_state restore;
+    struct snapshot_file snapshot; /* to bootstrap from; this and the next two are read only where this member would */
+    enum restore_tool restore_tool;
+    enum tri has_credentials; /* the agent has a user or a client certificate for etcd */
+    struct {                  /* the cluster that another site restored, while a request waits to join it; 0 = none serves */
+        struct cluster_id cluster;
+        char address[URL_BYTES];
+    } restored;
     bool plan_restores; /* the start plan of this life founds from a snapshot */
     bool
         others_may_run; /* of a set that gives its cluster up: a pod still ends, and where its node is cut off, its etcd goes on; or nobody says */

@@ -47,7 +47,8 @@ struct plan {
     bool is_new; /* initial-cluster-state=new */
     char initial_cluster[INITIAL_CLUSTER_BYTES];
     char token[NAME_BYTES + 48];
-    bool restores; /* with is_new: from the snapshot beside the data */
+    bool restores;          /* with is_new: from the snapshot beside the data */
+    uint64_t revision_bump; /* of that snapshot */
     char snapshot_version[VERSION_BYTES];
     int64_t database_bytes;             /* 0 = whatever the quota is, etcd starts */
     char etcd_versions[VERSIONS_BYTES]; /* LOWEST,HIGHEST of the members that this etcd is to meet; empty = not asked */

@@ -14,8 +14,14 @@ struct told_volume {
     struct cluster_id cluster;
     struct member_id member; /* whose data it holds; 0 = nobody's, or nobody answers */
     char slot[NAME_BYTES];
-    bool is_empty;   /* the member never had any data there */
-    bool has_quorum; /* its etcd had one a moment ago */
+    bool is_empty;       /* the member never had any data there */
+    bool has_quorum;     /* its etcd had one a moment ago */
+    int64_t quorum_at_s; /* when it last had one, in seconds since 1970; 0 = not since its agent started */
+    bool has_agent;      /* an agent answered, with or without a member */
+    bool takes_requests; /* that agent supports restore requests */
+    bool is_stopped;     /* it has confirmed the stop of its etcd to a pending request */
+    size_t replaced_count;
+    struct cluster_id replaced[FORGOTTEN_MAX]; /* the clusters that restores of its set have replaced */
     struct last_data data;
 };
 
@@ -36,6 +42,7 @@ struct rescue_facts {
     enum volume_fate fates[MEMBERS_MAX]; /* by its index, as all that follow */
     bool is_given_up[MEMBERS_MAX];       /* a person says that its etcd never serves again (--gone) */
     uint64_t applied[MEMBERS_MAX], revisions[MEMBERS_MAX];
+    int64_t quorum_at_s[MEMBERS_MAX];
 };
 
 /* Fills all but `live` and `is_given_up`. Data of another cluster than the record's does not count. */

@@ -1,0 +1,112 @@
+/* Rows R0 to R8 of the join table (docs/design.md, Restore): a member's part in a restore request. The request is an explicit instruction
+ * that names the bootstrap member, so the bootstrap policy and the rules that protect an ordinary bootstrap do not apply. What protects it
+ * instead is that every member has confirmed its stop or was declared lost. */
+#include <string.h>
+
+#include "join_rows.h"
+#include "usher/core/cluster/record_restore.h"
+#include "usher/core/join/restore_objection.h"
+
+enum { RESTORE_AGAIN_MS = 500 };
+
+static struct join_decision about_old(const struct join_facts *facts, struct join_decision decision)
+{
+    return join_about(decision, facts->wal.member, facts->record->restore.replaces);
+}
+
+static struct join_decision wait_for(const struct join_facts *facts, enum reason reason)
+{
+    return about_old(facts, join_wait(reason, RESTORE_AGAIN_MS));
+}
+
+static bool old_member_answers(const struct join_facts *facts)
+{
+    for (size_t i = 0; i < facts->view->endpoint_count; i++)
+        if (cluster_id_equals(facts->view->endpoints[i].cluster, facts->record->cluster))
+            return true;
+    return false;
+}
+
+/* The last point at which the old cluster can continue, so every doubt is settled here. */
+static struct join_decision begin(const struct join_facts *facts)
+{
+    const struct restore_request *request = &facts->record->restore;
+
+    if (restore_object(facts) != OBJECTION_NONE)
+        return about_old(facts, join_act(JOIN_WITHDRAW_RESTORE, REASON_RESTORE_UNUSABLE));
+    if (!request->accepts_newer_data && restore_request_highest_stopped(request) > request->revision)
+        return about_old(facts, join_act(JOIN_WITHDRAW_RESTORE, REASON_RESTORE_OLDER));
+    if (set_record_restore_awaited(facts->record) != NULL)
+        return wait_for(facts, REASON_RESTORE_STOPPING);
+    if (join_live(facts) == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, request->replaces))
+        return about_old(facts, join_act(JOIN_WITHDRAW_RESTORE, REASON_RESTORE_SITE_RUNS));
+    if (old_member_answers(facts))
+        return wait_for(facts, REASON_RESTORE_STOPPING);
+    return about_old(facts, join_act(JOIN_BEGIN_RESTORE, REASON_RESTORE_BEGINS));
+}
+
+static struct join_decision join_other_site(const struct join_facts *facts)
+{
+    if (set_record_restore_awaited(facts->record) != NULL)
+        return wait_for(facts, REASON_RESTORE_STOPPING);
+    if (!cluster_id_is_known(facts->restored.cluster))
+        return wait_for(facts, REASON_RESTORE_AWAITS_SITE);
+    return join_about(join_act(JOIN_BEGIN_RESTORE, REASON_RESTORE_BEGINS), facts->wal.member, facts->restored.cluster);
+}
+
+static struct join_decision while_stopping(const struct join_facts *facts)
+{
+    const struct restore_request *request = &facts->record->restore;
+    const struct restore_member *ours = restore_request_find(request, facts->settings.slot_name);
+
+    if (ours == NULL || !ours->has_stopped)
+        return about_old(facts, join_act(JOIN_CONFIRM_STOP, REASON_RESTORE_STOPPING));
+    if (restore_request_joins(request))
+        return join_other_site(facts);
+    return join_bootstraps_restore(facts) ? begin(facts) : wait_for(facts, REASON_RESTORE_AWAITED);
+}
+
+/* False: the restored data is in place, and starts like any other. */
+static bool while_bootstrapping(const struct join_facts *facts, struct join_decision *out)
+{
+    if (!join_bootstraps_restore(facts))
+        *out = wait_for(facts, REASON_RESTORE_AWAITED);
+    else if (facts->wal.state == WAL_IDS && !set_record_replaced(facts->record, facts->wal.cluster))
+        return false;
+    else if (restore_object(facts) != OBJECTION_NONE)
+        *out = wait_for(facts, REASON_RESTORE_UNUSABLE);
+    else if (facts->wal.state != WAL_NONE)
+        *out = join_about(join_act(JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED), facts->wal.member, facts->wal.cluster);
+    else
+        *out = join_act(JOIN_FOUND, REASON_FOUND_FROM_SNAPSHOT);
+    return true;
+}
+
+bool join_bootstraps_restore(const struct join_facts *facts)
+{
+    return set_record_is_restoring(facts->record) && facts->settings.slot_name[0] != '\0' &&
+           strcmp(facts->record->restore.slot, facts->settings.slot_name) == 0;
+}
+
+bool join_follows_restore(const struct join_facts *facts, struct join_decision *out)
+{
+    enum restore_phase phase = set_record_restore_phase(facts->record);
+
+    /* The others rely on our confirmation, so this data stays down until the record says how the restore ended. */
+    if (facts->volume.is_stopped_for_restore && (facts->record == NULL || facts->record->state < RECORD_EMPTY) &&
+        facts->settings.has_set_record) {
+        *out = join_wait(REASON_RECORD_NOT_READABLE, RESTORE_AGAIN_MS);
+        return true;
+    }
+    if (phase == RESTORE_PHASE_STOPPING) {
+        *out = while_stopping(facts);
+        return true;
+    }
+    return phase == RESTORE_PHASE_BOOTSTRAPPING && while_bootstrapping(facts, out);
+}
+
+bool join_needs_restore(const struct join_facts *facts, const struct join_decision *decision)
+{
+    return decision->reason == REASON_QUORUM_LOST ||
+           (decision->reason == REASON_RECORD_HAS_CLUSTER && decision->would_help.kind == PERMIT_UNKNOWN && join_may_forget(facts));
+}

@@ -1,0 +1,56 @@
+#include "usher/core/join/restore_objection.h"
+
+#include "usher/core/cluster/version.h"
+
+enum { FIRST_MINOR_WITHOUT_ETCDCTL_RESTORE = 6 };
+
+int64_t restore_needed_bytes(const struct join_facts *facts)
+{
+    return facts->snapshot.bytes + (facts->has_wal_dir ? 0 : RESTORE_LOG_BYTES);
+}
+
+static bool lacks_tool(const struct join_facts *facts, struct etcd_version ours)
+{
+    return facts->restore_tool == RESTORE_TOOL_NONE ||
+           (facts->restore_tool == RESTORE_TOOL_ETCDCTL && ours.minor >= FIRST_MINOR_WITHOUT_ETCDCTL_RESTORE);
+}
+
+/* Only the data of the recorded cluster, or of one that a restore has replaced or just created, is ours to archive. */
+static bool volume_is_foreign(const struct join_facts *facts)
+{
+    const struct set_record *record = facts->record;
+
+    return facts->volume.is_another_slots == TRI_YES ||
+           (facts->wal.state == WAL_IDS && record != NULL && cluster_id_differs(facts->wal.cluster, record->cluster) &&
+            !set_record_replaced(record, facts->wal.cluster));
+}
+
+enum restore_objection restore_object(const struct join_facts *facts)
+{
+    const struct snapshot_file *snapshot = &facts->snapshot;
+    struct etcd_version ours = version_parse(facts->etcd_version);
+
+    if (snapshot->bytes <= 0)
+        return OBJECTION_NO_SNAPSHOT;
+    if (version_is_known(ours) && ours.minor < version_parse(snapshot->version).minor)
+        return OBJECTION_TOO_NEW;
+    if (facts->quota_bytes > 0 && facts->quota_bytes <= snapshot->bytes)
+        return OBJECTION_QUOTA;
+    if (facts->free_bytes >= 0 && facts->free_bytes < restore_needed_bytes(facts))
+        return OBJECTION_SPACE;
+    if (lacks_tool(facts, ours))
+        return OBJECTION_NO_TOOL;
+    if (snapshot->has_auth == TRI_YES && facts->has_credentials == TRI_NO)
+        return OBJECTION_CREDENTIALS;
+    if (facts->wal.is_denied || facts->volume.is_readable != TRI_YES || volume_is_foreign(facts))
+        return OBJECTION_VOLUME;
+    return OBJECTION_NONE;
+}
+
+/* etcdutl adds the bump to the newest key's revision, which a compaction can leave below the revision that etcd serves. */
+uint64_t restore_revision_bump(const struct snapshot_file *snapshot, uint64_t min_revision, uint64_t configured)
+{
+    uint64_t target = snapshot->revision + configured > min_revision ? snapshot->revision + configured : min_revision;
+
+    return configured == 0 ? 0 : target - snapshot->key_revision;
+}

@@ -1,0 +1,67 @@
+/* The steps of a restore request that change the set record. Each is one compare-and-swap on the record that the decision was based on. */
+#include <stdio.h>
+
+#include "usher/core/cluster/record_restore.h"
+#include "usher/host/data_health.h"
+#include "usher/host/wal_header.h"
+#include "usher/join/apply_parts.h"
+#include "usher/join/etcd_stop.h"
+#include "usher/join/restore.h"
+
+/* The order makes the confirmation true, and keeps it true. The launcher opens its stop socket and then reads the plan once more, so after
+ * the hold is written, a closed socket means that no etcd starts. The note keeps the data down if the pod restarts without the record. */
+static bool confirm_stop(struct usher *usher, const struct join_decision *decision, struct usher_error *err)
+{
+    const struct settings *settings = usher->settings;
+    bool has_data = cluster_id_equals(usher->facts.wal.cluster, decision->cluster);
+
+    if (!apply_hold(usher, PLAN_HOLD, decision->reason, usher->message, err))
+        return false;
+    if (etcd_stop_is_possible(settings->plan_dir) || wal_etcd_holds_lock(settings->data_dir) == TRI_YES)
+        return usher_error_set(err, "etcd is still running");
+    if (has_data && !usher->notes.is_stopped_for_restore) {
+        usher->notes.is_stopped_for_restore = true;
+        if (!apply_notes(usher, err))
+            return false;
+    }
+    if (!set_record_note_stopped(apply_record_edit(usher), settings->join.slot_name,
+                                 has_data ? data_newest_revision(settings->data_dir) : 0))
+        return usher_error_set(err, "the restore request has no space for another member");
+    return apply_record_swap(usher, deadline_never(), err);
+}
+
+static bool withdraw(struct usher *usher, const struct join_decision *decision, struct usher_error *err)
+{
+    char evidence[RESTORE_WHY_BYTES], why[2 * RESTORE_WHY_BYTES];
+
+    restore_describe_decision(usher, decision, evidence, sizeof evidence);
+    snprintf(why, sizeof why, "%s: %s", reason_sentence(decision->reason), evidence);
+    if (set_record_withdraw_restore(apply_record_edit(usher), why) && !apply_record_swap(usher, deadline_never(), err))
+        return false;
+    usher_event(usher, true, "RestoreWithdrawn", why);
+    return true;
+}
+
+static bool begin(struct usher *usher, struct usher_error *err)
+{
+    const struct join_facts *facts = &usher->facts;
+    struct set_record *record = apply_record_edit(usher);
+    bool is_edited = restore_request_joins(&record->restore)
+                         ? set_record_join_restored(record, facts->restored.cluster, facts->restored.address)
+                         : set_record_begin_restore(record, usher->settings->restore_bump);
+
+    if (!is_edited)
+        return usher_error_set(err, "the restore request is no longer pending");
+    if (!apply_record_swap(usher, deadline_never(), err))
+        return false;
+    usher_event(usher, false, "RestoreStarted",
+                "all members have stopped: the cluster is replaced, and its data is archived on each volume");
+    return true;
+}
+
+bool apply_restore_step(struct usher *usher, const struct join_decision *decision, struct usher_error *err)
+{
+    if (decision->action == JOIN_CONFIRM_STOP)
+        return confirm_stop(usher, decision, err);
+    return decision->action == JOIN_WITHDRAW_RESTORE ? withdraw(usher, decision, err) : begin(usher, err);
+}

@@ -1,0 +1,311 @@
+/* `etcd-usher restore`: checks a restore while the cluster still runs, writes the request into the set record, and follows it. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "restore_parts.h"
+#include "usher/core/cluster/record_restore.h"
+#include "usher/host/snapshot_file.h"
+#include "usher/host/text_parts.h"
+#include "usher/join/apply_parts.h"
+#include "usher/join/observe.h"
+
+/* An agent reports its volume after LAST_DATA_AFTER_MS without a quorum, in its next iteration. */
+enum { PATIENCE_MS = LAST_DATA_AFTER_MS + 8000, AGAIN_MS = 500, WRITE_TRIES = 5 };
+
+static void say_on_stderr(void *self, const char *line)
+{
+    (void)self;
+    fprintf(stderr, "%s\n", line);
+}
+
+static enum usher_exit end_with(const struct restore_run *run, struct restore_decision decision, enum usher_exit exit,
+                                struct usher_error *err)
+{
+    char text[ERROR_TEXT_BYTES];
+
+    restore_explain(run, &decision, text);
+    return restore_finish(run, &decision, text, exit, err);
+}
+
+/* err has the message. */
+static enum usher_exit end_with_error(const struct restore_run *run, enum reason reason, struct usher_error *err)
+{
+    struct restore_decision decision = {.step = STEP_REFUSE, .reason = reason};
+
+    return restore_finish(run, &decision, err->text, err->exit == USHER_EXIT_USAGE ? USHER_EXIT_USAGE : USHER_EXIT_REFUSED, err);
+}
+
+static bool is_interrupted(const struct restore_run *run, struct usher_error *err)
+{
+    const struct world *world = run->order->world;
+
+    return world->is_stopping(world->self) && !usher_error_set(err, "interrupted before the restore was requested: nothing was changed");
+}
+
+/* --- the request ------------------------------------------------------------------------------------------------------------------------- */
+static bool edit_record(struct restore_run *run, const struct restore_request *request)
+{
+    struct usher *usher = &run->order->usher;
+    struct set_record *record = apply_record_edit(usher);
+    bool has_bootstrapped =
+        usher->facts.wal.state == WAL_IDS && record->claim.nonce[0] != '\0' && strcmp(usher->notes.nonce, record->claim.nonce) == 0;
+
+    return record->state == RECORD_CLUSTER
+               ? set_record_request_restore(record, request)
+               : set_record_supersede_restore(record, request, has_bootstrapped ? usher->facts.wal.cluster : (struct cluster_id){0});
+}
+
+/* False: read everything again. The write may have gone through all the same, and then the next decision is to follow it. */
+static bool write_request(struct restore_run *run, struct usher_error *err)
+{
+    struct usher *usher = &run->order->usher;
+    struct restore_request *request = malloc(sizeof *request);
+    bool is_written;
+
+    if (request == NULL)
+        return usher_error_set(err, "out of memory");
+    restore_request_of(&run->facts, usher->settings->restore_bump, request);
+    memcpy(request->id, run->id, sizeof request->id);
+    request->at_s = time(NULL);
+    is_written = edit_record(run, request) ? apply_record_swap(usher, deadline_never(), err)
+                                           : usher_error_set(err, "the set record does not accept a restore request now");
+    free(request);
+    if (!is_written)
+        return false;
+    observe_prompt_agents(usher);
+    usher_event(usher, true, "RestoreRequested", "a restore was requested: all members stop");
+    return true;
+}
+
+static bool is_confirmed(const struct restore_run *run)
+{
+    const struct order *order = run->order;
+
+    return !order->settings->is_dry_run && (order->settings->restore.is_confirmed || (order->ask != NULL && run->print == NULL &&
+                                                                                      order->ask(order->say_self, "Restore now? (yes) ")));
+}
+
+static enum usher_exit end_unconfirmed(const struct restore_run *run, const struct restore_decision *decision, struct usher_error *err)
+{
+    if (run->order->settings->is_dry_run)
+        return restore_finish(run, decision, "all checks passed. This was a dry run: nothing was changed", USHER_EXIT_DONE, err);
+    if (run->print != NULL)
+        return restore_finish(run, decision, reason_sentence(decision->reason), USHER_EXIT_DONE, err);
+    return end_with(run, *decision, USHER_EXIT_USAGE, err);
+}
+
+/* --- the checks -------------------------------------------------------------------------------------------------------------------------- */
+static bool is_expected_snapshot(const struct restore_run *run, struct usher_error *err)
+{
+    const char *expected = run->order->settings->restore.sha256, *actual = run->order->usher.facts.snapshot.sha256;
+
+    return expected[0] == '\0' || !run->facts.is_staged || strcasecmp(expected, actual) == 0 ||
+           usher_error_set(err,
+                           "%.1000s is not the snapshot that was confirmed" TEXT_SEEN "its SHA-256 is %s, not %.64s" TEXT_NEXT
+                           "run the command again, or name one snapshot instead of its folder",
+                           run->facts.chosen.name, actual, expected);
+}
+
+/* Observes, waits and stages until a decision needs neither. False: err says what went wrong. */
+static bool settle(struct restore_run *run, struct restore_decision *out, struct usher_error *err)
+{
+    const struct world *world = run->order->world;
+    struct deadline patience = deadline_in_ms(PATIENCE_MS);
+    bool has_said = false;
+
+    for (;;) {
+        run->facts.is_patience_over |= deadline_is_over(patience);
+        if (!restore_observe(run, err) || !is_expected_snapshot(run, err) || is_interrupted(run, err))
+            return false;
+        *out = restore_decide(&run->facts);
+        if (out->step == STEP_STAGE && !restore_stage(run, err))
+            return false;
+        if (out->step != STEP_STAGE && out->step != STEP_WAIT)
+            return true;
+        if (out->step == STEP_WAIT && !has_said)
+            order_say(run->order, "waiting up to %d s for all members to report their volumes", PATIENCE_MS / 1000);
+        has_said |= out->step == STEP_WAIT;
+        if (out->step == STEP_WAIT)
+            (void)world->wait(world->self, deadline_in_ms(AGAIN_MS));
+    }
+}
+
+static enum usher_exit end_refused(struct restore_run *run, struct restore_decision decision, struct usher_error *err)
+{
+    if (decision.reason == REASON_RESCUE_NOTHING_LEFT) { /* the message names the snapshot to use instead */
+        restore_list_backups(run);
+        for (size_t i = 0; i < run->backup_count; i++)
+            restore_sources_add(&run->facts.sources, &run->backups[i]);
+    }
+    if (decision.step == STEP_REFUSE && decision.reason != REASON_RESTORE_OLD_AGENT)
+        restore_report_sources(run);
+    return end_with(run, decision, USHER_EXIT_REFUSED, err);
+}
+
+/* True: there is a request to follow. False: the run ends with err->exit. */
+static bool request(struct restore_run *run, struct usher_error *err)
+{
+    const struct set_record *record = &run->order->usher.record;
+    struct restore_decision decision;
+    bool was_confirmed = false, had_quorum = false;
+
+    for (unsigned tries = 0; tries < WRITE_TRIES; tries++) {
+        if (!settle(run, &decision, err)) {
+            (void)end_with_error(run, REASON_NO_SNAPSHOT, err);
+            return false;
+        }
+        if (decision.step == STEP_FOLLOW || strcmp(record->restore.id, run->id) == 0)
+            return true;
+        if (decision.step != STEP_REQUEST) {
+            (void)end_refused(run, decision, err);
+            return false;
+        }
+        /* A quorum that has returned since would widen the consent to all its new writes. */
+        if (!was_confirmed || (run->facts.live_revision > 0 && !had_quorum)) {
+            restore_report_sources(run);
+            restore_report_plan(run);
+            had_quorum = run->facts.live_revision > 0;
+            was_confirmed = is_confirmed(run);
+        }
+        if (!was_confirmed) {
+            (void)end_unconfirmed(run, &decision, err);
+            return false;
+        }
+        if (write_request(run, err))
+            return true;
+    }
+    usher_error_wrap(err, "the restore could not be requested");
+    (void)restore_finish(run, &(struct restore_decision){STEP_FAIL, REASON_RECORD_NOT_READABLE, NULL}, err->text, USHER_EXIT_FAILED, err);
+    return false;
+}
+
+/* A lost `kubectl exec` leaves its command running, so a second one may arrive while the first still downloads. Returns the lock, or -1. */
+static int lock_staging(const struct restore_run *run, struct usher_error *err)
+{
+    const struct world *world = run->order->world;
+    char path[PATH_BYTES + 32];
+    int fd;
+
+    snprintf(path, sizeof path, "%s/restore.lock", run->order->settings->plan_dir);
+    fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
+    if (fd < 0) {
+        usher_error_errno(err, errno, "cannot open %s: run this command with the settings and the user of the agent", path);
+        return -1;
+    }
+    for (bool has_said = false; flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK; has_said = true) {
+        if (!has_said)
+            order_say(run->order, "waiting for another `etcd-usher restore` on this member to finish its checks");
+        (void)world->wait(world->self, deadline_in_ms(AGAIN_MS));
+        if (is_interrupted(run, err)) {
+            close(fd);
+            return -1;
+        }
+    }
+    return fd;
+}
+
+/* If the record cannot be read, our request may stand in it: the file stays. */
+static void discard_unless_requested(struct restore_run *run)
+{
+    struct usher *usher = &run->order->usher;
+    char path[STAGED_PATH_BYTES];
+
+    observe_record(usher);
+    snapshot_file_staged_path(usher->settings->data_dir, run->id, path);
+    if (usher->record.state != RECORD_UNREADABLE && strcmp(usher->record.restore.id, run->id) != 0)
+        (void)unlink(path);
+}
+
+/* Files that root writes here could not be read by the agent, the set record among them. */
+static bool is_agents_user(const struct settings *settings, struct usher_error *err)
+{
+    struct stat directory;
+
+    if (settings->in_kubernetes || geteuid() != 0 || stat(settings->data_dir, &directory) != 0 || directory.st_uid == 0)
+        return true;
+    usher_error_set(err, "run this command as the user that owns %s, for example with `runuser -u etcd --`", settings->data_dir);
+    err->exit = USHER_EXIT_USAGE;
+    return false;
+}
+
+static enum usher_exit restore(struct restore_run *run, struct usher_error *err)
+{
+    const struct world *world = run->order->world;
+    int lock = restore_open_source(run, err) ? lock_staging(run, err) : -1;
+    bool is_requested;
+
+    if (lock < 0)
+        return end_with_error(run, REASON_NO_SNAPSHOT, err);
+    snprintf(run->id, sizeof run->id, "%016llx%016llx", (unsigned long long)world->random(world->self),
+             (unsigned long long)world->random(world->self));
+    is_requested = request(run, err);
+    discard_unless_requested(run);
+    close(lock);
+    return is_requested ? restore_watch(run, err) : err->exit;
+}
+
+static enum usher_exit cancel(struct restore_run *run, struct usher_error *err)
+{
+    struct usher *usher = &run->order->usher;
+    struct restore_decision decision = {STEP_DONE, REASON_RESTORE_WITHDRAWN, NULL};
+
+    for (unsigned tries = 0; tries < WRITE_TRIES; tries++) {
+        observe_record(usher);
+        if (!set_record_withdraw_restore(apply_record_edit(usher), "it was cancelled by the user"))
+            break;
+        if (usher->settings->is_dry_run)
+            return restore_finish(run, &decision, "the restore can still be cancelled. This was a dry run", USHER_EXIT_DONE, err);
+        if (apply_record_swap(usher, deadline_never(), &usher->record_problem))
+            break;
+    }
+    if (set_record_restore_phase(&usher->record) == RESTORE_PHASE_WITHDRAWN)
+        return restore_finish(run, &decision, reason_sentence(decision.reason), USHER_EXIT_DONE, err);
+    if (usher->record.state == RECORD_UNREADABLE || set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING)
+        return end_with(run, (struct restore_decision){STEP_FAIL, REASON_RECORD_NOT_READABLE, NULL}, USHER_EXIT_FAILED, err);
+    usher_error_set(err, set_record_restore_phase(&usher->record) == RESTORE_PHASE_NONE
+                             ? "there is no restore to cancel"
+                             : "it is too late to cancel: the old cluster has been replaced. Its data is archived on each volume");
+    return end_with_error(
+        run, set_record_restore_phase(&usher->record) == RESTORE_PHASE_NONE ? REASON_RESTORE_NOT_REQUESTED : REASON_RESTORE_BEGINS, err);
+}
+
+static enum usher_exit run_restore(struct order *order, struct usher_error *err)
+{
+    const struct settings *settings = order->settings;
+    struct restore_run *run = calloc(1, sizeof *run);
+    enum usher_exit result;
+
+    if (run == NULL) {
+        usher_error_set(err, "out of memory");
+        return USHER_EXIT_FAILED;
+    }
+    run->order = order;
+    if (settings->output == STATUS_OUTPUT_JSON) {
+        run->print = order->say;
+        order->say = say_on_stderr;
+    }
+    run->facts.allows_older = settings->restore.allows_older;
+    run->facts.is_again = settings->restore.is_again;
+    run->facts.mode = settings->word_count > 0  ? RESTORE_FROM_SNAPSHOT
+                      : settings->from_volume   ? RESTORE_FROM_VOLUME
+                      : settings->restore.joins ? RESTORE_BY_JOINING
+                                                : RESTORE_MODE_UNKNOWN;
+    if (!is_agents_user(settings, err))
+        result = end_with_error(run, REASON_RESTORE_UNUSABLE, err);
+    else if (settings->restore.cancels)
+        result = cancel(run, err);
+    else
+        result = run->facts.mode == RESTORE_MODE_UNKNOWN ? restore_watch(run, err) : restore(run, err);
+    store_close(run->store);
+    free(run);
+    return result;
+}
+
+const struct order_kind order_restore = {.run = run_restore};

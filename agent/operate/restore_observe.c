@@ -1,0 +1,130 @@
+/* The facts for restore_decide(): this member, the set record, the cluster, and the other agents. */
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "restore_parts.h"
+#include "usher/core/cluster/record_restore.h"
+#include "usher/host/data_health.h"
+#include "usher/host/snapshot_file.h"
+#include "usher/join/observe.h"
+
+void restore_observe_cluster(struct restore_run *run)
+{
+    struct order *order = run->order;
+    struct cluster_id recorded = order->usher.record.cluster;
+
+    if (!cluster_id_equals(order->facts.cluster, recorded)) /* the members that earlier polls found are of another cluster */
+        order->known_count = 0;
+    order->facts.cluster = recorded;
+    order_look(order);
+}
+
+/* In an init container no agent answers on the network, yet this very container will follow the request. */
+static void add_own_answer(struct restore_run *run)
+{
+    const struct settings *settings = run->order->settings;
+    const struct join_facts *local = &run->order->usher.facts;
+    struct asked_volumes *asked = &run->asked;
+    struct told_volume *own = &asked->volumes[asked->count];
+
+    for (size_t i = 0; i < asked->count; i++)
+        if (asked->volumes[i].has_agent && strcmp(asked->volumes[i].slot, settings->join.slot_name) == 0 &&
+            asked->volumes[i].member.value == local->wal.member.value)
+            return;
+    if (!settings->in_kubernetes || asked->count == ASKED_VOLUMES_MAX)
+        return;
+    *own = (struct told_volume){.has_agent = true, .takes_requests = true, .is_empty = local->wal.state == WAL_NONE};
+    memcpy(own->slot, settings->join.slot_name, sizeof own->slot);
+    if (local->wal.state == WAL_IDS) {
+        own->cluster = local->wal.cluster;
+        own->member = local->wal.member;
+        own->data.applied_index = local->database.applied_index;
+        own->data.revision = data_newest_revision(settings->data_dir);
+    }
+    asked->urls[asked->count++] = settings->local_endpoint;
+}
+
+/* The API is reached another way than the pods, so it also knows about those behind a network partition. */
+static void ask_about_silent_pods(struct restore_run *run)
+{
+    const struct world *world = run->order->world;
+    struct restore_members *members = &run->facts.members;
+
+    for (size_t i = 0; world->read_pod != NULL && i < members->list.count; i++) {
+        struct pod_facts pod;
+        if (!members->of[i].is_ours || members->of[i].presence != PRESENCE_SILENT)
+            continue;
+        world->read_pod(world->self, members->list.members[i].name, deadline_in_ms(API_READ_MS), &pod, NULL);
+        if (pod.answer == API_NOT_FOUND || (pod.answer == API_FOUND && pod.is_unscheduled))
+            members->of[i].presence = PRESENCE_DOWN;
+        else if (pod.answer == API_FOUND && pod.is_ready)
+            members->of[i].presence = PRESENCE_READY;
+    }
+}
+
+static bool mark_gone(struct restore_run *run, const char *word, struct usher_error *err)
+{
+    struct restore_members *members = &run->facts.members;
+    struct rescue_facts *volumes = &run->facts.volumes;
+    const struct set_record *record = &run->order->usher.record;
+    const struct member *listed;
+    struct member_id id = {0};
+
+    if (order_find_member(&members->list, word, &id) != 1) {
+        /* After a restore the lost members are in no list, and the same command must still be accepted. */
+        if (members->list.count == 0 || set_record_restore_phase(record) >= RESTORE_PHASE_BOOTSTRAPPING)
+            return true;
+        usher_error_set(err, "--gone: \"%.100s\" matches no member of this cluster, or more than one. Use a pod name, a URL or an ID",
+                        word);
+        err->exit = USHER_EXIT_USAGE;
+        return false;
+    }
+    members->of[member_list_find(&members->list, id) - members->list.members].is_gone = true;
+    listed = member_list_find(&volumes->list, id);
+    if (listed != NULL)
+        volumes->is_given_up[listed - volumes->list.members] = true;
+    return true;
+}
+
+static void observe_files(struct restore_run *run)
+{
+    struct usher *usher = &run->order->usher;
+    char path[STAGED_PATH_BYTES];
+
+    observe_disk(usher);
+    observe_record(usher);
+    snapshot_file_staged_path(usher->settings->data_dir, usher->record.restore.id, path);
+    run->facts.has_request_file = access(path, F_OK) == 0;
+    if (!run->facts.is_staged)
+        return;
+    snapshot_file_staged_path(usher->settings->data_dir, run->id, path);
+    observe_snapshot_file(usher, path);
+    run->facts.chosen.revision = usher->facts.snapshot.revision;
+}
+
+bool restore_observe(struct restore_run *run, struct usher_error *err)
+{
+    struct usher *usher = &run->order->usher;
+    struct restore_facts *facts = &run->facts;
+    struct agent_answers answers = {.urls = run->asked.urls, .volumes = run->asked.volumes};
+
+    facts->local = &usher->facts;
+    observe_files(run);
+    restore_observe_cluster(run);
+    observe_volumes(usher, &run->asked);
+    add_own_answer(run);
+    answers.count = run->asked.count;
+    facts->live_revision = restore_live_revision(&usher->view, usher->record.cluster);
+    facts->volumes.live = facts->live_revision > 0 ? LIVE_REACHABLE : LIVE_NO_QUORUM;
+    rescue_gather(answers.volumes, answers.count, &usher->record, &facts->volumes);
+    restore_members_gather(&usher->record, &usher->view, &facts->volumes, &answers, &facts->members);
+    restore_sources_gather(&facts->volumes, &usher->record, &facts->sources);
+    for (size_t i = 0; i < run->backup_count; i++)
+        restore_sources_add(&facts->sources, &run->backups[i]);
+    ask_about_silent_pods(run);
+    for (size_t i = 0; i < usher->settings->gone_count; i++)
+        if (!mark_gone(run, usher->settings->gone[i], err))
+            return false;
+    return true;
+}

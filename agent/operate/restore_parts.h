@@ -1,0 +1,55 @@
+/* Shared by the files of `etcd-usher restore`: restore.c runs the steps that core/order/restore_decision.h decides, restore_observe.c
+ * collects their facts, restore_stage.c copies and lists snapshots, restore_watch.c follows a request, and restore_report.c prints. */
+#ifndef USHER_OPERATE_RESTORE_PARTS_H
+#define USHER_OPERATE_RESTORE_PARTS_H
+
+#include "usher/core/order/restore_decision.h"
+#include "usher/join/restore.h"
+#include "usher/operate/order.h"
+#include "usher/store/store.h"
+
+/* Several MB, of which little is written: allocate it with calloc. */
+struct restore_run {
+    struct order *order;
+    void (*print)(void *self, const char *line); /* --output=json: standard output, while order->say goes to standard error; else NULL */
+    char id[NONCE_BYTES];                        /* of the request that this run would make; names its staged file */
+    struct store *store;                         /* of the source, unless that is standard input or a volume */
+    char folder[STORE_TEXT_BYTES];
+    struct asked_volumes asked;
+    struct restore_facts facts;
+    size_t backup_count; /* the newest snapshots in the backup locations, listed once */
+    struct restore_source backups[4];
+    struct restore_progress progress;
+    char write_problem[PROBLEM_BYTES]; /* etcd's answer to a write that it did not accept */
+};
+
+/* -- restore_observe.c -- */
+/* Polls the recorded cluster; the record is read first. */
+void restore_observe_cluster(struct restore_run *run);
+/* Refreshes run->facts. False, with a usage error, if --gone names no member. */
+USHER_MUST_CHECK bool restore_observe(struct restore_run *run, struct usher_error *err);
+
+/* -- restore_stage.c -- */
+/* Opens the source that the user named, and finds the newest snapshot if it is a folder. Sets facts.chosen.name. */
+USHER_MUST_CHECK bool restore_open_source(struct restore_run *run, struct usher_error *err);
+/* Copies the source to the data volume as a verified snapshot, and lists the backup locations. Sets facts.is_staged. */
+USHER_MUST_CHECK bool restore_stage(struct restore_run *run, struct usher_error *err);
+/* Only the listing. A location that cannot be listed is reported, and is not an error: its credentials may be write-only. */
+void restore_list_backups(struct restore_run *run);
+
+/* -- restore_watch.c -- */
+/* Until the request in the record is verified, has failed, or waits for another site. With --output=json for a few seconds at most. */
+enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err);
+
+/* -- restore_report.c -- */
+/* The table of all known sources, with revision and age. */
+void restore_report_sources(const struct restore_run *run);
+/* What the restore will do, and its warnings. */
+void restore_report_plan(const struct restore_run *run);
+/* The message for a decision: what happened, the evidence, and what to do. */
+void restore_explain(const struct restore_run *run, const struct restore_decision *decision, char out[ERROR_TEXT_BYTES]);
+/* Ends the run: prints the JSON line if that was asked for, and returns `exit`. `text` is printed for exit 0, and else copied to err. */
+enum usher_exit restore_finish(const struct restore_run *run, const struct restore_decision *decision, const char *text,
+                               enum usher_exit exit, struct usher_error *err);
+
+#endif

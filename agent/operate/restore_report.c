@@ -1,0 +1,326 @@
+/* What `etcd-usher restore` prints: text for people, and one JSON line for the plugin. */
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "restore_parts.h"
+#include "usher/core/cluster/record_restore.h"
+#include "usher/core/cluster/version.h"
+#include "usher/host/foreign_text.h"
+#include "usher/host/text_parts.h"
+
+enum { SOURCE_TEXT_BYTES = 400, USUAL_RESTORE_S = 45 };
+
+static void report_row(const struct restore_run *run, bool is_chosen, const char *kind, uint64_t revision, int64_t at_s, const char *name)
+{
+    static const struct terminal plain = {0};
+    char age[24], clean[PLACE_TEXT_BYTES];
+
+    terminal_text_clean(&plain, name, clean, sizeof clean);
+    order_say(run->order, "%c %-8s  %12" PRIu64 "  %7s  %s", is_chosen ? '>' : ' ', kind, revision, restore_age_text(at_s, age), clean);
+}
+
+static bool is_chosen(const struct restore_run *run, const struct restore_source *source)
+{
+    const struct restore_source *chosen = &run->facts.chosen;
+
+    return run->facts.is_staged && source->is_volume == chosen->is_volume &&
+           strcmp(source->name, chosen->is_volume ? run->order->settings->join.slot_name : chosen->name) == 0;
+}
+
+void restore_report_sources(const struct restore_run *run)
+{
+    const struct restore_facts *facts = &run->facts;
+    bool is_listed = false;
+
+    if (facts->mode == RESTORE_BY_JOINING || (facts->sources.count == 0 && !facts->is_staged))
+        return;
+    order_say(run->order, "  %-8s  %12s  %7s  %s", "SOURCE", "REVISION", "AGE", "NAME");
+    if (facts->live_revision > 0)
+        order_say(run->order, "  %-8s  %12" PRIu64 "  %7s  %s", "cluster", facts->live_revision, "now", "the running cluster");
+    for (size_t i = 0; i < facts->sources.count; i++) {
+        const struct restore_source *source = &facts->sources.list[i];
+        bool is_it = is_chosen(run, source);
+        report_row(run, is_it, source->is_volume ? "volume" : "snapshot", is_it ? facts->chosen.revision : source->revision, source->at_s,
+                   source->name);
+        is_listed |= is_it;
+    }
+    if (facts->is_staged && !is_listed)
+        report_row(run, true, facts->chosen.is_volume ? "volume" : "snapshot", facts->chosen.revision, facts->chosen.at_s,
+                   facts->chosen.name);
+}
+
+static void report_warnings(const struct restore_run *run)
+{
+    const struct settings *settings = run->order->settings;
+    const struct join_facts *local = run->facts.local;
+    const struct restore_source *newer = restore_newer_source(&run->facts);
+    struct etcd_version version = version_parse(local->etcd_version);
+    char source[SOURCE_TEXT_BYTES];
+
+    if (newer != NULL) {
+        restore_describe_source(newer, source, sizeof source);
+        order_say(run->order, "warning: %s is newer than the chosen source", source);
+    }
+    if (local->snapshot.has_auth == TRI_NO && settings->tls.user[0] != '\0')
+        order_say(run->order, "warning: authentication is disabled in this snapshot: the restored cluster accepts anonymous clients until "
+                              "you run `etcdctl auth enable`");
+    if (settings->restore_bump == 0 || (version_is_known(version) && !etcd_has(version, ETCD_RAISES_REVISIONS)))
+        order_say(run->order, "warning: revisions will go back (%s): restart all clients that watch keys afterwards",
+                  settings->restore_bump == 0 ? "--restore-bump is 0" : "raising them needs etcd 3.5.10 or later");
+    if (local->quota_bytes == 0 || local->restore_tool == RESTORE_TOOL_UNKNOWN)
+        order_say(run->order, "warning: not checked, because etcd's container has not reported it: %s",
+                  local->quota_bytes == 0 ? "etcd's quota" : "whether etcd's image has etcdutl");
+}
+
+void restore_report_plan(const struct restore_run *run)
+{
+    const struct settings *settings = run->order->settings;
+    char cluster[ID_TEXT_BYTES];
+
+    id_to_hex(restore_target_cluster(run->facts.local->record).value, cluster);
+    if (run->facts.mode == RESTORE_BY_JOINING) {
+        order_say(run->order, "All members of this site stop, leave cluster %s, and join the cluster that another site restores.", cluster);
+    } else {
+        report_warnings(run);
+        order_say(run->order,
+                  "All members stop, and %s replaces cluster %s with the data at revision %" PRIu64
+                  ". Later writes are given up, and clients are not served until then.",
+                  settings->join.slot_name, cluster, run->facts.chosen.revision);
+    }
+    order_say(run->order, "The old data stays on each volume, in usher-archive-*-replaced-*.");
+    if (cluster_id_is_known(settings->join.expected_cluster))
+        order_say(run->order, "warning: the cluster ID changes: update --expect-cluster-id afterwards. Until then, a member starts only "
+                              "while it can read the set record");
+}
+
+/* --- the evidence for a decision --------------------------------------------------------------------------------------------------------- */
+/* The word that --gone accepts for it. */
+static void add_member(struct bounded_text *text, const struct restore_members *members, size_t index)
+{
+    const struct member *member = &members->list.members[index];
+    char id[ID_TEXT_BYTES];
+
+    id_to_hex(member->id.value, id);
+    bounded_text_add_c(text, members->of[index].is_ours      ? member->name
+                             : member->client_urls.count > 0 ? member->client_urls.url[0]
+                             : member->peer_urls.count > 0   ? member->peer_urls.url[0]
+                                                             : id);
+}
+
+static void add_members(struct bounded_text *text, const struct restore_facts *facts,
+                        bool (*is_so)(const struct restore_facts *facts, size_t index), const char *separator)
+{
+    for (size_t i = 0, count = 0; i < facts->members.list.count; i++)
+        if (is_so(facts, i)) {
+            bounded_text_add_c(text, count++ > 0 ? separator : "");
+            add_member(text, &facts->members, i);
+        }
+}
+
+static bool is_ready_behind_partition(const struct restore_facts *facts, size_t index)
+{
+    return restore_member_is_unknown(facts, index) && facts->members.of[index].presence == PRESENCE_READY;
+}
+
+static bool needs_gone(const struct restore_facts *facts, size_t index)
+{
+    return restore_member_is_unknown(facts, index) || facts->members.of[index].is_gone;
+}
+
+static void explain_unreachable(struct bounded_text *text, const struct restore_facts *facts)
+{
+    size_t before;
+
+    bounded_text_add_c(text, TEXT_SEEN "no answer from ");
+    add_members(text, facts, restore_member_is_unknown, ", ");
+    bounded_text_add_c(text, TEXT_NEXT);
+    before = text->length_bytes;
+    add_members(text, facts, is_ready_behind_partition, ", ");
+    if (text->length_bytes > before) {
+        bounded_text_add_c(text, ": Kubernetes reports the pod as ready, so the network may be partitioned. Check the pod network and its "
+                                 "policies (port 2383). If the node is down, its pods turn unready within a minute: try again then");
+        return;
+    }
+    bounded_text_printf(text, "%s=", reason_remedy(REASON_RESTORE_UNREACHABLE));
+    add_members(text, facts, needs_gone, ",");
+}
+
+static void add_newest_source(struct bounded_text *text, const struct restore_run *run)
+{
+    const struct restore_source *newest = restore_sources_newest(&run->facts.sources, run->facts.local->record);
+    char source[SOURCE_TEXT_BYTES];
+
+    if (newest == NULL)
+        return;
+    restore_describe_source(newest, source, sizeof source);
+    bounded_text_printf(text, TEXT_SEEN "the newest is %s, which ", source);
+    restore_add_command(text, run->order->settings, newest);
+    bounded_text_add_c(text, newest->is_volume && strstr(newest->name, "://") != NULL ? " restores when run at that site" : " restores");
+}
+
+static void add_result(struct bounded_text *text, const struct restore_run *run)
+{
+    const struct usher *usher = &run->order->usher;
+    const struct restore_request *request = &usher->record.restore;
+    char cluster[ID_TEXT_BYTES], old[ID_TEXT_BYTES], age[24];
+    size_t voters = member_list_voter_count(&usher->view.list);
+
+    id_to_hex(usher->record.cluster.value, cluster);
+    id_to_hex(request->replaces.value, old);
+    bounded_text_printf(text,
+                        ": cluster %s has replaced %s, is at revision %" PRIu64 ", has %zu voter%s and accepts writes. Requested %s ago",
+                        cluster, old, restore_live_revision(&usher->view, usher->record.cluster), voters, voters == 1 ? "" : "s",
+                        restore_age_text(request->at_s, age));
+    if (!restore_request_joins(request))
+        bounded_text_printf(text, ", from %s (revision %" PRIu64 ")", request->location, request->revision);
+    if (request->state == REQUEST_VERIFIED)
+        bounded_text_add_c(text, ". Nothing was changed now; --again restores a second time");
+    for (size_t i = 0; i < request->member_count; i++)
+        if (request->members[i].is_lost && !member_id_is_known(set_record_slot(&usher->record, request->members[i].slot)))
+            bounded_text_printf(text, ". %s was declared lost: it joins when it starts again, with its old volume or a new one",
+                                request->members[i].slot);
+}
+
+static void add_progress(struct bounded_text *text, const struct restore_run *run, const struct restore_decision *decision)
+{
+    const struct usher *usher = &run->order->usher;
+    char silence[ORDER_TEXT_BYTES];
+
+    if (decision->reason == REASON_RESTORE_STOPPING && set_record_restore_awaited(&usher->record) != NULL) {
+        bounded_text_printf(text, TEXT_SEEN "%s has not confirmed that its etcd has stopped", decision->slot);
+    } else if (decision->reason != REASON_RESTORE_JOINING) {
+        bounded_text_printf(text, TEXT_SEEN "%s is to bootstrap the new cluster", decision->slot);
+    } else if (decision->slot != NULL) {
+        bounded_text_printf(text, TEXT_SEEN "%s is not a healthy voter yet", decision->slot);
+    } else if (run->write_problem[0] != '\0') {
+        bounded_text_printf(text, TEXT_SEEN "a write was not accepted: %s", run->write_problem);
+    } else {
+        order_describe_silence(run->order, silence);
+        bounded_text_printf(text, TEXT_SEEN "no linearizable read succeeds%s%s", silence[0] != '\0' ? ": " : "", silence);
+    }
+}
+
+static void add_evidence(struct bounded_text *text, const struct restore_run *run, const struct restore_decision *decision)
+{
+    const struct usher *usher = &run->order->usher;
+    const struct restore_request *request = &usher->record.restore;
+    char detail[RESTORE_WORDS_BYTES], age[24];
+
+    switch ((int)decision->reason) {
+    case REASON_SNAPSHOT_TOO_NEW:
+    case REASON_RESTORE_UNUSABLE:
+        restore_describe_objection(&usher->facts, detail, sizeof detail);
+        bounded_text_printf(text, TEXT_SEEN "%s", detail);
+        break;
+    case REASON_RESTORE_SITE_RUNS:
+        bounded_text_add_c(text, TEXT_SEEN);
+        add_members(text, &run->facts, restore_member_runs_elsewhere, ", ");
+        break;
+    case REASON_RESTORE_OLDER:
+    case REASON_RESCUE_NOTHING_LEFT:
+        add_newest_source(text, run);
+        break;
+    case REASON_RESTORE_STOPPING:
+    case REASON_RESTORE_AWAITED:
+    case REASON_RESTORE_JOINING:
+        add_progress(text, run, decision);
+        break;
+    case REASON_RESTORE_IN_PROGRESS:
+    case REASON_RESTORE_REPEATED:
+        bounded_text_printf(text, TEXT_SEEN "requested %s ago, from %s", restore_age_text(request->at_s, age),
+                            request->location[0] != '\0' ? request->location : "another site or by a permit");
+        if (decision->slot != NULL)
+            bounded_text_printf(text, "; %s bootstraps it. If its volume is lost, add --gone=%s", decision->slot, decision->slot);
+        break;
+    case REASON_RESTORE_REVISION_LOW:
+        bounded_text_printf(text, TEXT_SEEN "it is %" PRIu64 ", and %" PRIu64 " was expected",
+                            restore_live_revision(&usher->view, usher->record.cluster), request->min_revision);
+        break;
+    case REASON_RESTORE_WITHDRAWN:
+        bounded_text_printf(text, TEXT_SEEN "%s", request->why);
+        break;
+    case REASON_RECORD_NOT_READABLE:
+        bounded_text_printf(text, TEXT_SEEN "%.1000s", usher->record_problem.text);
+        break;
+    case REASON_RESTORE_COMPLETE:
+        add_result(text, run);
+        break;
+    default:
+        if (decision->slot != NULL && decision->slot[0] != '\0')
+            bounded_text_printf(text, TEXT_SEEN "this is about %s", decision->slot);
+    }
+}
+
+/* While a restore takes its usual time, there is nothing for the user to do. */
+static bool is_ordinary_wait(const struct restore_run *run, const struct restore_decision *decision)
+{
+    return decision->step == STEP_WAIT && time(NULL) - run->order->usher.record.restore.at_s < USUAL_RESTORE_S;
+}
+
+void restore_explain(const struct restore_run *run, const struct restore_decision *decision, char out[ERROR_TEXT_BYTES])
+{
+    enum reason reason = decision->reason == REASON_SNAPSHOT_TOO_NEW ? REASON_RESTORE_UNUSABLE : decision->reason;
+    struct bounded_text text;
+
+    bounded_text_init(&text, 4 * ERROR_TEXT_BYTES);
+    bounded_text_add_c(&text,
+                       reason == REASON_RESTORE_AWAITED ? "the old cluster has stopped: waiting for the new one" : reason_sentence(reason));
+    if (reason == REASON_RESTORE_UNREACHABLE)
+        explain_unreachable(&text, &run->facts);
+    else
+        add_evidence(&text, run, decision);
+    if (decision->step == STEP_ELSEWHERE)
+        bounded_text_printf(&text, TEXT_NEXT "run the same command on %s", decision->slot);
+    else if (reason != REASON_RESTORE_UNREACHABLE && !is_ordinary_wait(run, decision) &&
+             strncmp(reason_remedy(reason), "nothing", strlen("nothing")) != 0)
+        bounded_text_printf(&text, TEXT_NEXT "%s", reason_remedy(reason));
+    text_parts_fit(bounded_text_c(&text), out, ERROR_TEXT_BYTES);
+    bounded_text_done(&text);
+}
+
+/* --- the result -------------------------------------------------------------------------------------------------------------------------- */
+static const char *step_name(enum restore_step step)
+{
+    static const char *const names[] = {[STEP_REFUSE] = "refuse",   [STEP_WAIT] = "wait",   [STEP_ELSEWHERE] = "elsewhere",
+                                        [STEP_REQUEST] = "confirm", [STEP_PAUSE] = "pause", [STEP_DONE] = "done"};
+
+    return names[step] != NULL ? names[step] : "fail";
+}
+
+/* The message comes last: it is the only field that can hold arbitrary text. */
+static void print_json(const struct restore_run *run, const struct restore_decision *decision, const char *text)
+{
+    const struct usher *usher = &run->order->usher;
+    bool has_request = set_record_restore_phase(&usher->record) != RESTORE_PHASE_NONE;
+    char cluster[ID_TEXT_BYTES], *line;
+    json_t *result;
+
+    id_to_hex(usher->record.cluster.value, cluster);
+    result = json_pack("{s:s, s:s, s:o, s:s, s:s, s:b, s:s, s:I, s:o}", "step", step_name(decision->step), "reason",
+                       reason_name(decision->reason), "pod", foreign_text(decision->slot != NULL ? decision->slot : ""), "request",
+                       has_request ? usher->record.restore.id : "", "sha256", usher->facts.snapshot.sha256, "snapshot_ok",
+                       (int)(run->facts.is_staged && restore_object(&usher->facts) == OBJECTION_NONE), "cluster_id",
+                       cluster_id_is_known(usher->record.cluster) ? cluster : "", "revision",
+                       (json_int_t)restore_live_revision(&usher->view, usher->record.cluster), "message", foreign_text(text));
+    line = json_dumps(result, JSON_COMPACT);
+    if (line != NULL)
+        run->print(run->order->say_self, line);
+    free(line);
+    json_decref(result);
+}
+
+enum usher_exit restore_finish(const struct restore_run *run, const struct restore_decision *decision, const char *text,
+                               enum usher_exit exit, struct usher_error *err)
+{
+    if (run->print != NULL)
+        print_json(run, decision, text);
+    if (exit == USHER_EXIT_DONE)
+        order_say(run->order, "%s", text);
+    else if (text != err->text)
+        usher_error_set(err, "%s", text);
+    return err->exit = exit;
+}

@@ -1,0 +1,173 @@
+/* Brings the source of a restore onto this member's volume while the cluster still runs: the download is no part of the outage, and the
+ * agents need no credentials for the backup location. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "restore_parts.h"
+#include "usher/host/snapshot_file.h"
+#include "usher/host/volume_copy.h"
+#include "usher/host/whole_file.h"
+
+enum { LIST_MS = 30 * 1000 };
+
+static struct store_limits limits_of(const struct restore_run *run, int64_t limit_ms)
+{
+    const struct world *world = run->order->world;
+
+    return (struct store_limits){
+        .deadline = limit_ms > 0 ? deadline_in_ms(limit_ms) : deadline_never(), .is_over = world->is_stopping, .self = world->self};
+}
+
+static bool name_source(struct restore_run *run, const char *location, struct usher_error *err)
+{
+    struct restore_source *chosen = &run->facts.chosen;
+    const char *slash = strrchr(location, '/');
+    struct snapshot_name name;
+
+    if (strlen(location) >= sizeof chosen->name)
+        return usher_error_set(err, "the snapshot's location is longer than %zu bytes", sizeof chosen->name - 1);
+    memcpy(chosen->name, location, strlen(location) + 1);
+    if (slash != NULL && snapshot_name_read(slash + 1, &name))
+        chosen->cluster = name.cluster;
+    return true;
+}
+
+static bool open_store(struct restore_run *run, const char *word, struct usher_error *err)
+{
+    const struct store_limits limits = limits_of(run, run->order->settings->timeout_ms);
+    char text[STORE_TEXT_BYTES], newest[STORE_TEXT_BYTES], *path = NULL;
+
+    if (!store_place_is_meant(word) && (path = realpath(word, NULL)) == NULL)
+        return usher_error_errno(err, errno, "cannot read %s", word);
+    snprintf(text, sizeof text, "%s%s", path != NULL ? "file:" : "", path != NULL ? path : word);
+    free(path);
+    if (!store_open(text, run->order->settings, environ, &run->store, err) || !store_find_newest(run->store, &limits, newest, err))
+        return false;
+    store_place_write(store_place(run->store), run->folder);
+    if (strcmp(run->folder, newest) != 0)
+        run->facts.folder = run->folder;
+    return name_source(run, newest, err);
+}
+
+bool restore_open_source(struct restore_run *run, struct usher_error *err)
+{
+    const struct settings *settings = run->order->settings;
+    struct restore_source *chosen = &run->facts.chosen;
+
+    if (run->facts.mode == RESTORE_FROM_VOLUME) {
+        snprintf(chosen->name, sizeof chosen->name, RESTORE_VOLUME "%s", settings->join.slot_name);
+        chosen->is_volume = true;
+    }
+    if (run->facts.mode != RESTORE_FROM_SNAPSHOT)
+        return true;
+    if (strcmp(settings->words[0], "-") != 0)
+        return open_store(run, settings->words[0], err);
+    return isatty(STDIN_FILENO) == 1 ? usher_error_set(err, "standard input is a terminal: redirect a snapshot to it, or name a file")
+                                     : name_source(run, RESTORE_STDIN, err);
+}
+
+static bool take_piece(void *self, const void *piece, size_t bytes, uint64_t left_bytes, struct usher_error *err)
+{
+    struct whole_file *file = self;
+
+    return whole_file_has_room(file, bytes + left_bytes, err) && whole_file_add(file, piece, bytes, err);
+}
+
+static bool copy_volume(const struct restore_run *run, const char *path, struct deadline deadline, struct usher_error *err)
+{
+    struct whole_file file = {.fd = -1, .directory = -1};
+    const struct volume_taker taker = {&file, take_piece};
+    bool is_copied = whole_file_begin(&file, path, err) && volume_copy(run->order->settings->data_dir, &taker, deadline, err) &&
+                     whole_file_keep(&file, err);
+
+    whole_file_drop(&file);
+    return is_copied;
+}
+
+static void add_backup(struct restore_run *run, const struct store_entry *entry)
+{
+    struct restore_source *source = &run->backups[run->backup_count];
+
+    if (entry == NULL || run->backup_count == sizeof run->backups / sizeof run->backups[0] ||
+        strlen(entry->location) >= sizeof source->name)
+        return;
+    *source = (struct restore_source){.cluster = entry->name.cluster, .revision = entry->name.revision, .at_s = entry->time_s};
+    memcpy(source->name, entry->location, strlen(entry->location) + 1);
+    run->backup_count++;
+}
+
+/* Two snapshots matter: the newest of our cluster, and the one with the highest revision, which the new cluster has to exceed. */
+static void list_location(struct restore_run *run, struct store *store, const char *location)
+{
+    const struct store_limits limits = limits_of(run, LIST_MS);
+    struct cluster_id ours = restore_target_cluster(&run->order->usher.record);
+    const struct store_entry *newest = NULL, *highest = NULL;
+    struct store_entry *entries = NULL;
+    struct usher_error err = {0};
+    size_t count = 0;
+
+    if (!store_list(store, &limits, &entries, &count, &err))
+        order_say(run->order, "warning: not checked whether %s holds a newer snapshot: %.1500s", location, err.text);
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(entries[i].location, run->facts.chosen.name) == 0)
+            run->facts.chosen.at_s = entries[i].time_s;
+        if (cluster_id_equals(entries[i].name.cluster, ours) && (newest == NULL || entries[i].name.revision >= newest->name.revision))
+            newest = &entries[i];
+        if (highest == NULL || entries[i].name.revision >= highest->name.revision)
+            highest = &entries[i];
+    }
+    add_backup(run, newest);
+    add_backup(run, highest);
+    free(entries);
+}
+
+void restore_list_backups(struct restore_run *run)
+{
+    const struct settings *settings = run->order->settings;
+    struct usher_error err = {0};
+    struct store *scheduled = NULL;
+    char text[STORE_TEXT_BYTES];
+
+    run->backup_count = 0;
+    if (run->store != NULL)
+        list_location(run, run->store, run->folder);
+    if (settings->snapshot_to[0] == '\0')
+        return;
+    if (!store_open(settings->snapshot_to, settings, environ, &scheduled, &err)) {
+        if (strcmp(settings->snapshot_to, run->folder) != 0)
+            order_say(run->order, "warning: not checked whether %s holds a newer snapshot: %.1500s", settings->snapshot_to, err.text);
+        return;
+    }
+    store_place_write(store_place(scheduled), text);
+    if (strcmp(text, run->folder) != 0)
+        list_location(run, scheduled, text);
+    store_close(scheduled);
+}
+
+static bool fetch(struct restore_run *run, const struct store_limits *limits, const char *path, struct usher_error *err)
+{
+    if (run->facts.mode == RESTORE_FROM_VOLUME)
+        return copy_volume(run, path, limits->deadline, err);
+    if (run->store == NULL)
+        return store_fetch_fd(STDIN_FILENO, "the uploaded file", limits, path, err);
+    /* A newer snapshot may have arrived in the folder since it was listed. */
+    return store_fetch(run->store, limits, path, err) && name_source(run, store_fetched(run->store), err);
+}
+
+bool restore_stage(struct restore_run *run, struct usher_error *err)
+{
+    const struct settings *settings = run->order->settings;
+    const struct store_limits limits = limits_of(run, settings->timeout_ms);
+    char path[STAGED_PATH_BYTES];
+
+    snapshot_file_discard_staged(settings->data_dir, run->order->usher.record.restore.id); /* of runs that were killed */
+    snapshot_file_staged_path(settings->data_dir, run->id, path);
+    if (!fetch(run, &limits, path, err))
+        return false;
+    run->facts.is_staged = true;
+    restore_list_backups(run);
+    return true;
+}

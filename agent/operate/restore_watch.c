@@ -1,0 +1,126 @@
+/* Follows a restore request to its verified result. The agents carry the request out by themselves, so this may be interrupted at any time. */
+#include <stdio.h>
+#include <string.h>
+
+#include "restore_parts.h"
+#include "usher/core/cluster/record_restore.h"
+#include "usher/core/remove/seat.h"
+#include "usher/join/apply_parts.h"
+#include "usher/join/observe.h"
+
+/* PAUSE_AFTER_MS: where the other site's cluster serves already, the members find it within this time. */
+enum { AGAIN_MS = 250, JSON_WAIT_MS = 3000, PAUSE_AFTER_MS = 10 * 1000, WRITE_MS = 5000 };
+
+static void find_unwanted(struct restore_run *run)
+{
+    const struct world *world = run->order->world;
+    const struct restore_request *request = &run->order->usher.record.restore;
+    struct stateful_set_facts set = stateful_set_named(run->order->settings->join.slot_name);
+    char name[NAME_BYTES];
+
+    memcpy(name, set.name, sizeof name);
+    set.answer = API_UNKNOWN;
+    if (world->read_set != NULL)
+        world->read_set(world->self, name, deadline_in_ms(API_READ_MS), &set, NULL);
+    for (size_t i = 0; i < request->member_count; i++) {
+        int64_t ordinal = stateful_set_ordinal(name, request->members[i].slot);
+        run->progress.is_unwanted[i] =
+            set.answer == API_FOUND && ordinal >= 0 && (ordinal < set.start || ordinal >= set.start + set.replicas);
+    }
+}
+
+/* --gone also applies to a request that was made without it. */
+static void note_lost(struct restore_run *run)
+{
+    struct usher *usher = &run->order->usher;
+    struct set_record *record = apply_record_edit(usher);
+    bool is_edited = false;
+
+    for (size_t i = 0; i < usher->settings->gone_count && !usher->settings->is_dry_run; i++)
+        is_edited |= set_record_note_lost(record, usher->settings->gone[i]);
+    if (is_edited && !apply_record_swap(usher, deadline_never(), NULL))
+        observe_record(usher);
+}
+
+/* A lease without keys goes through Raft, is refused under NOSPACE and CORRUPT like any write, and expires without a trace. */
+static enum tri probe_write(struct restore_run *run)
+{
+    const struct world *world = run->order->world;
+    const char *address = usher_some_voter(&run->order->usher, (struct member_id){0});
+    struct etcd_answer answer = {0};
+
+    if (address != NULL)
+        world->recount(world->self, address, deadline_in_ms(WRITE_MS), &answer);
+    if (answer.outcome == CALL_OK && cluster_id_equals(answer.cluster, run->order->usher.record.cluster))
+        return TRI_YES;
+    snprintf(run->write_problem, sizeof run->write_problem, "%.200s", answer.message[0] != '\0' ? answer.message : "no answer");
+    return TRI_NO;
+}
+
+static struct restore_decision decide(struct restore_run *run)
+{
+    struct usher *usher = &run->order->usher;
+    struct restore_progress *progress = &run->progress;
+    struct restore_decision decision;
+    enum restore_phase phase;
+
+    observe_record(usher);
+    note_lost(run);
+    phase = set_record_restore_phase(&usher->record);
+    *progress =
+        (struct restore_progress){.record = &usher->record, .view = &usher->view, .raises_revisions = usher->settings->restore_bump > 0};
+    run->write_problem[0] = '\0';
+    if (phase == RESTORE_PHASE_JOINING || phase == RESTORE_PHASE_COMPLETE) {
+        restore_observe_cluster(run);
+        progress->health = run->order->facts.health;
+        find_unwanted(run);
+    }
+    decision = restore_follow(progress);
+    if (decision.step != STEP_PROBE)
+        return decision;
+    progress->accepts_writes = probe_write(run);
+    return restore_follow(progress);
+}
+
+/* Best effort: if it is not written, the next run verifies again. */
+static void note_verified(struct restore_run *run)
+{
+    struct usher *usher = &run->order->usher;
+
+    if (!usher->settings->is_dry_run && set_record_note_verified(apply_record_edit(usher)) &&
+        apply_record_swap(usher, deadline_never(), NULL))
+        usher_event(usher, false, "RestoreComplete", "the restored cluster has all its voters, and accepts writes");
+}
+
+enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err)
+{
+    const struct world *world = run->order->world;
+    const struct settings *settings = run->order->settings;
+    struct deadline by = settings->timeout_ms > 0 ? deadline_in_ms(settings->timeout_ms) : deadline_never();
+    struct deadline report_by = run->print != NULL || settings->is_dry_run ? deadline_in_ms(JSON_WAIT_MS) : deadline_never();
+    struct deadline pause_at = deadline_in_ms(PAUSE_AFTER_MS);
+    char text[ERROR_TEXT_BYTES], said[ERROR_TEXT_BYTES] = "";
+
+    for (;;) {
+        struct restore_decision decision = decide(run);
+        restore_explain(run, &decision, text);
+        if (decision.step == STEP_DONE)
+            note_verified(run);
+        if (decision.step != STEP_PAUSE)
+            pause_at = deadline_in_ms(PAUSE_AFTER_MS);
+        if (decision.step == STEP_FAIL)
+            return restore_finish(run, &decision, text, USHER_EXIT_FAILED, err);
+        if (decision.step == STEP_DONE || deadline_is_over(decision.step == STEP_PAUSE ? pause_at : report_by))
+            return restore_finish(run, &decision, text, USHER_EXIT_DONE, err);
+        if (deadline_is_over(by) || world->is_stopping(world->self)) {
+            snprintf(said, sizeof said,
+                     "no longer waiting; the restore continues, and `etcd-usher restore` follows it again. Its state: %.3000s", text);
+            decision.step = STEP_WAIT;
+            return restore_finish(run, &decision, said, deadline_is_over(by) ? USHER_EXIT_TIMEOUT : USHER_EXIT_FAILED, err);
+        }
+        if (run->print == NULL && decision.step == STEP_WAIT && strcmp(text, said) != 0)
+            order_say(run->order, "%s", text);
+        memcpy(said, text, sizeof said);
+        (void)world->wait(world->self, deadline_in_ms(AGAIN_MS));
+    }
+}

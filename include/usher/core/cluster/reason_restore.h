@@ -1,0 +1,49 @@
+/* 240 to 259: a restore by request. Columns as in reason.h. */
+#ifndef USHER_CORE_REASON_RESTORE_H
+#define USHER_CORE_REASON_RESTORE_H
+
+#define USHER_REASONS_RESTORE(X)                                                                                                           \
+    X(240, RESTORE_CHECKED, "restore-checked", "Restore", "all checks passed, and nothing has been changed yet",                           \
+      "confirm the restore, or run the same command with --yes")                                                                           \
+    X(241, RESTORE_STOPPING, "restore-stopping", "Restore", "a restore was requested: waiting for all members to stop",                    \
+      "if a member does not stop, delete its pod or restart its etcd. If its node is lost, run the same restore command with "             \
+      "--gone=POD. To continue with the old data instead: `kubectl usher restore --cancel`")                                               \
+    X(242, RESTORE_OLDER, "restore-older", "Restore", "newer data exists than the source chosen for this restore",                         \
+      "restore the newest source instead. To give up the newer writes, run the same command with --allow-older")                           \
+    X(243, RESTORE_UNREACHABLE, "restore-member-unreachable", "Restore",                                                                   \
+      "a member's state is unknown: it may still be running, or hold newer data",                                                          \
+      "start its pod or machine. Only if it is down and its volume is lost for good, run the same command with --gone")                    \
+    X(244, RESTORE_OLD_AGENT, "restore-old-agent", "Restore",                                                                              \
+      "a member runs an etcd-usher release that does not support restore requests",                                                        \
+      "use `kubectl usher restore`, which can restore such pods, or upgrade etcd-usher on every member")                                   \
+    X(245, RESTORE_SITE_RUNS, "restore-other-site-runs", "Restore", "members at another site are still running the old cluster",           \
+      "run `kubectl usher restore --join` at each other site first: its members stop, and later join the restored cluster. Then run "      \
+      "this command again. Stop members that have no etcd-usher yourself, and name them with --gone")                                      \
+    X(246, RESTORE_IN_PROGRESS, "restore-in-progress", "Restore", "another restore is in progress",                                        \
+      "follow it with `kubectl usher restore --wait`. While the members are still stopping, `kubectl usher restore --cancel` withdraws "   \
+      "it")                                                                                                                                \
+    X(247, RESTORE_WITHDRAWN, "restore-withdrawn", "Restore", "the restore was withdrawn: the old cluster continues with its data",        \
+      "if you still want the restore, correct the cause and run the command again")                                                        \
+    X(248, RESTORE_JOINING, "restore-joining", "Restore", "the new cluster exists: waiting for all members to join and accept a write",    \
+      "if this takes long, read the log of the member that is named. If its node is lost, run the same command with --gone=POD")           \
+    X(249, RESTORE_COMPLETE, "restore-complete", "Restore", "the restore is complete", "nothing")                                          \
+    X(250, RESTORE_REPEATED, "restore-repeated", "Restore", "this cluster was already restored from that backup location",                 \
+      "to restore its newest snapshot now, and give up all writes since, run the same command with --again")                               \
+    X(251, RESTORE_AWAITS_SITE, "restore-awaits-site", "Restore",                                                                          \
+      "all members of this site have stopped, and wait for the restored cluster",                                                          \
+      "run the restore at the site that has the snapshot; then `kubectl usher restore --wait` here verifies that the members have "        \
+      "joined. To continue with the old data instead: `kubectl usher restore --cancel`")                                                   \
+    X(252, RESTORE_UNUSABLE, "restore-cannot-bootstrap", "Restore", "this member cannot bootstrap a cluster from the snapshot",            \
+      "correct the cause, or choose another snapshot, and run the restore command again")                                                  \
+    X(253, RESTORE_NOT_REQUESTED, "restore-not-requested", "Restore", "the set record holds no restore request for its cluster",           \
+      "name a snapshot to restore. If you have requested a restore, it was not carried out: check whether a tool resets the set record")   \
+    X(254, RESTORE_NO_CLUSTER, "restore-no-cluster", "Restore", "the set record names no cluster that a restore could replace",            \
+      "to create a new cluster from a snapshot, set --restore-from (chart: restore.from). Without a set record, follow "                   \
+      "docs/without-kubernetes.md, Restore")                                                                                               \
+    X(256, RESTORE_REVISION_LOW, "restore-revision-low", "Restore", "the restored cluster serves, but at a lower revision than expected",  \
+      "restart all clients that watch keys. Check that the etcdutl in etcd's image is 3.5.10 or later, and that the data is the one you "  \
+      "chose")                                                                                                                             \
+    X(255, RESTORE_ADVICE, "restore-advice", "Restore", "the cluster has no quorum, and may need a restore",                               \
+      "bring the missing members back if you can: that loses nothing. Otherwise run the command that the message names")
+
+#endif
