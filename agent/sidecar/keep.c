@@ -22,10 +22,11 @@ enum { LAUNCH_BYTES = 64 * 1024 };
 enum { REMOVAL_LATE_MS = 15 * 1000 };
 
 struct memory {
-    uint64_t list_digest;       /* of the list that notes and record were last brought up to */
-    int64_t listed_since_ms;    /* after a removal that we asked for, and nobody asks any more; 0 = there was none */
-    struct cluster_id given_up; /* of our data, as the record said when it was last read */
-    bool archives_are_thin, restore_is_over;
+    uint64_t list_digest;                 /* of the list that notes and record were last brought up to */
+    int64_t listed_since_ms;              /* after a removal that we asked for, and nobody asks any more; 0 = there was none */
+    struct cluster_id given_up;           /* of our data, as the record said when it was last read */
+    struct cluster_id restore_is_over_in; /* a sidecar outlives a restore, and sees one cluster after another */
+    bool archives_are_thin;
 };
 
 /* Did init start this etcd on its data while nobody could tell whether the list still holds it (J1), and has nobody seen it there since? The plan in
@@ -259,9 +260,9 @@ static void discard_restore(struct memory *memory, const struct turn *turn)
     char fetched[PATH_BYTES + 32], sent[PATH_BYTES + 32];
     struct usher_error err = {0};
 
-    if (memory->restore_is_over || turn->membership != MEMBERSHIP_VOTER)
+    if (cluster_id_equals(memory->restore_is_over_in, turn->cluster) || turn->membership != MEMBERSHIP_VOTER)
         return;
-    memory->restore_is_over = true;
+    memory->restore_is_over_in = turn->cluster;
     snprintf(fetched, sizeof fetched, "%s/" RESTORE_SNAPSHOT, settings->data_dir);
     snprintf(sent, sizeof sent, "%s/" RESTORE_SENT, settings->data_dir);
     if ((access(fetched, F_OK) == 0 && !text_file_remove(sent, &err)) ||
