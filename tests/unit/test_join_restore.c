@@ -1,0 +1,200 @@
+/* Rows R0 to R8: what each member does for a restore request, and whether it can bootstrap from a snapshot. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "restore_scene.h"
+#include "usher/core/join/restore_objection.h"
+#include "usher/join/facts_json.h"
+
+static struct bench *bench;
+
+static void requested(void) { scene_request(bench, "pod-0"); }
+static void requested_by_another(void) { scene_request(bench, "pod-1"); }
+static void requested_to_join(void) { scene_request(bench, ""); }
+static void begun(void) { scene_begin(bench, "pod-0"); }
+static void begun_by_another(void) { scene_begin(bench, "pod-1"); }
+static void we_stopped(void) { (void)set_record_note_stopped(&bench->record, "pod-0", SCENE_REVISION); }
+static void all_stopped(void) { scene_stop_all(bench); }
+static void others_lost(void) { (void)(set_record_note_lost(&bench->record, "pod-1") && set_record_note_lost(&bench->record, "pod-2")); }
+static void one_has_newer_data(void) { (void)set_record_note_stopped(&bench->record, "pod-2", SCENE_REVISION + 1); }
+static void newer_data_is_given_up(void) { bench->record.restore.accepts_newer_data = true; }
+static void withdrawn(void) { (void)set_record_withdraw_restore(&bench->record, "cancelled"); }
+static void etcd_runs(void) { bench->facts.etcd_lives_here = TRI_YES; }
+static void empty_volume(void) { bench->facts.wal = (struct wal_facts){.state = WAL_NONE}; }
+static void torn_wal(void) { bench->facts.wal = (struct wal_facts){.state = WAL_TORN}; }
+static void restored_data(void) { bench->facts.wal.cluster.value = BENCH_OTHER_CLUSTER; }
+static void no_snapshot(void) { bench->facts.snapshot.bytes = 0; }
+static void never_bootstraps(void) { bench->facts.settings.bootstrap = BOOTSTRAP_NEVER; }
+static void stale_setting(void) { bench->facts.settings.restores = true, bench->facts.restore = RESTORE_READY; }
+static void noted_stop(void) { bench->facts.volume.is_stopped_for_restore = true; }
+static void unreadable_record(void) { bench->record = (struct set_record){.state = RECORD_UNREADABLE}; }
+static void other_site_serves(void) { bench->facts.restored.cluster.value = BENCH_OTHER_CLUSTER; }
+static void backup_recorded(void) { bench->record.snapshot.at_s = 1; }
+static void others_empty(void) { bench->record.slots[1].is_empty = bench->record.slots[2].is_empty = true; }
+static void recorded(void)
+{
+    (void)set_record_adopt(&bench->record, (struct cluster_id){BENCH_OTHER_CLUSTER}, "pod-1", (struct member_id){7}, NULL);
+}
+
+static void old_member_answers(void)
+{
+    bench->view.live = LIVE_NO_QUORUM;
+    bench_endpoint(bench, 0xe0, BENCH_CLUSTER, ENDPOINT_NO_QUORUM);
+}
+
+static void old_quorum_answers(void)
+{
+    bench->view.live = LIVE_REACHABLE;
+    bench->view.cluster.value = BENCH_CLUSTER;
+    bench_listed(bench);
+    bench_endpoint(bench, 0xe0, BENCH_CLUSTER, ENDPOINT_SERVING);
+}
+
+static const struct row {
+    const char *name;
+    void (*changes[4])(void);
+    enum join_action action;
+    enum reason reason;
+} rows[] = {
+    {"R0 a stopped member stays down without the record", {noted_stop, unreadable_record}, JOIN_WAIT, REASON_RECORD_NOT_READABLE},
+    {"any other member starts without it", {unreadable_record}, JOIN_START, REASON_START_UNSEEN},
+    {"a withdrawn request starts the old data", {requested, noted_stop, withdrawn}, JOIN_START, REASON_START_UNSEEN},
+    {"no stop is confirmed while etcd runs", {requested, etcd_runs}, JOIN_WAIT, REASON_ETCD_LIVES_UNPLANNED},
+    {"R1", {requested_by_another}, JOIN_CONFIRM_STOP, REASON_RESTORE_STOPPING},
+    {"R1 beside a live quorum", {requested_by_another, old_quorum_answers}, JOIN_CONFIRM_STOP, REASON_RESTORE_STOPPING},
+    {"R2 our own site first", {requested_to_join, we_stopped, other_site_serves}, JOIN_WAIT, REASON_RESTORE_STOPPING},
+    {"R2 nothing is given up before the new cluster serves", {requested_to_join, all_stopped}, JOIN_WAIT, REASON_RESTORE_AWAITS_SITE},
+    {"R2", {requested_to_join, all_stopped, other_site_serves}, JOIN_BEGIN_RESTORE, REASON_RESTORE_BEGINS},
+    {"R3 stopping", {requested_by_another, all_stopped}, JOIN_WAIT, REASON_RESTORE_AWAITED},
+    {"R3 the first pod does not bootstrap", {begun_by_another, empty_volume, stale_setting}, JOIN_WAIT, REASON_RESTORE_AWAITED},
+    {"R4 the snapshot is gone", {requested, we_stopped, no_snapshot}, JOIN_WITHDRAW_RESTORE, REASON_RESTORE_UNUSABLE},
+    {"R4 newer data", {requested, all_stopped, one_has_newer_data}, JOIN_WITHDRAW_RESTORE, REASON_RESTORE_OLDER},
+    {"R5", {requested, we_stopped}, JOIN_WAIT, REASON_RESTORE_STOPPING},
+    {"R6 a quorum", {requested, all_stopped, old_quorum_answers}, JOIN_WITHDRAW_RESTORE, REASON_RESTORE_SITE_RUNS},
+    {"R6 one member", {requested, all_stopped, old_member_answers}, JOIN_WAIT, REASON_RESTORE_STOPPING},
+    {"R7 whatever the bootstrap policy", {requested, all_stopped, never_bootstraps}, JOIN_BEGIN_RESTORE, REASON_RESTORE_BEGINS},
+    {"R7 without lost members", {requested, we_stopped, others_lost}, JOIN_BEGIN_RESTORE, REASON_RESTORE_BEGINS},
+    {"R7 with consent", {requested, all_stopped, one_has_newer_data, newer_data_is_given_up}, JOIN_BEGIN_RESTORE, REASON_RESTORE_BEGINS},
+    {"R8 archive", {begun}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
+    {"R8 archive damaged data", {begun, torn_wal}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
+    {"R8 bootstrap", {begun, empty_volume, never_bootstraps}, JOIN_FOUND, REASON_FOUND_FROM_SNAPSHOT},
+    {"R8 never an empty cluster", {begun, empty_volume, no_snapshot}, JOIN_WAIT, REASON_RESTORE_UNUSABLE},
+    {"restored data starts", {begun, restored_data}, JOIN_START, REASON_START_UNSEEN},
+    {"the others archive once it is recorded", {begun_by_another, recorded}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
+    {"also beside a returning site", {begun_by_another, recorded, old_quorum_answers}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
+};
+
+/* `etcd-usher explain facts.json` has to come to the same decision. */
+static struct join_decision decide_from_saved_facts(void)
+{
+    static struct facts_storage storage;
+    static struct join_facts facts;
+    struct bounded_text text;
+
+    bounded_text_init(&text, 1024 * 1024);
+    assert_true(facts_json_write(&bench->facts, &text, NULL));
+    assert_true(facts_json_read(bounded_text_c(&text), text.length_bytes, &storage, &facts, NULL));
+    bounded_text_done(&text);
+    return join_decide(&facts);
+}
+
+static void row_holds(void **state)
+{
+    const struct row *row = *state;
+    struct join_decision decision;
+
+    bench = scene_new();
+    for (size_t i = 0; i < 4 && row->changes[i] != NULL; i++)
+        row->changes[i]();
+    decision = join_decide(&bench->facts);
+    assert_string_equal(reason_name(decision.reason), reason_name(row->reason));
+    assert_int_equal(decision.action, row->action);
+    assert_true(decision.action != JOIN_WAIT || decision.again_in_ms > 0);
+    assert_int_equal(decide_from_saved_facts().reason, row->reason);
+    free(bench);
+}
+
+static void a_recorded_backup_is_not_passed_over(void **state)
+{
+    struct join_decision decision;
+
+    (void)state;
+    bench = scene_new();
+    empty_volume();
+    stale_setting();
+    decision = join_decide(&bench->facts);
+    assert_false(join_needs_restore(&bench->facts, &decision));
+    others_empty();
+    decision = join_decide(&bench->facts);
+    assert_true(decision.would_help.kind == PERMIT_FORGET && !join_needs_restore(&bench->facts, &decision));
+    backup_recorded();
+    decision = join_decide(&bench->facts);
+    assert_true(decision.would_help.kind == PERMIT_UNKNOWN && join_needs_restore(&bench->facts, &decision));
+    free(bench);
+}
+
+/* Changes one fact of a fresh scene, and expects that objection. */
+#define OBJECTS(change, expected)                                                                                                          \
+    do {                                                                                                                                   \
+        struct join_facts *facts = &(bench = scene_new())->facts;                                                                          \
+        change;                                                                                                                            \
+        assert_int_equal(restore_object(facts), expected);                                                                                 \
+        free(bench);                                                                                                                       \
+    } while (0)
+
+static void objections_to_the_snapshot(void **state)
+{
+    (void)state;
+    OBJECTS(bench_set(facts->etcd_version, VERSION_BYTES, "3.5.36"), OBJECTION_TOO_NEW);
+    OBJECTS(facts->etcd_version[0] = '\0', OBJECTION_NONE);
+    OBJECTS(facts->quota_bytes = SCENE_BYTES, OBJECTION_QUOTA);
+    OBJECTS(facts->quota_bytes = SCENE_BYTES + 1, OBJECTION_NONE);
+    OBJECTS((facts->snapshot.has_auth = TRI_YES, facts->has_credentials = TRI_NO), OBJECTION_CREDENTIALS);
+    OBJECTS((facts->snapshot.has_auth = TRI_YES, facts->has_credentials = TRI_YES), OBJECTION_NONE);
+    OBJECTS(facts->has_credentials = TRI_NO, OBJECTION_NONE);
+}
+
+static void objections_to_the_pod(void **state)
+{
+    (void)state;
+    OBJECTS(facts->free_bytes = SCENE_BYTES + RESTORE_LOG_BYTES - 1, OBJECTION_SPACE);
+    OBJECTS(facts->free_bytes = SCENE_BYTES + RESTORE_LOG_BYTES, OBJECTION_NONE);
+    OBJECTS((facts->free_bytes = SCENE_BYTES, facts->has_wal_dir = true), OBJECTION_NONE);
+    OBJECTS(facts->restore_tool = RESTORE_TOOL_NONE, OBJECTION_NO_TOOL);
+    OBJECTS(facts->restore_tool = RESTORE_TOOL_ETCDCTL, OBJECTION_NO_TOOL);
+    OBJECTS((facts->restore_tool = RESTORE_TOOL_ETCDCTL, facts->snapshot.version[2] = facts->etcd_version[2] = '5'), OBJECTION_NONE);
+    OBJECTS(facts->wal.is_denied = true, OBJECTION_VOLUME);
+    OBJECTS(facts->volume.is_readable = TRI_NO, OBJECTION_VOLUME);
+    OBJECTS(facts->volume.is_another_slots = TRI_YES, OBJECTION_VOLUME);
+    OBJECTS(facts->wal.cluster.value = 0xc9, OBJECTION_VOLUME);
+}
+
+static void the_bump_reaches_the_minimum(void **state)
+{
+    const struct snapshot_file plain = {.revision = 50, .key_revision = 50}, compacted = {.revision = 50, .key_revision = 20};
+
+    (void)state;
+    assert_int_equal(restore_revision_bump(&plain, 0, 1000), 1000);
+    assert_int_equal(restore_revision_bump(&plain, 3000, 1000), 2950);
+    assert_int_equal(restore_revision_bump(&compacted, 3000, 1000), 2980);
+    assert_int_equal(restore_revision_bump(&plain, 3000, 0), 0);
+}
+
+int main(void)
+{
+    enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 4 };
+    struct CMUnitTest tests[OTHERS + ROWS] = {
+        cmocka_unit_test(a_recorded_backup_is_not_passed_over),
+        cmocka_unit_test(objections_to_the_snapshot),
+        cmocka_unit_test(objections_to_the_pod),
+        cmocka_unit_test(the_bump_reaches_the_minimum),
+    };
+
+    for (size_t i = 0; i < ROWS; i++)
+        tests[OTHERS + i] = (struct CMUnitTest){.name = rows[i].name, .test_func = row_holds, .initial_state = (void *)(uintptr_t)&rows[i]};
+    return cmocka_run_group_tests_name("join_restore", tests, NULL, NULL);
+}

@@ -1,0 +1,192 @@
+/* The restore request in the set record: it takes effect once, and it is stored without loss. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "restore_scene.h"
+#include "usher/host/record_json.h"
+#include "usher/kube/kube_record.h"
+
+static struct bench *bench;
+static struct set_record *record;
+
+static int set_up(void **state)
+{
+    (void)state;
+    bench = scene_new();
+    record = &bench->record;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    free(bench);
+    return 0;
+}
+
+static void it_passes_through_its_phases_once(void **state)
+{
+    (void)state;
+    assert_int_equal(set_record_restore_phase(record), RESTORE_PHASE_NONE);
+    assert_false(set_record_begin_restore(record, SCENE_BUMP) || set_record_note_stopped(record, "pod-0", 1));
+    scene_request(bench, "pod-1");
+    assert_string_equal(restore_phase_name(set_record_restore_phase(record)), "stopping");
+    assert_false(set_record_request_restore(record, &record->restore) || set_record_note_verified(record));
+    assert_true(set_record_note_stopped(record, "pod-0", 70) && !set_record_note_stopped(record, "pod-0", 70));
+    assert_true(set_record_begin_restore(record, SCENE_BUMP));
+    assert_string_equal(restore_phase_name(set_record_restore_phase(record)), "bootstrapping");
+    assert_int_equal(record->restore.min_revision, 70 + SCENE_BUMP);
+    assert_true(record->state == RECORD_CLAIMED && set_record_replaced(record, (struct cluster_id){BENCH_CLUSTER}));
+    assert_string_equal(record->claim.slot, "pod-1");
+    assert_string_equal(record->restore.old_endpoints[2], "http://pod-2:2379");
+    assert_false(set_record_begin_restore(record, SCENE_BUMP) || set_record_withdraw_restore(record, "too late"));
+    assert_true(set_record_adopt(record, (struct cluster_id){BENCH_OTHER_CLUSTER}, "pod-1", (struct member_id){1}, NULL));
+    assert_string_equal(restore_phase_name(set_record_restore_phase(record)), "joining");
+    assert_true(!set_record_is_restoring(record) && set_record_note_verified(record));
+    assert_string_equal(restore_phase_name(set_record_restore_phase(record)), "complete");
+    assert_false(set_record_note_lost(record, "pod-2"));
+}
+
+static void nothing_stays_armed(void **state)
+{
+    (void)state;
+    scene_restored(bench, 1);
+    record->cluster.value = BENCH_CLUSTER; /* a user goes back to the old cluster by hand */
+    assert_int_equal(set_record_restore_phase(record), RESTORE_PHASE_NONE);
+    record->restore.state = REQUEST_PENDING; /* an old copy of the key beside another cluster */
+    record->cluster.value = BENCH_OTHER_CLUSTER;
+    assert_int_equal(set_record_restore_phase(record), RESTORE_PHASE_NONE);
+    record->restore.state = REQUEST_VERIFIED; /* forget=, and then a new cluster */
+    bench_set(record->claim.nonce, NONCE_BYTES, "another");
+    assert_int_equal(set_record_restore_phase(record), RESTORE_PHASE_NONE);
+    assert_int_equal(set_record_restore_phase(NULL), RESTORE_PHASE_NONE);
+}
+
+static void it_waits_for_every_slot_that_may_hold_data(void **state)
+{
+    (void)state;
+    scene_request(bench, "pod-0");
+    assert_false(set_record_note_lost(record, "pod-0") || set_record_note_lost(record, "pod-9"));
+    assert_true(set_record_note_stopped(record, "pod-0", 1));
+    assert_string_equal(set_record_restore_awaited(record), "pod-1");
+    assert_true(set_record_note_lost(record, "pod-1"));
+    assert_string_equal(set_record_restore_awaited(record), "pod-2");
+    record->slots[2].is_empty = true;
+    assert_null(set_record_restore_awaited(record));
+    assert_true(set_record_adopt(record, record->cluster, "pod-3", (struct member_id){3}, NULL)); /* it joined after the request */
+    assert_string_equal(set_record_restore_awaited(record), "pod-3");
+    record->slots[3].has_left = true;
+    assert_null(set_record_restore_awaited(record));
+    assert_true(set_record_note_stopped(record, "pod-1", 1) && !restore_request_find(&record->restore, "pod-1")->is_lost);
+    assert_false(set_record_note_lost(record, "pod-1"));
+}
+
+static void the_minimum_revision_never_decreases(void **state)
+{
+    static struct restore_request next = {.id = "ff", .slot = "pod-0", .replaces.value = BENCH_OTHER_CLUSTER, .min_revision = 7};
+
+    (void)state;
+    scene_restored(bench, 1);
+    assert_true(set_record_request_restore(record, &next) && set_record_withdraw_restore(record, "no"));
+    assert_string_equal(restore_phase_name(set_record_restore_phase(record)), "withdrawn");
+    assert_int_equal(record->restore.min_revision, SCENE_REVISION + SCENE_BUMP);
+    assert_int_equal(record->restore.old_endpoint_count, 3);
+    assert_true(set_record_begin_permitted_restore(record, 3, SCENE_BUMP));
+    assert_int_equal(record->restore.min_revision, SCENE_REVISION + 2 * SCENE_BUMP);
+    assert_true(set_record_awaits_restore(record) && set_record_restore_phase(record) == RESTORE_PHASE_NONE);
+}
+
+static void an_unfinished_restore_is_superseded(void **state)
+{
+    static struct restore_request next = {.id = "ff", .slot = "pod-2", .replaces.value = BENCH_CLUSTER};
+    const struct cluster_id unrecorded = {0xc3};
+
+    (void)state;
+    assert_false(set_record_supersede_restore(record, &next, unrecorded));
+    scene_begin(bench, "pod-0");
+    assert_true(set_record_supersede_restore(record, &next, unrecorded));
+    assert_int_equal(set_record_restore_phase(record), RESTORE_PHASE_BOOTSTRAPPING);
+    assert_string_equal(record->claim.slot, "pod-2");
+    assert_true(set_record_replaced(record, unrecorded) && set_record_replaced(record, next.replaces));
+}
+
+static void a_site_joins_the_restored_cluster(void **state)
+{
+    const struct cluster_id old = {BENCH_CLUSTER}, restored = {BENCH_OTHER_CLUSTER}, unrelated = {0xc9};
+
+    (void)state;
+    scene_request(bench, "");
+    assert_false(set_record_begin_restore(record, SCENE_BUMP) || set_record_join_restored(record, old, "http://east:2379"));
+    assert_int_equal(set_record_successor(record, old).value, old.value);
+    assert_true(set_record_join_restored(record, restored, "http://east:2379"));
+    assert_true(set_record_restore_phase(record) == RESTORE_PHASE_JOINING && record->has_others && record->endpoint_count == 1);
+    assert_string_equal(record->endpoints[0], "http://east:2379");
+    assert_int_equal(set_record_successor(record, old).value, restored.value);
+    assert_int_equal(set_record_successor(record, unrelated).value, unrelated.value);
+}
+
+static void it_survives_a_config_map(void **state)
+{
+    json_t *config_map = json_pack("{s:s, s:{s:s}}", "kind", "ConfigMap", "metadata", "resourceVersion", "1");
+    static struct set_record again;
+    char why[2 * RESTORE_WHY_BYTES] = "";
+
+    (void)state;
+    scene_request(bench, "pod-1");
+    record->restore.at_s = 1798246800;
+    record->restore.accepts_newer_data = true;
+    record->restore.old_endpoint_count = 1;
+    assert_true(set_record_note_stopped(record, "pod-0", 70) && set_record_note_lost(record, "pod-2"));
+    for (size_t i = 0; i + 2 < sizeof why; i += 2) /* it is cut between two characters */
+        memcpy(why + i, "\xc3\xa4", 3);
+    assert_true(set_record_withdraw_restore(record, why));
+    assert_true(kube_record_onto_json(record, config_map, NULL) && kube_record_from_json(config_map, &again, NULL));
+    assert_true(again.restore.state == REQUEST_WITHDRAWN && again.restore.at_s == 1798246800 && again.restore.accepts_newer_data);
+    assert_true(again.restore.replaces.value == BENCH_CLUSTER && again.restore.old_endpoint_count == 1);
+    assert_true(again.restore.revision == SCENE_REVISION && again.restore.min_revision == SCENE_REVISION + SCENE_BUMP);
+    assert_true(restore_request_highest_stopped(&again.restore) == 70 && restore_request_find(&again.restore, "pod-0")->has_stopped);
+    assert_true(restore_request_find(&again.restore, "pod-2")->is_lost && strlen(again.restore.why) == RESTORE_WHY_BYTES - 2);
+    assert_string_equal(again.restore.id, SCENE_ID);
+    assert_string_equal(again.restore.slot, "pod-1");
+    assert_string_equal(again.restore.sha256, SCENE_SHA);
+    assert_string_equal(again.restore.location, record->restore.location);
+    json_decref(config_map);
+}
+
+static void a_request_that_cannot_be_read_is_not_none(void **state)
+{
+    static const char *const texts[] = {
+        "{\"restore\": \"{\"}",
+        "{\"restore\": {\"state\": \"of-a-later-release\"}}",
+        "{\"restore\": {\"state\": \"pending\", \"id\": \"../member\"}}",
+        "{\"restore\": {\"state\": \"pending\", \"min-revision\": -1}}",
+        "{\"restore\": {\"state\": \"pending\", \"members\": []}}",
+        "{\"restore\": {\"state\": \"pending\", \"old-endpoints\": [1]}}",
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
+        assert_false(record_json_read(texts[i], strlen(texts[i]), record, NULL));
+    assert_true(record_json_read("{\"restore\": \"\"}", 15, record, NULL) && record->restore.state == REQUEST_NONE);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+    const struct CMUnitTest tests[] = {
+        TEST(it_passes_through_its_phases_once),
+        TEST(nothing_stays_armed),
+        TEST(it_waits_for_every_slot_that_may_hold_data),
+        TEST(the_minimum_revision_never_decreases),
+        TEST(an_unfinished_restore_is_superseded),
+        TEST(a_site_joins_the_restored_cluster),
+        TEST(it_survives_a_config_map),
+        TEST(a_request_that_cannot_be_read_is_not_none),
+    };
+
+    return cmocka_run_group_tests_name("record_restore", tests, NULL, NULL);
+}

@@ -1,0 +1,334 @@
+/* The decisions of `etcd-usher restore`: its checks, from what the agents answer, and the verification of its result. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "restore_scene.h"
+#include "usher/core/order/restore_decision.h"
+
+enum { EAST = 3, AGENTS = 4 }; /* pod-0 to pod-2, and a member at another site */
+
+static struct bench *bench;
+static struct restore_facts facts;
+static struct told_volume told[AGENTS];
+static const char *const urls[AGENTS] = {"http://pod-0:2379", "http://pod-1:2379", "http://pod-2:2379", "http://east:2379"};
+static enum member_presence by_api[AGENTS];
+static bool is_gone[AGENTS];
+
+static void tell(size_t n, uint64_t revision)
+{
+    told[n] =
+        (struct told_volume){.cluster.value = BENCH_CLUSTER, .member.value = BENCH_OURS + n, .has_agent = true, .takes_requests = true};
+    snprintf(told[n].slot, NAME_BYTES, "pod-%zu", n % 3);
+    told[n].data = (struct last_data){.applied_index = revision + 10, .revision = revision, .member_count = 3};
+    for (size_t i = 0; i < 3; i++)
+        told[n].data.members[i].id.value = BENCH_OURS + i;
+}
+
+static void lose(size_t n)
+{
+    told[n] = (struct told_volume){.has_agent = true, .takes_requests = true, .is_empty = true};
+    snprintf(told[n].slot, NAME_BYTES, "pod-%zu", n);
+    bench->record.slots[n].is_empty = true;
+}
+
+/* An outage: pod-0 has the data of the staged snapshot, and the two others have lost their volumes. */
+static void set_scene(void)
+{
+    bench = scene_new();
+    facts = (struct restore_facts){.mode = RESTORE_FROM_SNAPSHOT, .local = &bench->facts, .is_staged = true, .is_patience_over = true};
+    facts.chosen = (struct restore_source){.name = "s3://backups/west/one.db", .revision = SCENE_REVISION};
+    memset(told, 0, sizeof told);
+    memset(by_api, 0, sizeof by_api);
+    memset(is_gone, 0, sizeof is_gone);
+    tell(0, SCENE_REVISION);
+    lose(1);
+    lose(2);
+}
+
+/* As operate/restore_observe.c does. */
+static struct restore_decision decide(void)
+{
+    const struct agent_answers answers = {AGENTS, urls, told};
+
+    facts.live_revision = restore_live_revision(&bench->view, bench->record.cluster);
+    facts.volumes.live = bench->view.live;
+    rescue_gather(told, AGENTS, &bench->record, &facts.volumes);
+    restore_members_gather(&bench->record, &bench->view, &facts.volumes, &answers, &facts.members);
+    restore_sources_gather(&facts.volumes, &bench->record, &facts.sources);
+    for (size_t i = 0; i < facts.members.list.count && i < AGENTS; i++) {
+        facts.members.of[i].is_gone |= is_gone[i];
+        if (facts.members.of[i].presence == PRESENCE_SILENT)
+            facts.members.of[i].presence = by_api[i];
+    }
+    return restore_decide(&facts);
+}
+
+static void healthy(void)
+{
+    bench->view = (struct cluster_view){.live = LIVE_REACHABLE, .cluster.value = BENCH_CLUSTER};
+    for (unsigned n = 0; n < 3; n++) {
+        tell(n, 0);
+        told[n].data = (struct last_data){0};
+        bench->record.slots[n].is_empty = false;
+        bench_member(bench, BENCH_OURS + n, n);
+        if (n < 2)
+            bench_endpoint(bench, BENCH_OURS + n, BENCH_CLUSTER, ENDPOINT_SERVING)->revision = 900 - n;
+    }
+}
+
+static void east_is_listed(void)
+{
+    told[0].data.members[told[0].data.member_count++] = (struct last_member){.id.value = BENCH_OURS + EAST, .peer_url = "http://east:2380"};
+    bench->record.has_others = true;
+}
+
+static void east_is_only_recorded(void)
+{
+    lose(0);
+    bench->record.has_others = true;
+    bench_set(bench->record.endpoints[bench->record.endpoint_count++], URL_BYTES, urls[EAST]);
+}
+
+static void record_backup(uint64_t cluster, uint64_t revision)
+{
+    bench->record.snapshot = (struct taken_snapshot){.at_s = 1, .revision = revision, .cluster.value = cluster, .place = "file:/b/two.db"};
+}
+
+static void rescue(void) { facts.mode = RESTORE_FROM_VOLUME; }
+static void join(void) { facts.mode = RESTORE_BY_JOINING, facts.is_staged = false, bench->facts.snapshot.bytes = 0; }
+static void unstaged(void) { facts.is_staged = false; }
+static void impatient(void) { facts.is_patience_over = false; }
+static void allow_older(void) { facts.allows_older = true; }
+static void again(void) { facts.is_again = true; }
+static void folder(void) { facts.folder = "s3://backups/west"; }
+static void similar_folder(void) { facts.folder = "s3://backups/we"; }
+static void other_snapshot(void) { bench->facts.snapshot.sha256[0] = '0', facts.chosen.name[18] = 'x'; }
+static void unreadable_record(void) { bench->record.state = RECORD_UNREADABLE; }
+static void empty_record(void) { bench->record = (struct set_record){.state = RECORD_EMPTY}; }
+static void moved_away(void) { bench->record.has_moved_away = true; }
+static void small_quota(void) { bench->facts.quota_bytes = 1; }
+static void old_etcd(void) { bench->facts.etcd_version[2] = '5'; }
+static void newer_volume(void) { tell(0, SCENE_REVISION + 1); }
+static void newer_backup(void) { record_backup(BENCH_CLUSTER, SCENE_REVISION + 1); }
+static void earlier_cluster(void) { bench->record.forgotten[bench->record.forgotten_count++].value = 0xc0; }
+static void backup_of_earlier_cluster(void) { earlier_cluster(), record_backup(0xc0, SCENE_REVISION + 1); }
+static void chosen_of_earlier_cluster(void) { earlier_cluster(), facts.chosen.cluster.value = 0xc0, facts.chosen.revision = 999; }
+static void third_is_silent(void) { told[2] = (struct told_volume){0}, bench->record.slots[2].is_empty = false; }
+static void third_is_gone(void) { is_gone[2] = true; }
+static void third_is_down(void) { by_api[2] = PRESENCE_DOWN; }
+static void third_is_ready(void) { by_api[2] = PRESENCE_READY; }
+static void third_is_in_init(void) { told[2] = (struct told_volume){0}; }
+static void third_is_unread(void) { tell(2, 0), told[2].data = (struct last_data){0}; }
+static void third_is_old(void) { told[2].takes_requests = false; }
+static void second_has_no_agent(void) { told[1] = (struct told_volume){0}; }
+static void third_is_equal(void) { tell(2, SCENE_REVISION); }
+static void only_third_has_data(void) { lose(0), tell(2, SCENE_REVISION); }
+static void all_lost(void) { lose(0); }
+static void east_runs(void) { tell(EAST, SCENE_REVISION); }
+static void east_stopped(void) { east_runs(), told[EAST].is_stopped = true; }
+static void east_is_gone(void) { is_gone[EAST] = true; }
+static void pending(void) { scene_request(bench, "pod-2"); }
+static void begun(void) { scene_begin(bench, "pod-0"), facts.has_request_file = true; }
+static void begun_by_third(void) { scene_begin(bench, "pod-2"); }
+static void request_file_lost(void) { facts.has_request_file = false; }
+static void verified(void) { (void)set_record_note_verified(&bench->record); }
+static void second_disaster(void) { bench_unreachable(bench), lose(0), lose(1), lose(2); }
+
+static void restored(void)
+{
+    scene_restored(bench, 3);
+    for (size_t n = 0; n < 3; n++) {
+        tell(n, 0);
+        told[n].data = (struct last_data){0};
+        told[n].cluster.value = BENCH_OTHER_CLUSTER;
+        told[n].member.value = 0xb0 + n;
+    }
+}
+
+#define PASSES STEP_REQUEST, REASON_RESTORE_CHECKED
+#define FOLLOWS STEP_FOLLOW, REASON_RESTORE_IN_PROGRESS
+
+static const struct row {
+    const char *name;
+    void (*changes[4])(void);
+    enum restore_step step;
+    enum reason reason;
+} rows[] = {
+    {"an outage", {NULL}, PASSES},
+    {"a rollback", {healthy, newer_backup}, PASSES},
+    {"staged first", {unstaged}, STEP_STAGE, REASON_SNAPSHOT_COMES},
+    {"no record", {unreadable_record}, STEP_REFUSE, REASON_RECORD_NOT_READABLE},
+    {"no cluster", {empty_record}, STEP_REFUSE, REASON_RESTORE_NO_CLUSTER},
+    {"the source of a finished migration", {moved_away}, STEP_REFUSE, REASON_MOVED_AWAY},
+    {"the quota, before the members", {small_quota, third_is_silent}, STEP_REFUSE, REASON_RESTORE_UNUSABLE},
+    {"the version", {old_etcd}, STEP_REFUSE, REASON_SNAPSHOT_TOO_NEW},
+    {"a newer volume", {newer_volume}, STEP_REFUSE, REASON_RESTORE_OLDER},
+    {"a newer backup", {newer_backup}, STEP_REFUSE, REASON_RESTORE_OLDER},
+    {"--allow-older", {newer_volume, newer_backup, allow_older}, PASSES},
+    {"a backup that was given up before is not newer", {backup_of_earlier_cluster}, PASSES},
+    {"a snapshot of an earlier cluster is older", {chosen_of_earlier_cluster}, STEP_REFUSE, REASON_RESTORE_OLDER},
+    {"a silent member gets time", {third_is_silent, impatient}, STEP_WAIT, REASON_RESTORE_UNREACHABLE},
+    {"a silent member", {third_is_silent, allow_older}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
+    {"--gone", {third_is_silent, third_is_gone, impatient}, PASSES},
+    {"--gone against a ready pod", {third_is_silent, third_is_gone, third_is_ready}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
+    {"a pod that is down may have newer data", {third_is_silent, third_is_down}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
+    {"in a rollback that does not matter", {healthy, third_is_silent, third_is_down}, PASSES},
+    {"an empty volume in its init container", {third_is_in_init}, PASSES},
+    {"an unread volume gets time", {third_is_unread, impatient}, STEP_WAIT, REASON_RESCUE_UNREAD},
+    {"an unread volume", {third_is_unread}, STEP_REFUSE, REASON_RESCUE_UNREAD},
+    {"an unread volume that is given up", {third_is_unread, third_is_gone}, PASSES},
+    {"an old agent, before staging", {healthy, third_is_old, unstaged}, STEP_REFUSE, REASON_RESTORE_OLD_AGENT},
+    {"an old agent without data", {third_is_old}, PASSES},
+    {"an etcd without an agent", {healthy, second_has_no_agent}, STEP_REFUSE, REASON_RESTORE_OLD_AGENT},
+    {"another site is silent", {east_is_listed}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
+    {"another site is gone", {east_is_listed, east_is_gone}, PASSES},
+    {"another site runs", {east_is_listed, east_runs, east_is_gone}, STEP_REFUSE, REASON_RESTORE_SITE_RUNS},
+    {"another site has stopped", {east_is_listed, east_stopped}, PASSES},
+    {"another site, and no member list is left", {east_is_only_recorded}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
+    {"the same, gone", {east_is_only_recorded, east_is_gone}, PASSES},
+    {"--join ignores other sites and sources", {join, east_is_listed, east_runs, newer_backup}, PASSES},
+    {"--join needs our own members", {join, third_is_silent}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
+    {"rescue", {rescue}, PASSES},
+    {"rescue stages our volume", {rescue, unstaged}, STEP_STAGE, REASON_RESCUE_NEWEST},
+    {"rescue in another pod", {rescue, only_third_has_data}, STEP_ELSEWHERE, REASON_RESCUE_NEWEST},
+    {"rescue with a quorum", {rescue, healthy}, STEP_REFUSE, REASON_RESCUE_NOT_NEEDED},
+    {"rescue with the volumes of a quorum", {rescue, third_is_equal}, STEP_REFUSE, REASON_RESCUE_NOT_NEEDED},
+    {"rescue with nothing left", {rescue, all_lost}, STEP_REFUSE, REASON_RESCUE_NOTHING_LEFT},
+    {"rescue of a volume older than the backup", {rescue, newer_backup}, STEP_REFUSE, REASON_RESTORE_OLDER},
+    {"pending: the same", {pending, again}, FOLLOWS},
+    {"pending: not known yet", {pending, unstaged}, STEP_STAGE, REASON_RESTORE_IN_PROGRESS},
+    {"pending: another", {pending, other_snapshot}, STEP_REFUSE, REASON_RESTORE_IN_PROGRESS},
+    {"pending: a rescue is another", {pending, rescue}, STEP_REFUSE, REASON_RESTORE_IN_PROGRESS},
+    {"pending: its pod is gone", {pending, third_is_gone}, STEP_REFUSE, REASON_RESTORE_IN_PROGRESS},
+    {"bootstrapping: the same", {begun}, FOLLOWS},
+    {"bootstrapping: superseded by another", {begun, other_snapshot}, PASSES},
+    {"bootstrapping: its snapshot is lost", {begun, request_file_lost}, PASSES},
+    {"bootstrapping: no --join", {begun, join}, STEP_REFUSE, REASON_RESTORE_IN_PROGRESS},
+    {"bootstrapping: ask the claimant", {begun_by_third}, STEP_ELSEWHERE, REASON_RESTORE_IN_PROGRESS},
+    {"bootstrapping: the claimant is gone", {begun_by_third, third_is_gone}, PASSES},
+    {"restored: the same", {restored, verified}, FOLLOWS},
+    {"restored: --again", {restored, again}, PASSES},
+    {"restored: another", {restored, other_snapshot, similar_folder}, PASSES},
+    {"restored: the same folder, interrupted", {restored, folder, other_snapshot, unstaged}, FOLLOWS},
+    {"restored: the same folder, reported", {restored, verified, folder}, FOLLOWS},
+    {"restored: a newer snapshot there", {restored, verified, folder, other_snapshot}, STEP_REFUSE, REASON_RESTORE_REPEATED},
+    {"restored: the next disaster", {restored, verified, second_disaster}, PASSES},
+};
+
+static void row_holds(void **state)
+{
+    const struct row *row = *state;
+    struct restore_decision decision;
+
+    set_scene();
+    for (size_t i = 0; i < 4 && row->changes[i] != NULL; i++)
+        row->changes[i]();
+    decision = decide();
+    assert_string_equal(reason_name(decision.reason), reason_name(row->reason));
+    assert_int_equal(decision.step, row->step);
+    free(bench);
+}
+
+static void the_request_holds_what_was_decided(void **state)
+{
+    static struct restore_request request;
+
+    (void)state;
+    assert_int_equal(restore_decide(&(struct restore_facts){0}).step, STEP_REFUSE);
+    set_scene();
+    third_is_silent();
+    third_is_gone();
+    is_gone[1] = true; /* it answers all the same */
+    assert_int_equal(decide().step, STEP_REQUEST);
+    restore_request_of(&facts, SCENE_BUMP, &request);
+    assert_true(request.replaces.value == BENCH_CLUSTER && request.revision == SCENE_REVISION && !request.accepts_newer_data);
+    assert_true(request.member_count == 3 && !request.members[0].is_lost && !request.members[1].is_lost && request.members[2].is_lost);
+    assert_int_equal(request.min_revision, SCENE_REVISION + SCENE_BUMP);
+    assert_string_equal(request.slot, "pod-0");
+    assert_string_equal(request.sha256, SCENE_SHA);
+    assert_string_equal(request.location, facts.chosen.name);
+    healthy();
+    (void)decide();
+    restore_request_of(&facts, SCENE_BUMP, &request);
+    assert_true(request.accepts_newer_data && request.min_revision == 900 + SCENE_BUMP);
+    record_backup(0xc0, 5000);
+    (void)decide();
+    restore_request_of(&facts, SCENE_BUMP, &request);
+    assert_int_equal(request.min_revision, 5000 + SCENE_BUMP);
+    bench->record.restore.min_revision = 7000;
+    restore_request_of(&facts, SCENE_BUMP, &request);
+    assert_int_equal(request.min_revision, 7000 + SCENE_BUMP);
+    free(bench);
+}
+
+static struct restore_progress progress;
+
+static struct restore_decision follow(void)
+{
+    progress.record = &bench->record;
+    progress.view = &bench->view;
+    quorum_health_from_view(&bench->view, &progress.health);
+    return restore_follow(&progress);
+}
+
+static void a_request_is_followed(void **state)
+{
+    (void)state;
+    bench = scene_new();
+    assert_true(follow().step == STEP_FAIL && follow().reason == REASON_RESTORE_NOT_REQUESTED);
+    scene_request(bench, "");
+    assert_true(follow().step == STEP_WAIT && strcmp(follow().slot, "pod-0") == 0);
+    scene_stop_all(bench);
+    assert_int_equal(follow().step, STEP_PAUSE);
+    assert_true(set_record_withdraw_restore(&bench->record, "cancelled"));
+    assert_true(follow().step == STEP_FAIL && follow().reason == REASON_RESTORE_WITHDRAWN);
+    scene_begin(bench, "pod-1");
+    assert_true(follow().step == STEP_WAIT && strcmp(follow().slot, "pod-1") == 0);
+    unreadable_record();
+    assert_true(follow().step == STEP_WAIT && follow().reason == REASON_RECORD_NOT_READABLE);
+    free(bench);
+}
+
+static void success_is_verified(void **state)
+{
+    (void)state;
+    bench = scene_new();
+    scene_restored(bench, 2);
+    progress = (struct restore_progress){.raises_revisions = true, .accepts_writes = TRI_YES};
+    assert_true(follow().step == STEP_WAIT && strcmp(follow().slot, "pod-2") == 0);
+    progress.is_unwanted[2] = true;
+    assert_int_equal(follow().step, STEP_DONE);
+    bench->view.list.members[1].is_learner = true;
+    assert_string_equal(follow().slot, "pod-1");
+    assert_true(set_record_note_lost(&bench->record, "pod-1") && follow().step == STEP_DONE);
+    progress.accepts_writes = TRI_UNKNOWN;
+    assert_int_equal(follow().step, STEP_PROBE);
+    progress.accepts_writes = TRI_NO;
+    assert_int_equal(follow().step, STEP_WAIT);
+    progress.accepts_writes = TRI_YES;
+    bench->view.endpoints[0].revision = bench->view.endpoints[1].revision = SCENE_REVISION + SCENE_BUMP - 1;
+    assert_true(follow().step == STEP_FAIL && follow().reason == REASON_RESTORE_REVISION_LOW);
+    bench_set(bench->view.endpoints[0].version, VERSION_BYTES, "3.4.23"); /* it cannot raise revisions */
+    assert_int_equal(follow().step, STEP_DONE);
+    bench->view.cluster.value = BENCH_CLUSTER; /* the old cluster answers */
+    assert_int_equal(follow().step, STEP_WAIT);
+    free(bench);
+}
+
+int main(void)
+{
+    enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 3 };
+    struct CMUnitTest tests[OTHERS + ROWS] = {
+        cmocka_unit_test(the_request_holds_what_was_decided),
+        cmocka_unit_test(a_request_is_followed),
+        cmocka_unit_test(success_is_verified),
+    };
+
+    for (size_t i = 0; i < ROWS; i++)
+        tests[OTHERS + i] = (struct CMUnitTest){.name = rows[i].name, .test_func = row_holds, .initial_state = (void *)(uintptr_t)&rows[i]};
+    return cmocka_run_group_tests_name("restore_decision", tests, NULL, NULL);
+}
