@@ -9,6 +9,7 @@
 #include "usher/host/text_parts.h"
 #include "usher/join/apply.h"
 #include "usher/sidecar/duty.h"
+#include "usher/store/place.h"
 
 /* One that takes longer than the schedule is a backup all the same; who keeps silent is given up long before (store.h, maintenance.h). */
 enum { ASK_MS = 500, WRITE_AGAIN_MS = 60 * 1000, LIMIT_LEAST_MS = 60 * 60 * 1000, FAILURE_BYTES = 512 /* as much as a warning */ };
@@ -18,6 +19,7 @@ struct memory {
     bool is_unwritten;          /* it is ours, and the set record does not have it yet */
     bool is_taking;             /* one of our own member */
     bool another_takes;
+    struct member_id stores_elsewhere[MEMBERS_MAX]; /* members whose sidecars have another destination; 0 = unused */
     bool is_due, is_late;
     bool etcd_stops, etcd_stood_still; /* why we let go of it */
     int64_t due_since_ms, again_at_ms, write_again_at_ms;
@@ -28,11 +30,23 @@ struct memory {
 };
 
 /* --- what is known of the last one --------------------------------------------------------------------------------------------------------- */
+static bool is_at_our_destination(const struct turn *turn, const struct taken_snapshot *snapshot)
+{
+    char folder[STORE_TEXT_BYTES];
+    struct store_place place;
+    struct usher_error err;
+
+    if (!store_place_parse(turn->usher->settings->snapshot_to, &place, &err))
+        return false;
+    store_place_write(&place, folder);
+    return schedule_is_stored_in(snapshot, folder);
+}
+
 static void learn(struct memory *memory, const struct turn *turn, const struct taken_snapshot *told)
 {
     int64_t every_ms = turn->usher->settings->snapshot_every_ms;
 
-    if (!schedule_is_news(told, &memory->last, turn->cluster, every_ms, (int64_t)time(NULL)))
+    if (!schedule_is_news(told, &memory->last, turn->cluster, every_ms, (int64_t)time(NULL)) || !is_at_our_destination(turn, told))
         return;
     memory->last = *told;
     memory->is_unwritten = false;
@@ -49,8 +63,18 @@ static void ask_others(struct memory *memory, const struct turn *turn)
         learn(memory, turn, &usher->record.snapshot);
     memory->another_takes = false;
     world->told_snapshots(world->self, &usher->view.list, deadline_in_ms(ASK_MS), told);
+    memset(memory->stores_elsewhere, 0, sizeof memory->stores_elsewhere);
     for (size_t i = 0; i < usher->view.list.count; i++) {
-        learn(memory, turn, &told[i].last);
+        struct member_id id = usher->view.list.members[i].id;
+
+        if (!schedule_is_of_our_set(&usher->record, turn->id, id))
+            continue;
+        if (told[i].last.at_s > 0 && !is_at_our_destination(turn, &told[i].last)) {
+            memory->stores_elsewhere[i] = id;
+            continue;
+        }
+        if (schedule_is_of_our_set(&usher->record, turn->id, told[i].last.member)) /* an older sidecar passes on those of other sets */
+            learn(memory, turn, &told[i].last);
         memory->another_takes |= told[i].is_taking;
     }
 }
@@ -165,16 +189,21 @@ static struct schedule_decision decide(const struct memory *memory, const struct
 {
     struct usher *usher = turn->usher;
     struct leave_facts cluster = {.view = &usher->view, .record = &usher->record, .ours = turn->id, .cluster = turn->cluster};
-    const struct schedule_facts facts = {.cluster = &cluster,
-                                         .every_ms = usher->settings->snapshot_every_ms,
-                                         .due_for_ms = now_ms - memory->due_since_ms,
-                                         .another_takes = memory->another_takes,
-                                         .failures = memory->failures,
-                                         .since_failure_ms = now_ms - memory->failed_at_ms};
+    struct schedule_facts facts = {.cluster = &cluster,
+                                   .every_ms = usher->settings->snapshot_every_ms,
+                                   .due_for_ms = now_ms - memory->due_since_ms,
+                                   .another_takes = memory->another_takes,
+                                   .failures = memory->failures,
+                                   .since_failure_ms = now_ms - memory->failed_at_ms};
 
     turn_look_at_all(turn);
     cluster.leader = turn->own.leader;
     quorum_health_from_view(&usher->view, &cluster.health);
+    for (size_t i = 0; i < MEMBERS_MAX; i++) { /* the list may have changed since they were asked */
+        const struct member *member = member_list_find(&usher->view.list, memory->stores_elsewhere[i]);
+        if (member != NULL)
+            facts.stores_elsewhere[member - usher->view.list.members] = true;
+    }
     return schedule_decide(&facts);
 }
 

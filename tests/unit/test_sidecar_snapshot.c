@@ -21,12 +21,14 @@ static int64_t left_ms; /* for the last one that began */
 static enum snapshot_progress progress;
 static int64_t others_know_s; /* of one that was taken then */
 static bool another_takes;
+static const char *folder;     /* of the snapshots that others report */
+static uint64_t others_member; /* whom they were read from */
 
 static struct taken_snapshot taken_at(int64_t at_s)
 {
     struct taken_snapshot taken = {.at_s = at_s, .revision = 7, .bytes = 4096, .cluster = {FAKE_CLUSTER}, .member = {1}};
 
-    snprintf(taken.place, sizeof taken.place, "file:/snapshots/%lld.db", (long long)at_s);
+    snprintf(taken.place, sizeof taken.place, "%s/%lld.db", folder, (long long)at_s);
     return taken;
 }
 
@@ -64,6 +66,7 @@ static void told_snapshots(void *self, const struct member_list *list, struct de
     memset(out, 0, MEMBERS_MAX * sizeof *out);
     assert_true(list->count > 0);
     out[0].last = taken_at(others_know_s);
+    out[0].last.member.value = others_member;
     out[0].is_taking = another_takes;
 }
 
@@ -83,6 +86,8 @@ static int set_up(void **state)
     begun = ended = asked = 0;
     others_know_s = 0;
     another_takes = false;
+    folder = "file:/snapshots";
+    others_member = 1;
     progress = SNAPSHOT_GOES_ON;
     return 0;
 }
@@ -129,6 +134,39 @@ static void another_member_is_at_it(void **state)
     assert_int_equal(begun, 0);
     another_takes = false;
     take_turn_after(60 * 1000);
+    assert_int_equal(begun, 1);
+}
+
+static void each_destination_has_its_own_schedule(void **state)
+{
+    static const struct {
+        const char *to, *folder;
+        unsigned begun;
+    } rows[] = {{"file:/snapshots/", "file:/snapshots", 0}, {"s3://backups", "s3://backups", 0},
+                {"file:/snapshots", "file:/snapshots2", 1}, {"s3://backups", "s3://backups/east", 1},
+                {"s3://east/etcd", "s3://west/etcd", 1},    {"file:/", "file:", 0}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        snprintf(fake.settings.snapshot_to, sizeof fake.settings.snapshot_to, "%s", rows[i].to);
+        folder = rows[i].folder;
+        others_know_s = (int64_t)time(NULL) - 60;
+        another_takes = true;
+        fake.record.snapshot = taken_at(others_know_s);
+        fake_world_sidecar(&fake, &sidecar);
+        begun = 0;
+        take_turn_after(0);
+        if (begun != rows[i].begun)
+            fail_msg("to %s, after one in %s", rows[i].to, folder);
+    }
+}
+
+static void a_snapshot_of_another_set_does_not_count(void **state)
+{
+    (void)state;
+    others_know_s = (int64_t)time(NULL) - 60;
+    others_member = 0x99;
+    take_turn_after(0);
     assert_int_equal(begun, 1);
 }
 
@@ -246,6 +284,8 @@ int main(void)
         TEST(the_record_hears_of_it),
         TEST(another_member_took_it),
         TEST(another_member_is_at_it),
+        TEST(each_destination_has_its_own_schedule),
+        TEST(a_snapshot_of_another_set_does_not_count),
         TEST(without_a_record),
         TEST(a_failure_is_told_once_and_tried_again),
         TEST(one_may_take_longer_than_the_schedule),

@@ -1,5 +1,7 @@
 #include "usher/core/keep/schedule_decision.h"
 
+#include <string.h>
+
 #include "usher/core/order/snapshot_decision.h"
 
 enum { STANDS_STILL_MS = 10 * 1000, DOUBLINGS_MAX = 16 };
@@ -21,11 +23,20 @@ bool schedule_is_news(const struct taken_snapshot *told, const struct taken_snap
            (!is_credible(known, every_ms, now_s) || told->at_s > known->at_s);
 }
 
-/* Each side of a move has a record, a schedule and a place of its own. Where no record is known, all members are one set. */
-static bool is_of_our_set(const struct leave_facts *cluster, struct member_id id)
+bool schedule_is_stored_in(const struct taken_snapshot *snapshot, const char *folder)
 {
-    return cluster->record == NULL || cluster->record->state != RECORD_CLUSTER || !set_record_has_id(cluster->record, cluster->ours) ||
-           set_record_has_id(cluster->record, id);
+    const char *slash = strrchr(snapshot->place, '/');
+    size_t length = strlen(folder);
+
+    if (length > 0 && folder[length - 1] == '/')
+        length--;
+    return slash != NULL && (size_t)(slash - snapshot->place) == length && strncmp(snapshot->place, folder, length) == 0;
+}
+
+bool schedule_is_of_our_set(const struct set_record *record_or_null, struct member_id ours, struct member_id id)
+{
+    return record_or_null == NULL || record_or_null->state != RECORD_CLUSTER || !set_record_has_id(record_or_null, ours) ||
+           set_record_has_id(record_or_null, id);
 }
 
 static int64_t part_of(int64_t every_ms) { return every_ms / SCHEDULE_PARTS; }
@@ -33,7 +44,7 @@ static int64_t part_of(int64_t every_ms) { return every_ms / SCHEDULE_PARTS; }
 static bool stands_before_us(const struct leave_facts *cluster, const struct member *member)
 {
     if (member->is_learner || member_id_equals(member->id, cluster->ours) || member_id_equals(member->id, cluster->leader) ||
-        !is_of_our_set(cluster, member->id))
+        !schedule_is_of_our_set(cluster->record, cluster->ours, member->id))
         return false;
     return member_id_equals(cluster->ours, cluster->leader) || member->id.value < cluster->ours.value;
 }
@@ -75,7 +86,7 @@ struct schedule_decision schedule_decide(const struct schedule_facts *facts)
     if (ours == NULL || !snapshot_is_fit(cluster, ours))
         return wait_for(facts->every_ms, facts->every_ms, REASON_SCHEDULE_NOT_FIT);
     for (size_t i = 0; i < list->count; i++)
-        begins_ms += gets_ms(cluster, &list->members[i], facts->every_ms);
+        begins_ms += facts->stores_elsewhere[i] ? 0 : gets_ms(cluster, &list->members[i], facts->every_ms);
     begins_ms += member_list_learner_count(list) > 0 ? part_of(facts->every_ms) : 0;
     if (facts->due_for_ms < begins_ms)
         return wait_for(begins_ms - facts->due_for_ms, facts->every_ms, REASON_SCHEDULE_OTHERS);

@@ -17,9 +17,10 @@ enum {
 struct schedule_facts {
     const struct leave_facts *cluster; /* of a look at all members: who is healthy, and how far */
     int64_t every_ms;
-    int64_t due_for_ms; /* since this sidecar first saw that one is due */
-    bool another_takes; /* a snapshot, now: by its own word */
-    unsigned failures;  /* our own, since then */
+    int64_t due_for_ms;                 /* since this sidecar first saw that one is due */
+    bool another_takes;                 /* a snapshot, now: by its own word */
+    bool stores_elsewhere[MEMBERS_MAX]; /* by index: its sidecar has another destination, and so another schedule */
+    unsigned failures;                  /* our own, since then */
     int64_t since_failure_ms;
 };
 
@@ -41,6 +42,13 @@ bool schedule_is_due(const struct taken_snapshot *last, int64_t every_ms, int64_
 /* Is `told` of our cluster, and news beside `known`? */
 bool schedule_is_news(const struct taken_snapshot *told, const struct taken_snapshot *known, struct cluster_id ours, int64_t every_ms,
                       int64_t now_s);
+
+/* Is `snapshot` directly inside `folder`, which is written as store_place_write() does? Each destination keeps its own schedule. */
+bool schedule_is_stored_in(const struct taken_snapshot *snapshot, const char *folder);
+
+/* Does this member share our schedule? Each StatefulSet has its own, even with an equal --snapshot-to: at another site the same text can mean
+ * another volume or another S3 server. Without a record all members share one. */
+bool schedule_is_of_our_set(const struct set_record *record_or_null, struct member_id ours, struct member_id id);
 
 /* One is due: whose turn is it? The fit members of our set go in the order of their IDs, who leads last, each a part of the schedule after the one before it.
  * Who keeps silent gets an eighth of a part, and while a learner joins all begin a part later. Who hears that another one is at it waits: a large database
