@@ -28,7 +28,7 @@ static const struct {
     [SETTINGS_FOR_RESTORE] = {FOR_INIT | FOR_RESTORE, 1, " [FILE|LOCATION|-]"},
     [SETTINGS_FOR_IMPORT_V2] = {FOR_READER | FOR_IMPORT, 0, ""},
     [SETTINGS_FOR_ARCHIVES] = {FOR_ARCHIVES, 0, ""},
-    [SETTINGS_FOR_VERIFY] = {FOR_READER, 0, ""},
+    [SETTINGS_FOR_VERIFY] = {FOR_READER | FOR_VERIFY, 0, ""},
     [SETTINGS_FOR_PREFLIGHT] = {FOR_INIT | FOR_PREFLIGHT, 0, ""},
 };
 
@@ -275,6 +275,9 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
     }
     given.etcd_listen_urls =
         find_variable(environment, "ETCD_LISTEN_CLIENT_URLS") != NULL && find_variable(environment, "ETCD_LISTEN_PEER_URLS") != NULL;
+    /* Only retention reads the record. No other use of `snapshot` may depend on the Kubernetes API. */
+    if (command == SETTINGS_FOR_SNAPSHOT && (settings->snapshot_keep == 0 || settings->only_checks || settings->from_volume))
+        settings->set_record[0] = '\0';
     fill_defaults_of_this_machine(settings, environment, &problems);
     settings_check(command, settings, &given, &problems);
     if (problems.text[0] != '\0' && err != NULL)

@@ -33,6 +33,7 @@ enum {
     FOR_SNAPSHOT = 2048,
     FOR_RESCUE = 4096,
     FOR_IMPORT = 8192,
+    FOR_VERIFY = 1 << 17,
     FOR_AGENT = FOR_INIT | FOR_SIDECAR,
     FOR_ETCD = FOR_AGENT | FOR_ORDER | FOR_READER,            /* who speaks to etcd */
     FOR_SET = FOR_AGENT | FOR_RETIRE | FOR_MOVE | FOR_RESCUE, /* who has to know our own set */

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "result_line.h"
 #include "usher/core/cluster/version.h"
 #include "usher/core/order/verify_decision.h"
 #include "usher/host/terminal_text.h"
-#include "usher/operate/order.h"
 
 enum { PASSING_MS = 10 * 1000, LIST_MS = 2000, HASH_MS = 10 * 60 * 1000, TRIES = 5, CELL_BYTES = 64 };
 
@@ -162,9 +162,8 @@ static void tell(const struct order *order, const struct check *check)
         tell_member(order, check, i, (int)width);
 }
 
-static enum usher_exit judge(const struct order *order, const struct check *check, struct usher_error *err)
+static enum usher_exit judge(const struct order *order, struct order_decision decision, struct usher_error *err)
 {
-    struct order_decision decision = verify_decide(&check->facts);
     char cluster[ID_TEXT_BYTES];
 
     switch ((int)decision.action) {
@@ -185,10 +184,13 @@ static enum usher_exit run(struct order *order, struct usher_error *err)
 {
     struct check *check = calloc(1, sizeof *check);
     int64_t timeout_ms = order->settings->timeout_ms;
+    struct result_line line = result_line_begin(order, false);
+    struct order_decision decision;
     enum usher_exit result;
 
     if (check == NULL) {
         usher_error_set(err, "out of memory");
+        result_line_print(&line, USHER_EXIT_FAILED, REASON_COMMAND_FAILED, err, NULL);
         return USHER_EXIT_FAILED;
     }
     check->by = timeout_ms > 0 ? deadline_in_ms(timeout_ms) : deadline_never();
@@ -203,7 +205,11 @@ static enum usher_exit run(struct order *order, struct usher_error *err)
     }
     if (order->usher.view.live == LIVE_REACHABLE)
         tell(order, check);
-    result = judge(order, check, err);
+    decision = verify_decide(&check->facts);
+    result = judge(order, decision, err);
+    result_line_print(&line, result, decision.reason, err,
+                      json_pack("{so so sI}", "member", result_line_id(decision.target.value), "cluster_id",
+                                result_line_id(order->usher.view.cluster.value), "revision", (json_int_t)check->facts.revision));
     free(check);
     return result;
 }

@@ -144,20 +144,33 @@ bool store_file_read(const struct store *store, const char *path, struct arrival
     return is_done;
 }
 
-bool store_tidy(struct store *store, struct cluster_id cluster, unsigned keep, struct usher_error *err)
+static bool delete_snapshot(const struct store *store, const struct snapshot_name *snapshot, struct usher_error *err)
+{
+    char name[SNAPSHOT_NAME_BYTES], path[STORE_PATH_BYTES + SNAPSHOT_NAME_BYTES];
+
+    snapshot_name_write(snapshot, name);
+    snprintf(path, sizeof path, "%s/%s", store->place.path, name);
+    return unlink(path) == 0 || errno == ENOENT || usher_error_errno(err, errno, "cannot delete the old snapshot %s", path);
+}
+
+bool store_tidy(struct store *store, const struct snapshot_retention *retention, struct usher_error *err)
 {
     struct name_list list = {0};
-    bool is_done = store->place.kind != STORE_FILE || store->place.is_one || keep == 0 || store_file_list(store->place.path, &list, err);
+    bool is_done, *deletes;
 
-    name_list_sort(&list);
-    for (size_t i = 0; i < list.count && is_done; i++) {
-        char name[SNAPSHOT_NAME_BYTES], path[STORE_PATH_BYTES + SNAPSHOT_NAME_BYTES];
-        if (!snapshot_series_may_go(list.names, list.count, i, cluster, keep))
-            continue;
-        snapshot_name_write(&list.names[i], name);
-        snprintf(path, sizeof path, "%s/%s", store->place.path, name);
-        is_done = unlink(path) == 0 || errno == ENOENT || usher_error_errno(err, errno, "cannot delete the old snapshot %s", path);
+    if (store->place.kind != STORE_FILE || store->place.is_one || retention->keep == 0)
+        return true;
+    is_done = store_file_list(store->place.path, &list, err);
+    deletes = calloc(list.count + 1, sizeof *deletes);
+    if (deletes == NULL) {
+        name_list_done(&list);
+        return usher_error_set(err, "out of memory");
     }
+    name_list_sort(&list);
+    snapshot_retention_decide(retention, list.names, list.count, deletes);
+    for (size_t i = 0; i < list.count && is_done; i++)
+        is_done = !deletes[i] || delete_snapshot(store, &list.names[i], err);
+    free(deletes);
     name_list_done(&list);
     return is_done;
 }

@@ -1,5 +1,8 @@
 #include "snapshot_process.h"
 
+#include <string.h>
+
+#include "usher/host/log.h"
 #include "usher/host/taken_snapshot_json.h"
 
 bool snapshot_process_begin(struct order_process **process, const struct settings *settings, struct member_id from,
@@ -10,6 +13,16 @@ bool snapshot_process_begin(struct order_process **process, const struct setting
 
     id_to_hex(from.value, member);
     return order_process_begin(process, settings, words, deadline, err);
+}
+
+static void log_warnings(const char *errors)
+{
+    static const char prefix[] = "warning: ";
+
+    for (const char *at = errors; (at = strstr(at, prefix)) != NULL; at += strcspn(at, "\n")) {
+        at += strlen(prefix);
+        log_warn("scheduled snapshot: %.*s", (int)strcspn(at, "\n"), at);
+    }
 }
 
 enum snapshot_progress snapshot_process_ask(struct order_process *process, struct taken_snapshot *out, struct usher_error *err)
@@ -27,6 +40,7 @@ enum snapshot_progress snapshot_process_ask(struct order_process *process, struc
     case TRI_UNKNOWN:
         return SNAPSHOT_GOES_ON;
     }
+    log_warnings(process->child.errors);
     line = json_loads(process->child.output, JSON_DISABLE_EOF_CHECK, NULL);
     is_read = taken_snapshot_read(line, out);
     json_decref(line);

@@ -61,56 +61,73 @@ static void check(struct order_decision decision, enum order_action action, enum
 static const struct member_id anybody = {0}, second = {FIRST + 1}, third = {FIRST + 2}, learner = {FIRST + 3};
 
 /* --- whom a snapshot is read from -------------------------------------------------------------------------------------------------------- */
+static struct order_decision read_from(struct member_id from) { return snapshot_decide(&facts, &(struct snapshot_request){.from = from}); }
+
 static void the_one_that_has_most_and_does_not_lead(void **state)
 {
     (void)state;
     view->endpoints[1].raft_applied_index = 4990;
-    check(snapshot_decide(&facts, anybody), ORDER_READ, REASON_SNAPSHOT_READ, third.value);
+    check(read_from(anybody), ORDER_READ, REASON_SNAPSHOT_READ, third.value);
     view->endpoints[2].raft_applied_index = 4980;
-    check(snapshot_decide(&facts, anybody), ORDER_READ, REASON_SNAPSHOT_READ, second.value);
+    check(read_from(anybody), ORDER_READ, REASON_SNAPSHOT_READ, second.value);
     facts.health.is_healthy[1] = false;
     view->endpoints[2].raft_applied_index = 100; /* far behind */
-    check(snapshot_decide(&facts, anybody), ORDER_READ, REASON_SNAPSHOT_READ, FIRST);
+    check(read_from(anybody), ORDER_READ, REASON_SNAPSHOT_READ, FIRST);
     facts.health.is_healthy[0] = false;
-    check(snapshot_decide(&facts, anybody), ORDER_WAIT, REASON_SNAPSHOT_NOBODY_FIT, 0);
+    check(read_from(anybody), ORDER_WAIT, REASON_SNAPSHOT_NOBODY_FIT, 0);
 }
 
 static void or_who_is_named(void **state)
 {
     (void)state;
-    check(snapshot_decide(&facts, (struct member_id){FIRST}), ORDER_READ, REASON_SNAPSHOT_READ, FIRST);
-    check(snapshot_decide(&facts, learner), ORDER_REFUSE, REASON_SNAPSHOT_LEARNER, learner.value);
-    check(snapshot_decide(&facts, (struct member_id){0x99}), ORDER_REFUSE, REASON_ORDER_NO_SUCH_MEMBER, 0x99);
+    check(read_from((struct member_id){FIRST}), ORDER_READ, REASON_SNAPSHOT_READ, FIRST);
+    check(read_from(learner), ORDER_REFUSE, REASON_SNAPSHOT_LEARNER, learner.value);
+    check(read_from((struct member_id){0x99}), ORDER_REFUSE, REASON_ORDER_NO_SUCH_MEMBER, 0x99);
     view->endpoints[1].raft_applied_index = 100;
-    check(snapshot_decide(&facts, second), ORDER_WAIT, REASON_SNAPSHOT_NOT_FIT, second.value);
+    check(read_from(second), ORDER_WAIT, REASON_SNAPSHOT_NOT_FIT, second.value);
 }
 
 static void a_copy_of_wrong_data_is_worth_nothing(void **state)
 {
     (void)state;
     view->endpoints[0].is_corrupt = true;
-    view->endpoints[0].corrupt_member = second;
-    check(snapshot_decide(&facts, anybody), ORDER_READ, REASON_SNAPSHOT_READ, third.value);
-    view->endpoints[0].corrupt_member = anybody; /* about nobody in particular */
-    check(snapshot_decide(&facts, anybody), ORDER_REFUSE, REASON_SNAPSHOT_CORRUPT, 0);
-    check(snapshot_decide(&facts, second), ORDER_READ, REASON_SNAPSHOT_READ, second.value); /* a person looked */
+    for (uint64_t about = 0; about <= third.value; about += about == 0 ? FIRST : 1) {
+        view->endpoints[0].corrupt_member.value = about;
+        check(read_from(anybody), ORDER_REFUSE, REASON_SNAPSHOT_CORRUPT, 0);
+        check(snapshot_decide(&facts, &(struct snapshot_request){.from = second, .joins_series = true}), ORDER_REFUSE,
+              REASON_SNAPSHOT_CORRUPT, 0);
+        check(read_from(second), ORDER_READ, REASON_SNAPSHOT_READ, second.value);
+        assert_false(snapshot_is_fit(&facts, &view->list.members[1]));
+    }
+}
+
+static void a_damaged_member_is_passed_over(void **state)
+{
+    struct snapshot_request request = {.damaged_count = 1, .damaged = {second, third, {FIRST}}};
+
+    (void)state;
+    check(snapshot_decide(&facts, &request), ORDER_READ, REASON_SNAPSHOT_READ, third.value);
+    request.damaged_count++;
+    check(snapshot_decide(&facts, &request), ORDER_READ, REASON_SNAPSHOT_READ, FIRST);
+    request.damaged_count++;
+    check(snapshot_decide(&facts, &request), ORDER_REFUSE, REASON_SNAPSHOT_DAMAGED, FIRST);
 }
 
 static void without_a_quorum_only_who_is_named(void **state)
 {
     (void)state;
     view->live = LIVE_NO_QUORUM;
-    check(snapshot_decide(&facts, anybody), ORDER_WAIT, REASON_SNAPSHOT_NO_QUORUM, 0);
-    check(snapshot_decide(&facts, second), ORDER_READ, REASON_SNAPSHOT_NO_QUORUM, second.value);
-    check(snapshot_decide(&facts, (struct member_id){0x99}), ORDER_WAIT, REASON_SNAPSHOT_NO_QUORUM, 0);
+    check(read_from(anybody), ORDER_WAIT, REASON_SNAPSHOT_NO_QUORUM, 0);
+    check(read_from(second), ORDER_READ, REASON_SNAPSHOT_NO_QUORUM, second.value);
+    check(read_from((struct member_id){0x99}), ORDER_WAIT, REASON_SNAPSHOT_NO_QUORUM, 0);
     view->access = REASON_ACCESS_NO_USER; /* it lives, and does not let us in */
-    check(snapshot_decide(&facts, second), ORDER_WAIT, REASON_ACCESS_NO_USER, 0);
+    check(read_from(second), ORDER_WAIT, REASON_ACCESS_NO_USER, 0);
     view->access = REASON_UNKNOWN;
     view->live = LIVE_UNREACHABLE;
-    check(snapshot_decide(&facts, second), ORDER_WAIT, REASON_ORDER_NO_QUORUM, 0);
+    check(read_from(second), ORDER_WAIT, REASON_ORDER_NO_QUORUM, 0);
     view->live = LIVE_REACHABLE;
     view->access = REASON_ACCESS_NOT_ROOT;
-    check(snapshot_decide(&facts, second), ORDER_REFUSE, REASON_ACCESS_NOT_ROOT, 0);
+    check(read_from(second), ORDER_REFUSE, REASON_ACCESS_NOT_ROOT, 0);
 }
 
 /* --- do all hold the same? --------------------------------------------------------------------------------------------------------------- */
@@ -210,6 +227,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_one_that_has_most_and_does_not_lead, set_up, tear_down),
         cmocka_unit_test_setup_teardown(or_who_is_named, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_copy_of_wrong_data_is_worth_nothing, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_damaged_member_is_passed_over, set_up, tear_down),
         cmocka_unit_test_setup_teardown(without_a_quorum_only_who_is_named, set_up, tear_down),
         cmocka_unit_test_setup_teardown(all_that_was_asked_agrees, set_up, tear_down),
         cmocka_unit_test_setup_teardown(who_differs_is_named, set_up, tear_down),

@@ -130,7 +130,7 @@ static void whose_turn_it_is(void **state)
         {"another one leads", second_leads, {0, 2 * P, P}},
         {"a member is silent, and may live", second_is_silent, {P + 1, -1, 1}},
         {"a member lags behind", second_lags, {P, -1, 0}},
-        {"a member's data is called corrupt", second_is_called_corrupt, {P, -1, 0}},
+        {"a member's data is called corrupt", second_is_called_corrupt, {-1, -1, -1}},
         {"nobody knows whose data is corrupt", somebody_is_called_corrupt, {-1, -1, -1}},
         {"only the leader is heard", all_others_are_silent, {2, -1, -1}},
         {"a cluster of one", first_is_alone, {0, -1, -1}},

@@ -121,13 +121,11 @@ static const struct {
     const char *series;
     enum snapshot_newest verdict;
     int newest, other;
-    const char *goes_at_2; /* of cluster a, when two stay */
 } rows[] = {
-    {"", SNAPSHOT_NEWEST_UNKNOWN, -1, -1, ""},          {"a", SNAPSHOT_NEWEST_FOUND, 0, -1, "."},
-    {"aaaa", SNAPSHOT_NEWEST_FOUND, 3, -1, "xx.."},     {"aaab", SNAPSHOT_NEWEST_FOUND, 3, -1, "x..."}, /* b was restored from a */
-    {"aabbcc", SNAPSHOT_NEWEST_FOUND, 5, -1, "......"}, {"aba", SNAPSHOT_NEWEST_OF_TWO, 2, 1, "..."},
-    {"abab", SNAPSHOT_NEWEST_OF_TWO, 3, 2, "...."},     {"abbbbbbaaa", SNAPSHOT_NEWEST_OF_TWO, 9, 6, "x......x.."},
-    {"ababcc", SNAPSHOT_NEWEST_FOUND, 5, -1, "......"}, /* c alone goes on */
+    {"", SNAPSHOT_NEWEST_UNKNOWN, -1, -1},        {"a", SNAPSHOT_NEWEST_FOUND, 0, -1},      {"aaaa", SNAPSHOT_NEWEST_FOUND, 3, -1},
+    {"aaab", SNAPSHOT_NEWEST_FOUND, 3, -1}, /* b was restored from a */
+    {"aabbcc", SNAPSHOT_NEWEST_FOUND, 5, -1},     {"aba", SNAPSHOT_NEWEST_OF_TWO, 2, 1},    {"abab", SNAPSHOT_NEWEST_OF_TWO, 3, 2},
+    {"abbbbbbaaa", SNAPSHOT_NEWEST_OF_TWO, 9, 6}, {"ababcc", SNAPSHOT_NEWEST_FOUND, 5, -1}, /* c alone goes on */
 };
 
 static void whose_is_the_newest(void **state)
@@ -143,12 +141,6 @@ static void whose_is_the_newest(void **state)
         verdict = snapshot_series_newest(names, count, &newest, &other);
         if (verdict != rows[i].verdict || (int)newest != rows[i].newest || (int)other != rows[i].other)
             fail_msg("%s: %d %d %d", rows[i].series, (int)verdict, (int)newest, (int)other);
-        for (size_t at = 0; at < count; at++) {
-            if (snapshot_series_may_go(names, count, at, (struct cluster_id){'a'}, 2) != (rows[i].goes_at_2[at] == 'x'))
-                fail_msg("%s: %d", rows[i].series, (int)at);
-            assert_false(snapshot_series_may_go(names, count, at, (struct cluster_id){'a'}, 0));
-            assert_false(snapshot_series_may_go(names, count, at, (struct cluster_id){0}, 1));
-        }
     }
 }
 
@@ -160,14 +152,13 @@ static void whoever_lacks_writes_is_not_taken_for_the_newest(void **state)
         uint64_t revisions[5];
         enum snapshot_newest verdict;
         int newest, other;
-        const char *goes_at_1; /* of cluster a */
     } cases[] = {
-        {"restored, with its revisions raised", "aab", {10, 20, 1020}, SNAPSHOT_NEWEST_FOUND, 2, -1, "x.."},
-        {"an empty cluster began after the loss", "aabb", {10, 20, 1, 2}, SNAPSHOT_NEWEST_LACKS_WRITES, 3, 1, "x..."},
-        {"it has grown since", "aabb", {10, 20, 1, 21}, SNAPSHOT_NEWEST_FOUND, 3, -1, "x..."},
-        {"the last name is of a clock that was ahead", "aaaa", {10, 30, 40, 20}, SNAPSHOT_NEWEST_LACKS_WRITES, 3, 2, "xx.."},
-        {"the first name is of a clock that was behind", "aaa", {30, 10, 20}, SNAPSHOT_NEWEST_LACKS_WRITES, 2, 0, ".x."},
-        {"nothing was written", "aaa", {10, 10, 10}, SNAPSHOT_NEWEST_FOUND, 2, -1, "xx."},
+        {"restored, with its revisions raised", "aab", {10, 20, 1020}, SNAPSHOT_NEWEST_FOUND, 2, -1},
+        {"an empty cluster began after the loss", "aabb", {10, 20, 1, 2}, SNAPSHOT_NEWEST_LACKS_WRITES, 3, 1},
+        {"it has grown since", "aabb", {10, 20, 1, 21}, SNAPSHOT_NEWEST_FOUND, 3, -1},
+        {"the last name is of a clock that was ahead", "aaaa", {10, 30, 40, 20}, SNAPSHOT_NEWEST_LACKS_WRITES, 3, 2},
+        {"the first name is of a clock that was behind", "aaa", {30, 10, 20}, SNAPSHOT_NEWEST_LACKS_WRITES, 2, 0},
+        {"nothing was written", "aaa", {10, 10, 10}, SNAPSHOT_NEWEST_FOUND, 2, -1},
     };
 
     (void)state;
@@ -181,9 +172,6 @@ static void whoever_lacks_writes_is_not_taken_for_the_newest(void **state)
         verdict = snapshot_series_newest(names, count, &newest, &other);
         if (verdict != cases[i].verdict || (int)newest != cases[i].newest || (int)other != cases[i].other)
             fail_msg("%s: %d %d %d", cases[i].what, (int)verdict, (int)newest, (int)other);
-        for (size_t at = 0; at < count; at++)
-            if (snapshot_series_may_go(names, count, at, (struct cluster_id){'a'}, 1) != (cases[i].goes_at_1[at] == 'x'))
-                fail_msg("%s: %d", cases[i].what, (int)at);
     }
 }
 

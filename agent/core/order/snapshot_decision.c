@@ -5,11 +5,18 @@ static struct order_decision decided(enum order_action action, enum reason reaso
     return (struct order_decision){.action = action, .reason = reason, .target = target};
 }
 
-/* About this member; 0 = about nobody in particular. */
-static bool is_called_corrupt(const struct cluster_view *view, struct member_id id)
+static bool has_corrupt_alarm(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
-        if (view->endpoints[i].is_corrupt && view->endpoints[i].corrupt_member.value == id.value)
+        if (view->endpoints[i].is_corrupt && !cluster_id_differs(view->endpoints[i].cluster, view->cluster))
+            return true;
+    return false;
+}
+
+static bool is_damaged(const struct snapshot_request *request, struct member_id id)
+{
+    for (size_t i = 0; i < request->damaged_count; i++)
+        if (member_id_equals(request->damaged[i], id))
             return true;
     return false;
 }
@@ -34,28 +41,42 @@ static bool is_better(const struct leave_facts *facts, const struct member *a, c
 
 bool snapshot_is_fit(const struct leave_facts *facts, const struct member *member)
 {
-    return is_fit(facts, member) && !is_called_corrupt(facts->view, (struct member_id){0}) && !is_called_corrupt(facts->view, member->id);
+    return is_fit(facts, member) && !has_corrupt_alarm(facts->view);
 }
 
-static struct order_decision choose(const struct leave_facts *facts)
+bool snapshot_overrides_alarm(const struct snapshot_request *request)
+{
+    return member_id_is_known(request->from) && !request->joins_series;
+}
+
+static struct order_decision choose(const struct leave_facts *facts, const struct snapshot_request *request)
 {
     const struct member_list *list = &facts->view->list;
     const struct member *best = NULL;
+    bool has_candidate = false;
 
-    if (is_called_corrupt(facts->view, (struct member_id){0}))
-        return decided(ORDER_REFUSE, REASON_SNAPSHOT_CORRUPT, (struct member_id){0});
-    for (size_t i = 0; i < list->count; i++)
-        if (snapshot_is_fit(facts, &list->members[i]) && (best == NULL || is_better(facts, &list->members[i], best)))
-            best = &list->members[i];
+    for (size_t i = 0; i < list->count; i++) {
+        const struct member *member = &list->members[i];
+        if (member->is_learner || is_damaged(request, member->id))
+            continue;
+        has_candidate = true;
+        if (is_fit(facts, member) && (best == NULL || is_better(facts, member, best)))
+            best = member;
+    }
+    if (!has_candidate && request->damaged_count > 0)
+        return decided(ORDER_REFUSE, REASON_SNAPSHOT_DAMAGED, request->damaged[request->damaged_count - 1]);
     return best == NULL ? decided(ORDER_WAIT, REASON_SNAPSHOT_NOBODY_FIT, (struct member_id){0})
                         : decided(ORDER_READ, REASON_SNAPSHOT_READ, best->id);
 }
 
-struct order_decision snapshot_decide(const struct leave_facts *facts, struct member_id from)
+struct order_decision snapshot_decide(const struct leave_facts *facts, const struct snapshot_request *request)
 {
     struct order_decision objection = order_objection(facts->view);
+    struct member_id from = request->from;
     const struct member *member;
 
+    if (has_corrupt_alarm(facts->view) && !snapshot_overrides_alarm(request) && facts->view->live == LIVE_REACHABLE)
+        return decided(ORDER_REFUSE, REASON_SNAPSHOT_CORRUPT, (struct member_id){0});
     if (facts->view->live == LIVE_NO_QUORUM && objection.reason == REASON_ORDER_NO_QUORUM)
         return cluster_view_who_answers_as(facts->view, facts->cluster, from) != NULL && member_id_is_known(from)
                    ? decided(ORDER_READ, REASON_SNAPSHOT_NO_QUORUM, from)
@@ -63,7 +84,7 @@ struct order_decision snapshot_decide(const struct leave_facts *facts, struct me
     if (objection.action != ORDER_UNKNOWN)
         return objection;
     if (!member_id_is_known(from))
-        return choose(facts);
+        return choose(facts, request);
     member = member_list_find(&facts->view->list, from);
     if (member == NULL)
         return decided(ORDER_REFUSE, REASON_ORDER_NO_SUCH_MEMBER, from);

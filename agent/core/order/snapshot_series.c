@@ -44,14 +44,3 @@ enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, s
     *out_other = other;
     return SNAPSHOT_NEWEST_LACKS_WRITES;
 }
-
-bool snapshot_series_may_go(const struct snapshot_name *names, size_t count, size_t at, struct cluster_id cluster, unsigned keep)
-{
-    unsigned newer = 0;
-
-    if (keep == 0 || !cluster_id_equals(names[at].cluster, cluster))
-        return false;
-    for (size_t i = at + 1; i < count && newer < keep; i++)
-        newer += cluster_id_equals(names[i].cluster, cluster) && names[i].revision >= names[at].revision ? 1 : 0;
-    return newer >= keep;
-}

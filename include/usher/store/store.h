@@ -4,6 +4,7 @@
 #ifndef USHER_STORE_STORE_H
 #define USHER_STORE_STORE_H
 
+#include "usher/core/order/snapshot_retention.h"
 #include "usher/host/deadline.h"
 #include "usher/host/settings.h"
 #include "usher/store/place.h"
@@ -42,8 +43,8 @@ bool store_name_is_taken(const struct store *store);
 void store_write_drop(struct store *store);
 /* The name of the snapshot that is written, or was written last: "s3://BUCKET/PREFIX/etcd-...db"; before, the place's own. */
 const char *store_written(const struct store *store);
-/* Only in a directory, elsewhere nothing: deletes what snapshot_series_may_go() lets go, and no file with another name. */
-USHER_MUST_CHECK bool store_tidy(struct store *store, struct cluster_id cluster, unsigned keep, struct usher_error *err);
+/* In a directory, deletes the snapshots that snapshot_retention_decide() selects, and no other file. Does nothing in a bucket. */
+USHER_MUST_CHECK bool store_tidy(struct store *store, const struct snapshot_retention *retention, struct usher_error *err);
 
 /* --- an old one -------------------------------------------------------------------------------------------------------------------------- */
 /* The newest in the place by its name, or the one that the place names. False also when there is none, or nobody can tell whose is wanted: err says which. */

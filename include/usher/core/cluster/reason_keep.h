@@ -11,8 +11,16 @@
       "bring it back, or name another member")                                                                                             \
     X(954, SNAPSHOT_NOBODY_FIT, "snapshot-nobody-fit", "Orders", "no voter is healthy and caught up: a copy would lack keys",              \
       "bring a voter back")                                                                                                                \
-    X(955, SNAPSHOT_CORRUPT, "snapshot-corrupt", "Orders", "somebody's data is corrupt, and the alarm does not say whose",                 \
-      "`etcd-usher verify` shows whose keys differ; then name the member to read from, so that no copy of wrong data replaces a good one") \
+    X(955, SNAPSHOT_CORRUPT, "snapshot-corrupt", "Orders", "a CORRUPT alarm is active, so no snapshot counts as a backup",                 \
+      "run `etcd-usher verify`, replace the member that differs, then `etcdctl alarm disarm`. For an emergency copy, name a file and a "   \
+      "member: `etcd-usher snapshot FILE MEMBER`")                                                                                         \
+    X(956, SNAPSHOT_SAVED, "snapshot-saved", "Snapshots", "the snapshot was verified and saved", "nothing")                                \
+    X(957, SNAPSHOT_UNVERIFIED, "snapshot-saved-unverified", "Snapshots", "the snapshot was saved, but could not be verified",             \
+      "read the warning for the cause, and keep the older snapshots")                                                                      \
+    X(958, SNAPSHOT_DAMAGED, "snapshot-member-damaged", "Snapshots", "this member's database is damaged, so its snapshot was discarded",   \
+      "take one from another member (`etcd-usher snapshot FILE MEMBER`), then replace this member with an empty volume")                   \
+    X(959, COMMAND_FAILED, "command-failed", "Orders", "the command failed before or outside a decision",                                  \
+      "correct the cause that the message names, and run the command again")                                                               \
     X(960, VERIFY_SAME, "verify-same", "Orders", "all voters hold the same keys and the same member list", "nothing")                      \
     X(961, VERIFY_ONE_DIFFERS, "verify-one-differs", "Orders", "a member's data is corrupt: it holds other keys than most",                \
       "make a snapshot from another member; then give this one an empty volume: `etcd-usher leave` in its pod, and delete the pod, which " \

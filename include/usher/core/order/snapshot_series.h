@@ -1,5 +1,4 @@
-/* The snapshots that lie in one place, as their names tell: which is the newest, and which may go. A wrong answer restores the keys of another cluster, or deletes a backup
- * that is needed. */
+/* The snapshots in one location, as their names tell: which is the newest? A wrong answer restores the keys of another cluster. */
 #ifndef USHER_CORE_SNAPSHOT_SERIES_H
 #define USHER_CORE_SNAPSHOT_SERIES_H
 
@@ -28,9 +27,5 @@ int snapshot_name_compare(const void *a, const void *b);
 
 /* `names` are in that order. *out_at is the newest; *out_other, of OF_TWO, the newest of the other cluster, and of LACKS_WRITES the one with the highest revision. */
 enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, size_t count, size_t *out_at, size_t *out_other);
-
-/* May the one at `at` go, while the newest `keep` of `cluster` stay? Never one of another cluster, never when keep is 0. `names` are in order. Newer is who is later, and has no
- * lower revision: beside one whose clock was a year ahead, each that is taken now would else go at once. */
-bool snapshot_series_may_go(const struct snapshot_name *names, size_t count, size_t at, struct cluster_id cluster, unsigned keep);
 
 #endif

@@ -1,0 +1,188 @@
+#include "snapshot_target.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "usher/host/text_file.h"
+#include "usher/host/text_parts.h"
+
+enum { SHOW_EVERY_MS = 250, NAMES_MAX = 10 };
+
+static bool usage(struct usher_error *err, const char *what)
+{
+    usher_error_set(err, "%s", what);
+    err->exit = USHER_EXIT_USAGE;
+    return false;
+}
+
+static bool open_standard_output(struct usher_error *err)
+{
+    sigset_t ends;
+
+    if (isatty(STDOUT_FILENO) == 1)
+        return usage(err, "standard output is a terminal, and a snapshot is no text: name a file, or write `> FILE` behind the command");
+    /* Nothing has to be tidied up, and who waits for a reader that does not read must hear them. */
+    sigemptyset(&ends);
+    sigaddset(&ends, SIGTERM);
+    sigaddset(&ends, SIGINT);
+    sigaddset(&ends, SIGHUP);
+    sigprocmask(SIG_UNBLOCK, &ends, NULL);
+    return true;
+}
+
+/* Whoever names one wants one more snapshot in it. */
+static bool is_directory(const char *path, struct usher_error *err)
+{
+    char text[PATH_BYTES + 64], *whole;
+    struct stat entry;
+
+    if (stat(path, &entry) != 0 || !S_ISDIR(entry.st_mode))
+        return false;
+    whole = realpath(path, NULL);
+    snprintf(text, sizeof text, "%.200s is a directory" TEXT_NEXT "for one more snapshot there write file:%.800s", path,
+             whole != NULL ? whole : "/DIR");
+    free(whole);
+    return !usage(err, text);
+}
+
+bool snapshot_target_open(struct snapshot_target *target, const char *path, const struct settings *settings, struct usher_error *err)
+{
+    *target = (struct snapshot_target){.path = path, .file = {.fd = -1, .directory = -1}, .shows_progress = isatty(STDERR_FILENO) == 1};
+    target->kind = strcmp(path, "-") == 0 ? TO_OUTPUT : store_place_is_meant(path) ? TO_STORE : TO_FILE;
+    if (target->kind == TO_OUTPUT)
+        return open_standard_output(err);
+    if (target->kind == TO_STORE)
+        return store_open(path, settings, environ, &target->store, err);
+    return !is_directory(path, err) && whole_file_begin(&target->file, path, err);
+}
+
+void snapshot_target_close(struct snapshot_target *target)
+{
+    bolt_stream_free(target->check);
+    whole_file_drop(&target->file);
+    store_close(target->store);
+}
+
+static bool begin(struct snapshot_target *target, uint64_t database_bytes, struct usher_error *err)
+{
+    target->database_bytes = database_bytes;
+    target->check = bolt_stream_new(err);
+    if (target->check == NULL)
+        return false;
+    if (target->kind == TO_STORE)
+        return store_write_begin(target->store, &target->name, database_bytes + STORE_SUM_BYTES, &target->limits, err);
+    return target->kind == TO_OUTPUT || whole_file_has_room(&target->file, database_bytes, err);
+}
+
+static bool write_bytes(struct snapshot_target *target, const void *piece, size_t bytes, struct usher_error *err)
+{
+    if (target->kind == TO_STORE)
+        return store_write_add(target->store, piece, bytes, err);
+    if (target->kind == TO_FILE)
+        return whole_file_add(&target->file, piece, bytes, err);
+    return text_file_write_all(STDOUT_FILENO, piece, bytes) || usher_error_errno(err, errno, "cannot write to standard output");
+}
+
+static void show_progress(struct snapshot_target *target, uint64_t left_bytes)
+{
+    int64_t now_ms = monotonic_ms();
+
+    if (!target->shows_progress || (now_ms - target->shown_at_ms < SHOW_EVERY_MS && left_bytes > 0))
+        return;
+    target->shown_at_ms = now_ms;
+    fprintf(stderr, "\r%.1f of %.1f MB", (double)target->bytes / 1e6, (double)(target->bytes + left_bytes) / 1e6);
+}
+
+void snapshot_target_clear_progress(const struct snapshot_target *target)
+{
+    if (target->shows_progress && target->bytes > 0)
+        fputs("\r\033[K", stderr);
+}
+
+/* The first piece announces the database's size. The checksum follows the database as a piece of its own. */
+bool snapshot_target_take(void *self, const void *piece, size_t bytes, uint64_t left_bytes, struct usher_error *err)
+{
+    struct snapshot_target *target = self;
+
+    if (bytes == 0)
+        return true;
+    if (target->check == NULL && !begin(target, bytes + left_bytes, err))
+        return false;
+    if (target->bytes == target->database_bytes && bytes == STORE_SUM_BYTES) {
+        memcpy(target->sum, piece, STORE_SUM_BYTES);
+    } else if (target->bytes + bytes <= target->database_bytes) {
+        bolt_stream_add(target->check, piece, bytes);
+        if (!write_bytes(target, piece, bytes, err))
+            return false;
+    } else {
+        return usher_error_set(err, "etcd sends more than the %llu bytes that it announced", (unsigned long long)target->database_bytes);
+    }
+    target->bytes += bytes;
+    show_progress(target, left_bytes);
+    return true;
+}
+
+enum data_health snapshot_target_verify(struct snapshot_target *target, struct usher_error *err)
+{
+    if (target->check != NULL && target->bytes == target->database_bytes + STORE_SUM_BYTES)
+        return bolt_stream_end(target->check, err);
+    usher_error_set(err, "the database is truncated: etcd sent %llu of the %llu bytes that it announced", (unsigned long long)target->bytes,
+                    (unsigned long long)target->database_bytes + STORE_SUM_BYTES);
+    return DATA_DAMAGED;
+}
+
+bool snapshot_target_keep(struct snapshot_target *target, struct usher_error *err)
+{
+    if (!write_bytes(target, target->sum, STORE_SUM_BYTES, err))
+        return false;
+    if (target->kind == TO_STORE)
+        return store_write_keep(target->store, err);
+    return target->kind == TO_OUTPUT || whole_file_keep(&target->file, err);
+}
+
+bool snapshot_target_restart(struct snapshot_target *target)
+{
+    struct usher_error ignored;
+
+    if (target->kind == TO_OUTPUT)
+        return false;
+    bolt_stream_free(target->check);
+    target->check = NULL;
+    target->bytes = 0;
+    if (target->kind == TO_STORE) {
+        store_write_drop(target->store);
+        return true;
+    }
+    whole_file_drop(&target->file);
+    return whole_file_begin(&target->file, target->path, &ignored);
+}
+
+/* Two of one second and revision get one name, and one of them has to be taken again: in the next second. */
+bool snapshot_target_rename(struct snapshot_target *target)
+{
+    const struct timespec pause = {.tv_nsec = 10 * 1000 * 1000};
+
+    if (target->kind != TO_STORE || !store_name_is_taken(target->store) || ++target->name_count == NAMES_MAX ||
+        !snapshot_target_restart(target))
+        return false;
+    while (snapshot_time_now() == target->name.time)
+        nanosleep(&pause, NULL);
+    target->name.time = snapshot_time_now();
+    return true;
+}
+
+bool snapshot_target_is_series(const struct snapshot_target *target)
+{
+    return target->kind == TO_STORE && !store_place(target->store)->is_one;
+}
+
+const char *snapshot_target_text(const struct snapshot_target *target)
+{
+    return target->kind == TO_OUTPUT ? "standard output" : target->kind == TO_FILE ? target->path : store_written(target->store);
+}

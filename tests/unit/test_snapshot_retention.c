@@ -1,0 +1,154 @@
+/* Which snapshots --snapshot-keep deletes. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#include "usher/core/order/snapshot_retention.h"
+
+enum { NAMES_MAX = 8 };
+static const uint64_t FIRST_TIME = 20280228120000;
+static const int64_t FIRST_S = 1835352000;
+
+/* The series has one letter for each snapshot, an hour apart. The current cluster is 'c', and 'C' is the snapshot that was just verified. It
+ * replaced 'b', which replaced 'a'; 'z' is unrelated. */
+struct row {
+    const char *what, *series;
+    uint64_t revisions[NAMES_MAX]; /* 0 = ten times its position */
+    unsigned keep;
+    const char *deletes;
+};
+
+static struct set_record record;
+
+static int set_up(void **state)
+{
+    (void)state;
+    record = (struct set_record){.state = RECORD_CLUSTER, .cluster = {'c'}, .replaced_count = 2, .replaced = {{'a'}, {'b'}}};
+    return 0;
+}
+
+static void check_at(const struct row *row, uint64_t verified_time)
+{
+    struct snapshot_retention retention = {.keep = row->keep, .verified = {FIRST_TIME + 90000, 1000, {'c'}}, .record = &record};
+    struct snapshot_name names[NAMES_MAX] = {0};
+    size_t count = strlen(row->series);
+    char found[NAMES_MAX + 1] = "";
+    bool deletes[NAMES_MAX];
+
+    for (size_t i = 0; i < count; i++) {
+        bool is_verified = row->series[i] == 'C';
+        names[i] = (struct snapshot_name){is_verified && verified_time > 0 ? verified_time : FIRST_TIME + 10000 * i,
+                                          row->revisions[i] > 0 ? row->revisions[i] : 10 * (i + 1),
+                                          {is_verified ? 'c' : (uint64_t)row->series[i]}};
+        if (is_verified)
+            retention.verified = names[i];
+    }
+    snapshot_retention_decide(&retention, names, count, deletes);
+    for (size_t i = 0; i < count; i++)
+        found[i] = deletes[i] ? 'x' : '.';
+    if (strcmp(found, row->deletes) != 0)
+        fail_msg("%s: %s of %s, expected %s", row->what, found, row->series, row->deletes);
+}
+
+static void check(const struct row *row) { check_at(row, 0); }
+
+static void one_cluster(void **state)
+{
+    static const struct row rows[] = {
+        {"the newest stay", "cccC", {0}, 2, "xx.."},
+        {"0 keeps all", "cccC", {0}, 0, "...."},
+        {"an idle cluster", "ccC", {7, 7, 7}, 1, "xx."},
+        {"an unrelated cluster neither goes nor counts", "zczzcC", {0}, 2, ".x...."},
+        {"the verified one is missing", "ccc", {0}, 1, "..."},
+        {"the verified one has the earliest name", "Ccc", {7, 7, 7}, 1, "..."},
+        {"a clock was ahead", "ccCc", {10, 30, 40, 20}, 1, "xx.."},
+        {"a clock was behind", "ccC", {30, 10, 20}, 1, ".x."},
+        {"only an unverified one has its writes", "cCc", {30, 20, 40}, 1, "..."},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+        check(&rows[i]);
+}
+
+static void after_a_restore_that_may_have_lost_writes(void **state)
+{
+    static const struct row rows[] = {
+        {"they age out one by one", "bbbC", {0}, 3, "x..."},
+        {"the next", "bbcC", {0}, 3, "x..."},
+        {"the last is held, and counts", "bccC", {0}, 3, ".x.."},
+        {"even with keep 1", "bbC", {0}, 1, "x.."},
+        {"without a revision bump", "bbbC", {10, 20, 30, 11}, 2, "xx.."},
+        {"the highest revision is held", "bbC", {20, 10, 30}, 1, ".x."},
+        {"two restores", "aabbcC", {0}, 2, "x.x.x."},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+        check(&rows[i]);
+}
+
+static void the_hold_ends(void **state)
+{
+    const struct row held = {"held", "bC", {0}, 1, ".."}, expired = {"expired", "bC", {0}, 1, "x."};
+
+    (void)state;
+    check_at(&held, 20280306115959); /* across a leap day */
+    check_at(&expired, 20280306120000);
+    record.restore.at_s = FIRST_S + 1;
+    check_at(&held, 20280306120000);
+    check_at(&expired, 20280306120001);
+}
+
+static void nothing_is_held_if_the_restore_had_all_writes(void **state)
+{
+    static const struct {
+        const char *location;
+        uint64_t revision, replaces;
+        const char *deletes;
+    } rows[] = {
+        {"file:/backups/etcd-20280228T130000Z-20-0000000000000062.db", 20, 'b', "xx."},
+        {"volume:etcd-1", 25, 'b', "xx."},
+        {"file:/backups/etcd-20280228T120000Z-10-0000000000000062.db", 19, 'b', "x.."},
+        {"file:/backups/etcd-20280228T120000Z-99-000000000000007a.db", 99, 'b', "x.."},
+        {"stdin", 20, 'b', "x.."},
+        {"volume:etcd-1", 25, 'a', "x.."},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        record.restore = (struct restore_request){.replaces = {rows[i].replaces}, .revision = rows[i].revision};
+        snprintf(record.restore.location, sizeof record.restore.location, "%s", rows[i].location);
+        check(&(struct row){rows[i].location, "bbC", {0}, 1, rows[i].deletes});
+    }
+}
+
+static void only_our_own_record_counts(void **state)
+{
+    const struct row row = {"no record", "bbcC", {0}, 1, "..x."};
+
+    (void)state;
+    record.cluster.value = 'z';
+    check(&row);
+    record.cluster.value = 'c';
+    record.state = RECORD_UNREADABLE;
+    check(&row);
+}
+
+int main(void)
+{
+    static const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(one_cluster, set_up),
+        cmocka_unit_test_setup(after_a_restore_that_may_have_lost_writes, set_up),
+        cmocka_unit_test_setup(the_hold_ends, set_up),
+        cmocka_unit_test_setup(nothing_is_held_if_the_restore_had_all_writes, set_up),
+        cmocka_unit_test_setup(only_our_own_record_counts, set_up),
+    };
+    return cmocka_run_group_tests_name("snapshot_retention", tests, NULL, NULL);
+}
