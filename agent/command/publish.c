@@ -181,6 +181,7 @@ void publish_fill(const struct sidecar *sidecar, struct snapshot *out)
     const struct usher *usher = &sidecar->usher;
     struct snapshot_member before[MEMBERS_MAX];
     size_t before_count = out->member_count;
+    int64_t free_bytes = data_dir_free_bytes(usher->settings->data_dir);
 
     memcpy(before, out->members, before_count * sizeof before[0]);
     snapshot_init(out);
@@ -193,6 +194,8 @@ void publish_fill(const struct sidecar *sidecar, struct snapshot *out)
     out->stands_first = usher->stands_first;
     memcpy(out->reader, usher->reader, sizeof out->reader);
     out->volume = usher->facts.data_place == PLACE_GOOD ? usher->facts.wal.state : WAL_UNKNOWN;
+    out->has_free_bytes = free_bytes >= 0;
+    out->free_bytes = free_bytes >= 0 ? (uint64_t)free_bytes : 0;
     out->membership = membership_of(sidecar);
     out->is_leader = member_id_equals(sidecar->turn.id, sidecar->turn.own.leader);
     fill_health(sidecar, &out->health);

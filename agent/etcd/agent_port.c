@@ -138,6 +138,34 @@ void etcd_agents_snapshots(struct etcd_client *client, const struct member_list 
         ask_members(batch, client->settings, list, out, sizeof *out);
 }
 
+struct spaces {
+    const struct member_list *list;
+    int64_t *bytes; /* by index */
+};
+
+static void take_free_space(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+{
+    const struct spaces *spaces = self;
+    int64_t *out = tag;
+    json_t *status = status_of(reply);
+    const json_t *bytes = json_object_get(status, "volume_free_bytes");
+
+    (void)batch;
+    if (json_is_integer(bytes) && told_id(status, "member_id") == spaces->list->members[out - spaces->bytes].id.value)
+        *out = json_integer_value(bytes);
+    json_decref(status);
+}
+
+void etcd_agents_free_space(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
+                            int64_t out_bytes[MEMBERS_MAX])
+{
+    struct spaces spaces = {list, out_bytes};
+    struct http_batch *batch;
+
+    if (http_batch_begin(client->http, deadline, take_free_space, &spaces, &batch, NULL))
+        ask_members(batch, client->settings, list, out_bytes, sizeof *out_bytes);
+}
+
 static void copy_text(const json_t *status, const char *key, char *out, size_t out_bytes)
 {
     const char *text = json_string_value(json_object_get(status, key));

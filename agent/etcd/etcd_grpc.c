@@ -51,6 +51,8 @@ static const struct {
     CALL("/v3/kv/txn", "KV/Txn", txn_request__descriptor, txn_response__descriptor, false),
     CALL("/v3/kv/compaction", "KV/Compact", compaction_request__descriptor, header_response__descriptor, false),
     CALL("/v3/lease/grant", "Lease/LeaseGrant", lease_grant_request__descriptor, lease_grant_response__descriptor, false),
+    CALL("/v3/kv/lease/revoke", "Lease/LeaseRevoke", lease_request__descriptor, header_response__descriptor, false),
+    CALL("/v3/kv/lease/timetolive", "Lease/LeaseTimeToLive", lease_request__descriptor, lease_time_to_live_response__descriptor, false),
     CALL("/v3/cluster/member/list", "Cluster/MemberList", member_list_request__descriptor, member_list_response__descriptor, false),
     CALL("/v3/cluster/member/add", "Cluster/MemberAdd", member_add_request__descriptor, member_add_response__descriptor, false),
     CALL("/v3/cluster/member/promote", "Cluster/MemberPromote", member_request__descriptor, member_list_response__descriptor, false),
@@ -64,6 +66,9 @@ static const struct {
     CALL("/v3/maintenance/hashkv", "Maintenance/HashKV", hash_kvrequest__descriptor, hash_kvresponse__descriptor, false),
     CALL("/v3/maintenance/snapshot", "Maintenance/Snapshot", empty_request__descriptor, snapshot_response__descriptor, true),
     CALL("/v3/auth/authenticate", "Auth/Authenticate", authenticate_request__descriptor, authenticate_response__descriptor, false),
+    CALL("/v3/auth/role/add", "Auth/RoleAdd", auth_role_add_request__descriptor, header_response__descriptor, false),
+    CALL("/v3/auth/role/delete", "Auth/RoleDelete", auth_role_delete_request__descriptor, header_response__descriptor, false),
+    CALL("/v3/auth/role/list", "Auth/RoleList", empty_request__descriptor, auth_role_list_response__descriptor, false),
     CALL("/v3/auth/user/get", "Auth/UserGet", auth_user_get_request__descriptor, auth_user_get_response__descriptor, false),
 };
 

@@ -287,6 +287,13 @@ static void say_done(const struct order *order, enum reason reason, bool has_pre
     order_say(order, "%s%s%s%s", has_pretended ? "then " : "", reason_sentence(reason), is_all ? "" : ". Next: ", is_all ? "" : remedy);
 }
 
+static void poll_members(struct order *order, const struct order_kind *kind)
+{
+    order_look(order);
+    if (kind->observe != NULL)
+        kind->observe(order);
+}
+
 enum usher_exit order_run(struct order *order, const struct order_kind *kind, struct usher_error *err)
 {
     const struct settings *settings = order->settings;
@@ -299,12 +306,12 @@ enum usher_exit order_run(struct order *order, const struct order_kind *kind, st
     if (kind->run != NULL)
         return kind->run(order, err);
     order->ends_by = settings->timeout_ms > 0 ? by : deadline_never();
-    order_look(order);
+    poll_members(order, kind);
     for (;;) {
         if (!find_members(order, kind, err))
             return err->exit;
         last = decision;
-        decision = kind->decide(order);
+        order->decision = decision = kind->decide(order);
         if (decision.action == ORDER_DONE) {
             say_done(order, decision.reason, has_pretended);
             return USHER_EXIT_DONE;
@@ -316,7 +323,7 @@ enum usher_exit order_run(struct order *order, const struct order_kind *kind, st
             return give_up(order, &decision, err);
         order->is_again = decision.action == last.action && decision.target.value == last.target.value;
         if (is_step(decision.action) && take_step(order, kind, &decision)) {
-            if (settings->timeout_ms == 0)
+            if (settings->timeout_ms == 0 && decision.action != ORDER_LOCK) /* a lock is no progress */
                 by = deadline_in_ms(patience_ms);
             has_pretended = settings->is_dry_run;
             if (has_pretended)
@@ -326,6 +333,6 @@ enum usher_exit order_run(struct order *order, const struct order_kind *kind, st
         } else {
             wait_a_moment(order, &decision, &said, by); /* etcd refuses what passes, too: a voter that is away for less than 5 s */
         }
-        order_look(order);
+        poll_members(order, kind);
     }
 }

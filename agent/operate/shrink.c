@@ -2,18 +2,42 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "result_line.h"
+#include "shrink_lock.h"
 #include "usher/core/order/shrink_decision.h"
-#include "usher/operate/order.h"
+#include "usher/host/text_parts.h"
 
 /* What is in use is read, written and synced, at a slow disk's pace; what takes longer may still end well (SHRINK_OPEN). */
 enum { SLOW_BYTES_PER_MS = 4 * 1000, LEAST_MS = 60 * 1000, STATUS_MS = 2000, RECOUNT_MS = 5000, COUNTED_MS = 200, SIZES_BYTES = 64 };
 
+enum { FREE_SPACE_MS = 1000 };
+
+struct run {
+    struct shrink_lock lock;
+    int64_t free_bytes[MEMBERS_MAX];  /* by index in the last list; -1 = unknown */
+    json_t *defragmented, *unchecked; /* member IDs, for the result line */
+};
+
+static void observe(struct order *order)
+{
+    struct run *run = order->own;
+
+    for (size_t i = 0; i < MEMBERS_MAX; i++)
+        run->free_bytes[i] = -1;
+    if (order->world->free_space != NULL)
+        order->world->free_space(order->world->self, &order->usher.view.list, deadline_in_ms(FREE_SPACE_MS), run->free_bytes);
+}
+
 static struct shrink_facts facts_of(const struct order *order)
 {
+    const struct run *run = order->own;
+
     return (struct shrink_facts){.seen = &order->facts,
                                  .drops_history = order->settings->drops_history,
                                  .keep = order->settings->keep_revisions,
-                                 .progress = &order->shrink};
+                                 .progress = &order->shrink,
+                                 .free_bytes = run->free_bytes,
+                                 .holds_lock = order->settings->is_dry_run || shrink_lock_is_fresh(&run->lock, order)};
 }
 
 static struct order_decision decide(const struct order *order)
@@ -116,12 +140,34 @@ static bool recount(struct order *order)
     return true;
 }
 
+static size_t index_of(const struct order *order, struct member_id id)
+{
+    const struct member_list *list = &order->usher.view.list;
+
+    return (size_t)(member_list_find(list, id) - list->members);
+}
+
+static void warn_if_unchecked(const struct order *order, const struct endpoint_view *endpoint)
+{
+    const struct run *run = order->own;
+    const struct shrink_facts facts = facts_of(order);
+    size_t index = index_of(order, endpoint->member);
+
+    if (shrink_has_space(&facts, index) == TRI_YES)
+        return;
+    (void)json_array_append_new(run->unchecked, result_line_id(endpoint->member.value));
+    order_say(order, "  warning: its free space was not checked (%s); it needs up to %.1f MB",
+              run->free_bytes[index] < 0 ? "no agent beside it reports that" : "the size of its data in use is not known",
+              (double)shrink_needs_bytes(endpoint) / 1e6);
+}
+
 static void tell_step(const struct order *order, const struct order_decision *decision, const struct endpoint_view *endpoint)
 {
     char whom[ORDER_TEXT_BYTES], sizes[SIZES_BYTES];
 
     order_say(order, "%s %s: %s", order->settings->is_dry_run ? "would shrink" : "shrinking", order_describe(order, decision->target, whom),
               sizes_text(endpoint->db_size_bytes, endpoint->db_in_use_bytes, sizes));
+    warn_if_unchecked(order, endpoint);
     if (decision->reason == REASON_SHRINK_ALONE)
         order_say(order, "  %s", reason_sentence(decision->reason));
 }
@@ -144,13 +190,15 @@ static bool defragment(struct order *order, const struct order_decision *decisio
     const struct endpoint_view *endpoint = cluster_view_who_answers_as(&order->usher.view, order->facts.cluster, decision->target);
     int64_t began_ms = world->now_ms(world->self);
     struct etcd_answer answer = {0};
+    struct run *run = order->own;
 
     if (endpoint == NULL)
         return false;
-    if (!order->is_again)
+    if (!member_id_equals(order->shrink.open, decision->target))
         tell_step(order, decision, endpoint);
     if (!order->settings->is_dry_run) {
         world->defragment(world->self, endpoint->address, deadline_for(order, endpoint), &answer);
+        shrink_lock_release(&run->lock, order);
         if (!order_took(order, &answer)) {
             order->shrink.open = decision->target;
             order->shrink.tries += answer.outcome == CALL_NOT_SENT ? 0 : 1;
@@ -158,8 +206,18 @@ static bool defragment(struct order *order, const struct order_decision *decisio
         }
         tell_result(order, endpoint->address, world->now_ms(world->self) - began_ms);
     }
+    (void)json_array_append_new(run->defragmented, result_line_id(decision->target.value));
     note_done(order, decision->target);
     return true;
+}
+
+static bool lock(struct order *order)
+{
+    struct run *run = order->own;
+    struct etcd_answer answer = {0};
+
+    shrink_lock_acquire(&run->lock, order, &answer);
+    return order_took(order, &answer);
 }
 
 static bool take(struct order *order, const struct order_decision *decision)
@@ -173,9 +231,45 @@ static bool take(struct order *order, const struct order_decision *decision)
         return recount(order);
     case ORDER_DEFRAGMENT:
         return defragment(order, decision);
+    case ORDER_LOCK:
+        return lock(order);
     default:
         return false;
     }
 }
 
-const struct order_kind order_shrink = {.decide = decide, .take = take};
+static void explain_no_space(const struct order *order, struct usher_error *err)
+{
+    const struct run *run = order->own;
+    struct member_id id = order->decision.target;
+    const struct endpoint_view *endpoint = cluster_view_who_answers_as(&order->usher.view, order->facts.cluster, id);
+    char whom[ORDER_TEXT_BYTES];
+
+    if (endpoint == NULL)
+        return;
+    usher_error_set(err, "%s: %s" TEXT_SEEN "%.1f MB are free, and %.1f MB are needed" TEXT_NEXT "%s", order_describe(order, id, whom),
+                    reason_sentence(REASON_SHRINK_NO_SPACE), (double)run->free_bytes[index_of(order, id)] / 1e6,
+                    (double)shrink_needs_bytes(endpoint) / 1e6, reason_remedy(REASON_SHRINK_NO_SPACE));
+    err->exit = USHER_EXIT_REFUSED;
+}
+
+static enum usher_exit run_steps(struct order *order, struct usher_error *err)
+{
+    static const struct order_kind steps = {.observe = observe, .decide = decide, .take = take};
+    struct run run = {.defragmented = json_array(), .unchecked = json_array()};
+    struct result_line line = result_line_begin(order, false);
+    enum usher_exit result;
+
+    order->own = &run;
+    result = order_run(order, &steps, err);
+    shrink_lock_release(&run.lock, order);
+    if (order->decision.reason == REASON_SHRINK_NO_SPACE)
+        explain_no_space(order, err);
+    order->own = NULL;
+    result_line_print(&line, result, order->decision.reason, err,
+                      json_pack("{so sb so so}", "member", result_line_id(order->decision.target.value), "dry_run",
+                                order->settings->is_dry_run, "defragmented", run.defragmented, "free_space_unchecked", run.unchecked));
+    return result;
+}
+
+const struct order_kind order_shrink = {.run = run_steps};

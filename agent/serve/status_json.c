@@ -409,6 +409,7 @@ json_t *status_json_new(const struct snapshot *snapshot, const char *version, in
     put(&document, root, "cluster_id", id_or_null(snapshot->cluster.value));
     put(&document, root, "client_url", text_or_null(snapshot->client_url));
     put(&document, root, "volume", json_string(volume_word(snapshot->volume)));
+    put(&document, root, "volume_free_bytes", snapshot->has_free_bytes ? count_of(snapshot->free_bytes) : json_null());
     put(&document, root, "stands_first",
         snapshot->stands_first == TRI_UNKNOWN ? json_null() : json_boolean(snapshot->stands_first == TRI_YES));
     put(&document, root, "record_reader", text_or_null(snapshot->reader));

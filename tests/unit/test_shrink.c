@@ -18,15 +18,21 @@ enum { MB = 1000 * 1000, FAT = 900, NEWEST = 5000, REVISION = 700 };
 static struct fake_world *fake;
 static struct order *order;
 static struct {
-    char log[1024], said[8192]; /* D2 = member 2 was defragmented; what a person reads */
-    size_t fails;               /* so many defragmentations end without an answer ... */
-    bool works_on;              /* ... and go on by themselves */
-    int silent_looks;           /* for so many looks the member keeps silent then */
-    size_t silent;              /* who, by index */
-    int64_t allowed_ms;         /* for the last one */
-    enum etcd_refusal refusal;  /* of the next compactions */
-    bool is_stale;              /* what member 2 tells of its file */
+    char log[1024], said[8192];   /* D2 = member 2 was defragmented; what a person reads */
+    size_t fails;                 /* so many defragmentations end without an answer ... */
+    bool works_on;                /* ... and go on by themselves */
+    int silent_looks;             /* for so many looks the member keeps silent then */
+    size_t silent;                /* who, by index */
+    int64_t allowed_ms;           /* for the last one */
+    enum etcd_refusal refusal;    /* of the next compactions */
+    bool is_stale;                /* what member 2 tells of its file */
+    bool has_no_space, has_lease; /* etcd's state, for the lock */
+    bool is_raced;                /* another run adds its role just before this one */
+    char role[64], other_role[64];
+    int64_t free_bytes[3]; /* 0 = no agent answers */
 } was;
+
+#define OTHER_ROLE "etcd-usher-defrag-lock-0123456789abcdef"
 
 /* Three voters, the first of them leads; each file is half empty. */
 static int set_up(void **state)
@@ -85,6 +91,7 @@ static struct order_decision decide(const struct shrink_facts *some, const struc
     seen.leader = leader != NULL ? leader->member : (struct member_id){0};
     facts.seen = &seen;
     facts.progress = progress;
+    facts.holds_lock = true;
     return shrink_decide(&facts);
 }
 
@@ -248,6 +255,8 @@ static void defragment(void *self, const char *address, struct deadline deadline
 
     (void)self;
     note("D", endpoint->member.value);
+    assert_true(fake->view.list.count == 1 || was.has_lease != (was.role[0] != '\0'));
+    assert_string_equal(was.other_role, "");
     was.allowed_ms = deadline_left_ms(deadline);
     *out = (struct etcd_answer){.outcome = fails ? CALL_UNKNOWN : CALL_OK, .message = "no answer in time"};
     if (!fails || was.works_on)
@@ -279,6 +288,52 @@ static void move_leader(void *self, const char *address, struct member_id to, st
     *out = (struct etcd_answer){.outcome = CALL_OK};
 }
 
+static const char *change_lock(const char *path, const char *body)
+{
+    if (strcmp(path, "/v3/lease/grant") == 0) {
+        if (was.has_no_space || was.has_lease)
+            return was.has_no_space ? "etcdserver: mvcc: database space exceeded" : "etcdserver: lease already exists";
+        was.has_lease = true;
+    } else if (strcmp(path, "/v3/kv/lease/revoke") == 0) {
+        was.has_lease = false;
+    } else if (strcmp(path, "/v3/auth/role/add") == 0) {
+        assert_int_equal(sscanf(body, "{\"name\":\"%63[^\"]", was.role), 1);
+        snprintf(was.other_role, sizeof was.other_role, "%s", was.is_raced ? OTHER_ROLE : "");
+        was.is_raced = false;
+    } else if (strcmp(path, "/v3/auth/role/delete") == 0 && strstr(body, OTHER_ROLE) != NULL) {
+        note("X", 0);
+        was.other_role[0] = '\0';
+    } else if (strcmp(path, "/v3/auth/role/delete") == 0) {
+        was.role[0] = '\0';
+    }
+    return NULL;
+}
+
+static void ask(void *self, const char *address, const char *path, const char *body, struct deadline deadline, struct plain_answer *out)
+{
+    const char *error = change_lock(path, body);
+
+    (void)self;
+    (void)address;
+    (void)deadline;
+    bounded_text_init(&out->text, 1024);
+    out->status = error == NULL ? 200 : 400;
+    if (error != NULL)
+        assert_true(bounded_text_printf(&out->text, "{\"message\":\"%s\"}", error));
+    else
+        assert_true(bounded_text_printf(&out->text, "{\"header\":{},\"grantedTTL\":\"%d\",\"roles\":[\"root\",\"%s\",\"%s\"]}",
+                                        was.has_lease ? 30 : 0, was.role, was.other_role));
+}
+
+static void free_space(void *self, const struct member_list *list, struct deadline deadline, int64_t out_bytes[MEMBERS_MAX])
+{
+    (void)self;
+    (void)deadline;
+    for (size_t i = 0; i < list->count; i++)
+        if (was.free_bytes[i] > 0)
+            out_bytes[i] = was.free_bytes[i];
+}
+
 static bool let_pass(void *self, struct deadline deadline)
 {
     (void)self;
@@ -302,6 +357,8 @@ static enum usher_exit run(struct usher_error *err)
     fake->world.recount = recount;
     fake->world.defragment = defragment;
     fake->world.move_leader = move_leader;
+    fake->world.ask = ask;
+    fake->world.free_space = free_space;
     fake->world.wait = let_pass;
     memset(order, 0, sizeof *order);
     order_init(order, &fake->settings, &fake->world, NULL);
@@ -316,6 +373,7 @@ static void expect(enum usher_exit exit, const char *log, const char *words)
 
     if (result != exit || strcmp(was.log, log) != 0 || (strstr(was.said, words) == NULL && strstr(err.text, words) == NULL))
         fail_msg("%d, \"%s\" instead of \"%s\"; it said:\n%s%s", (int)result, was.log, log, was.said, err.text);
+    assert_string_equal(was.role, "");
     memset(&was, 0, sizeof was);
 }
 
@@ -381,6 +439,7 @@ static void a_plan_changes_nothing(void **state)
     (void)state;
     fake->settings.is_dry_run = true;
     fake->settings.drops_history = true;
+    was.free_bytes[0] = was.free_bytes[1] = was.free_bytes[2] = (int64_t)2 * FAT * MB;
     expect(USHER_EXIT_DONE, "", "would shrink etcd-0 (1, http://0): 900.0 MB\nthen the database's files are no larger");
 }
 
@@ -407,6 +466,37 @@ static void a_large_file_gets_its_time(void **state)
     assert_in_range(was.allowed_ms, 1, 5000);
 }
 
+static void free_space_is_checked_before_the_first_step(void **state)
+{
+    (void)state;
+    was.free_bytes[0] = (int64_t)567 * MB; /* the leader, which comes last */
+    expect(USHER_EXIT_REFUSED, "R0", "567.0 MB are free, and 567.1 MB are needed");
+    was.free_bytes[0] = (int64_t)568 * MB;
+    was.free_bytes[1] = 1;
+    put(1, LEAN);
+    expect(USHER_EXIT_DONE, "R0 D3 M2 D1", "450.0 MB in use\n  warning: its free space was not checked (no agent");
+}
+
+static void the_lease_of_another_run_is_respected(void **state)
+{
+    (void)state;
+    was.has_lease = true;
+    expect(USHER_EXIT_TIMEOUT, "", "another `etcd-usher shrink` holds the lock");
+    was.has_lease = was.has_no_space = true;
+    expect(USHER_EXIT_TIMEOUT, "", "another `etcd-usher shrink` holds the lock");
+}
+
+static void an_abandoned_role_is_deleted_after_the_ttl(void **state)
+{
+    (void)state;
+    fake->settings.timeout_ms = 29 * 1000;
+    snprintf(was.other_role, sizeof was.other_role, OTHER_ROLE);
+    expect(USHER_EXIT_TIMEOUT, "", "holds the lock");
+    fake->settings.timeout_ms = 0;
+    was.has_no_space = was.is_raced = true;
+    expect(USHER_EXIT_DONE, "X0 D2 D3 M2 D1", "holds the lock");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -424,6 +514,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_plan_changes_nothing, set_up, tear_down),
         cmocka_unit_test_setup_teardown(who_is_alone_is_told_before, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_large_file_gets_its_time, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(free_space_is_checked_before_the_first_step, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_lease_of_another_run_is_respected, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_abandoned_role_is_deleted_after_the_ttl, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 
 /* A member stands still for as long as it copies what is in use: that has to be worth it. */
 enum { MOSTLY_IN_USE_PERCENT = 90, LITTLE_BYTES = 1000 * 1000 };
+enum { WAL_SEGMENT_BYTES = 64 * 1024 * 1024 };
 
 static struct order_decision decided(enum order_action action, enum reason reason, struct member_id target)
 {
@@ -96,6 +97,45 @@ static bool is_lean(const struct cluster_view *view, const struct endpoint_view 
            (size - in_use < LITTLE_BYTES || in_use >= size / 100 * MOSTLY_IN_USE_PERCENT);
 }
 
+/* etcd fills the pages of the copy to nine tenths. Without the size in use, the file's size is the upper bound. */
+int64_t shrink_needs_bytes(const struct endpoint_view *endpoint)
+{
+    int64_t copied = endpoint->db_in_use_bytes > 0 ? endpoint->db_in_use_bytes : endpoint->db_size_bytes;
+
+    return copied > 0 && copied < INT64_MAX / 2 ? copied + copied / 9 + WAL_SEGMENT_BYTES : 0;
+}
+
+enum tri shrink_has_space(const struct shrink_facts *facts, size_t index)
+{
+    const struct leave_facts *seen = facts->seen;
+    const struct endpoint_view *endpoint = cluster_view_who_answers_as(seen->view, seen->cluster, seen->view->list.members[index].id);
+
+    if (endpoint == NULL || shrink_needs_bytes(endpoint) == 0 || facts->free_bytes == NULL || facts->free_bytes[index] < 0)
+        return TRI_UNKNOWN;
+    if (facts->free_bytes[index] >= shrink_needs_bytes(endpoint))
+        return TRI_YES;
+    return endpoint->db_in_use_bytes > 0 || facts->free_bytes[index] < WAL_SEGMENT_BYTES ? TRI_NO : TRI_UNKNOWN;
+}
+
+/* All remaining members are checked before each step, so that a run that cannot finish pauses none of them. */
+static struct order_decision check_space(const struct shrink_facts *facts)
+{
+    const struct cluster_view *view = facts->seen->view;
+
+    for (size_t i = 0; i < view->list.count; i++) {
+        const struct member *member = &view->list.members[i];
+        const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, facts->seen->cluster, member->id);
+
+        if (endpoint == NULL || member->is_learner || is_done(facts->progress, member->id) || shrink_has_space(facts, i) != TRI_NO)
+            continue;
+        if (!facts->progress->is_counted && !has_alarm(view, false))
+            return decided(ORDER_RECOUNT, REASON_SHRINK_RECOUNT, (struct member_id){0});
+        if (!is_lean(view, endpoint))
+            return decided(ORDER_REFUSE, REASON_SHRINK_NO_SPACE, member->id);
+    }
+    return (struct order_decision){0};
+}
+
 /* All others are back, or were never touched: whoever is fit has a small file already, and does not hand the office on again. */
 static struct order_decision hand_over(const struct leave_facts *seen)
 {
@@ -124,6 +164,8 @@ static struct order_decision judge(const struct shrink_facts *facts, const struc
         return decided(ORDER_REFUSE, REASON_SHRINK_FAILED, member->id);
     switch (quorum_judge(seen->view, &seen->health, QUORUM_REMOVE, member->id)) {
     case QUORUM_ALLOWED:
+        if (!facts->holds_lock) /* also for the transfer: another run may be about to pause the new leader */
+            return decided(ORDER_LOCK, REASON_SHRINK_LOCK, (struct member_id){0});
         return member_id_equals(seen->leader, member->id) ? hand_over(seen) : decided(ORDER_DEFRAGMENT, REASON_SHRINK_NEXT, member->id);
     case QUORUM_LAST_VOTER:
         return decided(ORDER_DEFRAGMENT, REASON_SHRINK_ALONE, member->id);
@@ -155,5 +197,6 @@ struct order_decision shrink_decide(const struct shrink_facts *facts)
     next = choose_next(facts);
     if (next == NULL)
         return decided(ORDER_DONE, has_alarm(view, false) ? REASON_SHRINK_DONE_ALARM : REASON_SHRINK_DONE, (struct member_id){0});
-    return judge(facts, next);
+    decision = check_space(facts);
+    return decision.action != ORDER_UNKNOWN ? decision : judge(facts, next);
 }

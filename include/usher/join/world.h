@@ -163,13 +163,16 @@ struct world {
     void (*recount)(void *self, const char *address, struct deadline, struct etcd_answer *out);
     /* The member writes its file anew, without the room that is free in it, and answers nobody meanwhile. */
     void (*defragment)(void *self, const char *address, struct deadline, struct etcd_answer *out);
+    /* Asks the agents beside these members for the free bytes on their data volumes, by index. Entries stay as they are where no agent reports
+     * them. NULL = no agent is asked. */
+    void (*free_space)(void *self, const struct member_list *list, struct deadline deadline, int64_t out_bytes[MEMBERS_MAX]);
     /* Does any of them show keys of the old v2 API? NO: one answers, and has none. UNKNOWN: it is off, as by default, whatever it left behind. NULL = nobody
      * is asked. */
     enum tri (*has_v2_keys)(void *self, const char *const *addresses, size_t count, struct deadline deadline);
     /* The version that the cluster has agreed on, "3.5": the lowest that one of them tells; "" = none does. It does not rise while a member of an older one is
      * in the list, silent or not. NULL = nobody is asked. */
     void (*cluster_version)(void *self, const char *const *addresses, size_t count, struct deadline deadline, char out[VERSION_BYTES]);
-    /* For `etcd-usher import-v2` alone: one call to one member, in etcd's own JSON. `body` NULL = a GET, of the v2 API; it may bring all that etcd holds. Whatever it writes
+    /* For `import-v2` and the lock of `shrink`: one call to one member, in etcd's own JSON. `body` NULL = a GET, of the v2 API; it may bring all that etcd holds. Whatever it writes
      * has to bear being sent twice. */
     void (*ask)(void *self, const char *address, const char *path, const char *body, struct deadline deadline, struct plain_answer *out);
     /* Is etcd's authentication enabled? Sends no credentials. NULL = it is never checked. */

@@ -24,8 +24,10 @@ struct order {
     int64_t waits_since_ms;
     bool was_told_network;
     struct shrink_progress shrink;
-    bool hurries;       /* the next look waits for nobody who kept silent in the last one */
-    size_t known_count; /* where the members of the last list can be asked */
+    struct order_decision decision; /* the last one of order_run() */
+    void *own;                      /* the running command's own state */
+    bool hurries;                   /* the next look waits for nobody who kept silent in the last one */
+    size_t known_count;             /* where the members of the last list can be asked */
     char known[ENDPOINTS_MAX][URL_BYTES];
     /* A line for people, without a newline: what is done, or waited for. */
     void (*say)(void *self, const char *line);
@@ -39,6 +41,7 @@ struct order_kind {
     bool wants_members; /* its words name members: they are looked for in the first list */
     /* Once, by the first list, before anything is changed. It may add to `whom`; false: the order ends as err says. NULL = nothing to check. */
     bool (*check)(struct order *order, struct usher_error *err);
+    void (*observe)(struct order *order); /* reads further facts after each poll of the members; NULL = none */
     struct order_decision (*decide)(const struct order *order);
     /* Its own steps: all but ORDER_MOVE_LEADER. Tells the step, and takes it; with --dry-run the last look shall say that it was taken. True = taken. NULL =
      * it has none. */

@@ -110,8 +110,10 @@ struct snapshot {
     uint16_t listen_port;       /* of this sidecar's HTTP; 0 = none */
     char client_url[URL_BYTES]; /* of our etcd, as --client-url has it; "" = not told */
     enum wal_state volume;      /* what it holds; a founder elsewhere asks */
-    enum tri stands_first;      /* nobody stands before us in --endpoints; unknown: not looked yet, or nobody has to know */
-    char reader[READER_BYTES];  /* how we signed beside the set record by which we may found; "" = we did not */
+    bool has_free_bytes;
+    uint64_t free_bytes;       /* on the data volume; `shrink` asks */
+    enum tri stands_first;     /* nobody stands before us in --endpoints; unknown: not looked yet, or nobody has to know */
+    char reader[READER_BYTES]; /* how we signed beside the set record by which we may found; "" = we did not */
 
     /* -- what the verdicts are made from (its now_ms is filled at the request) -- */
     struct health_facts health;

@@ -28,6 +28,10 @@
     X(943, SHRINK_FAILED, "shrink-failed", "Orders", "that member did not write its file anew, twice: nobody else is touched",             \
       "read etcd's log there (its volume needs room for a second copy of what is in use), then give the order again")                      \
     X(944, SHRINK_AFTER_ALL, "shrink-after-all", "Orders", "that member answers again, and its file has become small", "nothing")          \
-    X(945, SHRINK_RECOUNT, "shrink-recount", "Orders", "etcd counts anew how much of its files is in use", "nothing")
+    X(945, SHRINK_RECOUNT, "shrink-recount", "Orders", "etcd counts anew how much of its files is in use", "nothing")                      \
+    X(946, SHRINK_LOCK, "shrink-lock", "Room", "take the lock that lets only one `shrink` pause a member at a time",                       \
+      "wait until the other `etcd-usher shrink` has finished")                                                                             \
+    X(947, SHRINK_NO_SPACE, "shrink-no-space", "Room", "its volume has too little free space to defragment the database",                  \
+      "expand that volume or free some space on it; or compact first (`etcd-usher shrink --keep=0`), so that less has to be copied")
 
 #endif

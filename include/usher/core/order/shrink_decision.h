@@ -20,10 +20,17 @@ struct shrink_facts {
     bool drops_history;             /* all revisions but the last `keep` */
     uint64_t keep;
     const struct shrink_progress *progress;
+    const int64_t *free_bytes; /* on each member's volume, by index in the list; -1, or NULL for all, = unknown */
+    bool holds_lock;           /* taken before `seen` was polled */
 };
 
 /* LEAVE_ALONE, COMPACT, RECOUNT and DEFRAGMENT are to be noted in the progress; the next look then leads to the next step. A WAIT names whom it is for. */
 struct order_decision shrink_decide(const struct shrink_facts *facts);
+
+/* The free space that a defragmentation needs: a copy of the data in use, and etcd's next WAL segment. 0 = unknown. */
+int64_t shrink_needs_bytes(const struct endpoint_view *endpoint);
+/* Does the volume of the member at `index` have it? */
+enum tri shrink_has_space(const struct shrink_facts *facts, size_t index);
 
 /* The oldest revision that stays; 0 = nothing is older. */
 uint64_t shrink_compacts_to(const struct shrink_facts *facts);

@@ -1,0 +1,166 @@
+#include "shrink_lock.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+
+#define LEASE_ID "8463222909679461991" /* "usherdfg" in ASCII */
+#define ROLE_PREFIX "etcd-usher-defrag-lock-"
+
+/* FRESH_MS leaves time to log in again: adding the role invalidates JWT tokens, and logins are seconds apart. */
+enum { TTL_S = 30, TTL_MS = TTL_S * 1000, FRESH_MS = 20 * 1000, CALL_MS = 5000, BACK_OFF_MS = 300, BODY_BYTES = 128 };
+
+static int64_t now_ms(const struct order *order) { return order->world->now_ms(order->world->self); }
+
+static void note_leader(struct shrink_lock *lock, const struct order *order)
+{
+    const char *address = usher_address_of(&order->usher, order->facts.leader);
+
+    if (address != NULL)
+        snprintf(lock->address, sizeof lock->address, "%s", address);
+}
+
+/* Returns the response, which the caller releases, or NULL with the error's text in out->message. */
+static json_t *call(const struct shrink_lock *lock, const struct order *order, const char *path, const char *body, struct etcd_answer *out)
+{
+    struct plain_answer answer = {0};
+    json_t *response;
+    const char *error;
+
+    order->world->ask(order->world->self, lock->address, path, body, deadline_in_ms(CALL_MS), &answer);
+    response = json_loads(bounded_text_c(&answer.text), 0, NULL);
+    if (answer.status != 200 || !json_is_object(json_object_get(response, "header"))) {
+        error = json_string_value(json_object_get(response, json_object_get(response, "message") != NULL ? "message" : "error"));
+        snprintf(out->message, sizeof out->message, "%s: %.120s", path, error != NULL ? error : bounded_text_c(&answer.text));
+        json_decref(response);
+        response = NULL;
+    }
+    bounded_text_done(&answer.text);
+    return response;
+}
+
+static bool change(const struct shrink_lock *lock, const struct order *order, const char *path, const char *body, struct etcd_answer *out)
+{
+    json_t *response = call(lock, order, path, body, out);
+    bool is_done = response != NULL;
+
+    json_decref(response);
+    return is_done;
+}
+
+static bool is_taken(struct etcd_answer *out)
+{
+    snprintf(out->message, sizeof out->message, "another `etcd-usher shrink` holds the lock; an abandoned lock expires in %d s", TTL_S);
+    return false;
+}
+
+static void delete_role(const struct shrink_lock *lock, const struct order *order, const char *role)
+{
+    struct etcd_answer ignored;
+    char body[BODY_BYTES];
+
+    snprintf(body, sizeof body, "{\"role\":\"%s\"}", role);
+    (void)change(lock, order, "/v3/auth/role/delete", body, &ignored);
+}
+
+/* A role does not expire, and clocks differ, so the run that has waited for it for the whole TTL deletes it. */
+static void expire_role(struct shrink_lock *lock, const struct order *order, const char *role)
+{
+    if (strcmp(role, lock->other_role) != 0) {
+        snprintf(lock->other_role, sizeof lock->other_role, "%s", role);
+        lock->other_since_ms = now_ms(order);
+    } else if (now_ms(order) - lock->other_since_ms >= TTL_MS) {
+        delete_role(lock, order, role);
+    }
+}
+
+static bool is_lock_role(const char *role)
+{
+    size_t length = strlen(ROLE_PREFIX);
+
+    return role != NULL && strlen(role) == length + 16 && strncmp(role, ROLE_PREFIX, length) == 0 &&
+           strspn(role + length, "0123456789abcdef") == 16;
+}
+
+static bool has_no_other_role(struct shrink_lock *lock, const struct order *order, struct etcd_answer *out)
+{
+    json_t *response = call(lock, order, "/v3/auth/role/list", "{}", out);
+    const json_t *roles = json_object_get(response, "roles");
+    bool is_free = response != NULL;
+
+    for (size_t i = 0; i < json_array_size(roles) && is_free; i++) {
+        const char *role = json_string_value(json_array_get(roles, i));
+        if (is_lock_role(role) && strcmp(role, lock->role) != 0) {
+            expire_role(lock, order, role);
+            is_free = is_taken(out);
+        }
+    }
+    json_decref(response);
+    return is_free;
+}
+
+/* etcd reports a missing lease as TTL -1, and up to 3.2 as an error. */
+static bool has_no_lease(const struct shrink_lock *lock, const struct order *order, struct etcd_answer *out)
+{
+    json_t *response = call(lock, order, "/v3/kv/lease/timetolive", "{\"ID\":\"" LEASE_ID "\"}", out);
+    const char *granted = json_string_value(json_object_get(response, "grantedTTL"));
+    bool is_free =
+        response == NULL ? strstr(out->message, "lease not found") != NULL : granted == NULL || strcmp(granted, "0") == 0 || is_taken(out);
+
+    json_decref(response);
+    return is_free;
+}
+
+static bool acquire_role(struct shrink_lock *lock, const struct order *order, struct etcd_answer *out)
+{
+    const struct world *world = order->world;
+    char body[BODY_BYTES];
+
+    if (!has_no_other_role(lock, order, out) || !has_no_lease(lock, order, out))
+        return false;
+    snprintf(lock->role, sizeof lock->role, ROLE_PREFIX "%016" PRIx64, world->random(world->self));
+    snprintf(body, sizeof body, "{\"name\":\"%s\"}", lock->role);
+    if (change(lock, order, "/v3/auth/role/add", body, out) && has_no_other_role(lock, order, out) && has_no_lease(lock, order, out))
+        return true;
+    shrink_lock_release(lock, order);
+    (void)world->wait(world->self, deadline_in_ms((int64_t)(world->random(world->self) % BACK_OFF_MS))); /* both runs may have yielded */
+    return false;
+}
+
+void shrink_lock_acquire(struct shrink_lock *lock, const struct order *order, struct etcd_answer *out)
+{
+    char body[BODY_BYTES];
+
+    shrink_lock_release(lock, order);
+    lock->since_ms = now_ms(order);
+    snprintf(body, sizeof body, "{\"ID\":\"" LEASE_ID "\",\"TTL\":\"%d\"}", TTL_S);
+    lock->has_lease = change(lock, order, "/v3/lease/grant", body, out);
+    if (lock->has_lease)
+        lock->is_held = has_no_other_role(lock, order, out);
+    else if (strstr(out->message, "database space exceeded") != NULL)
+        lock->is_held = acquire_role(lock, order, out);
+    else if (strstr(out->message, "lease already exists") != NULL)
+        lock->is_held = is_taken(out);
+    out->outcome = lock->is_held ? CALL_OK : CALL_REFUSED;
+    if (!lock->is_held)
+        shrink_lock_release(lock, order);
+}
+
+bool shrink_lock_is_fresh(const struct shrink_lock *lock, const struct order *order)
+{
+    return lock->is_held && now_ms(order) - lock->since_ms < FRESH_MS;
+}
+
+void shrink_lock_release(struct shrink_lock *lock, const struct order *order)
+{
+    struct etcd_answer ignored;
+
+    note_leader(lock, order);
+    if (lock->has_lease && now_ms(order) - lock->since_ms < TTL_MS - CALL_MS) /* later, the lease may be another run's */
+        (void)change(lock, order, "/v3/kv/lease/revoke", "{\"ID\":\"" LEASE_ID "\"}", &ignored);
+    if (lock->role[0] != '\0')
+        delete_role(lock, order, lock->role);
+    lock->is_held = lock->has_lease = false;
+    lock->role[0] = '\0';
+}
