@@ -285,3 +285,14 @@ void etcd_client_forget_login(struct etcd_client *client)
     OPENSSL_cleanse(client->held, client->held_count * sizeof client->held[0]);
     client->held_count = 0;
 }
+
+void etcd_client_set_cluster(struct etcd_client *client, struct cluster_id cluster)
+{
+    if (cluster_id_is_known(client->login.cluster) && !cluster_id_equals(client->login.cluster, cluster)) {
+        etcd_client_forget_login(client);
+        client->login.is_wanted = true;
+        client->login.again_at_ms = 0;
+        client->voter_count = 0;
+    }
+    client->login.cluster = cluster;
+}

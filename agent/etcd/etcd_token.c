@@ -40,17 +40,6 @@ void etcd_client_token_given(struct etcd_client *client, const char *address, co
     memcpy(find_or_add(client, address)->token, token, TOKEN_BYTES);
 }
 
-void etcd_client_set_cluster(struct etcd_client *client, struct cluster_id cluster)
-{
-    if (cluster_id_is_known(client->login.cluster) && !cluster_id_equals(client->login.cluster, cluster)) {
-        etcd_client_forget_login(client);
-        client->login.is_wanted = true;
-        client->login.again_at_ms = 0;
-        client->voter_count = 0;
-    }
-    client->login.cluster = cluster;
-}
-
 void etcd_client_token_taken(struct etcd_client *client, const char *address)
 {
     if (client->login.token[0] != '\0' && etcd_client_token(client, address) == client->login.token)

@@ -34,8 +34,6 @@ static bool delete_halves(const struct halves *halves, struct usher_error *err)
     return (halves->wal[0] == '\0' || data_dir_remove_tree(halves->wal, err)) && data_dir_remove_tree(halves->data, err);
 }
 
-bool archive_is_replaced(const char *name) { return strstr(name, "-" ARCHIVE_WHY_REPLACED "-") != NULL; }
-
 static void parse_name(const char *name, struct archive *out)
 {
     struct tm parts = {0};
@@ -71,7 +69,7 @@ static bool add_disk_usage(char *path, uint64_t *bytes, struct usher_error *err)
 
 static bool read_archive(const char *data_dir, const char *wal_dir, const char *name, struct archive *out, struct usher_error *err)
 {
-    struct halves halves;
+    struct halves halves = {0};
 
     parse_name(name, out);
     find_halves(data_dir, wal_dir, name, &halves);
@@ -123,7 +121,7 @@ struct archive_usage archive_list_usage(const struct archive_list *list)
 
 bool archive_delete(const char *data_dir, const char *wal_dir, const struct archive *archive, struct usher_error *err)
 {
-    struct halves halves;
+    struct halves halves = {0};
 
     find_halves(data_dir, wal_dir, archive->name, &halves);
     return delete_halves(&halves, err);
@@ -157,7 +155,7 @@ bool data_dir_thin_archives(const char *data_dir, const char *wal_dir, unsigned 
     if (count < 0)
         return usher_error_errno(err, errno, "cannot look into %s", data_dir);
     for (int i = 0; i < count && is_done; i++) {
-        struct halves halves;
+        struct halves halves = {0};
         if (archive_is_replaced(entries[i]->d_name))
             continue;
         find_halves(data_dir, wal_dir, entries[i]->d_name, &halves);

@@ -311,18 +311,18 @@ static void put_last_data(struct document *document, json_t *root, const struct 
 static void put_other_clusters(struct document *document, json_t *root, const struct snapshot *snapshot)
 {
     const struct other_cluster *other = &snapshot->other_cluster;
-    json_t *object = cluster_id_is_known(other->id) ? json_object() : json_null();
+    json_t *found = cluster_id_is_known(other->id) ? json_object() : json_null();
     json_t *former = snapshot->former_clusters.is_known ? json_array() : json_null();
 
     if (cluster_id_is_known(other->id)) {
-        put(document, object, "cluster_id", id_or_null(other->id.value));
-        put(document, object, "address", text_or_null(other->address));
-        put(document, object, "has_quorum", json_boolean(other->has_quorum));
+        put(document, found, "cluster_id", id_or_null(other->id.value));
+        put(document, found, "address", text_or_null(other->address));
+        put(document, found, "has_quorum", json_boolean(other->has_quorum));
     }
     for (size_t i = 0; i < snapshot->former_clusters.count; i++)
         append(document, former, id_or_null(snapshot->former_clusters.ids[i].value));
     put(document, root, "split_brain", json_boolean(other->has_quorum));
-    put(document, root, "other_cluster", object);
+    put(document, root, "other_cluster", found);
     put(document, root, "former_cluster_ids", former);
 }
 
@@ -341,15 +341,15 @@ static void put_alarms(struct document *document, json_t *root, const struct ala
 
 static void put_archives(struct document *document, json_t *root, const struct archive_usage *usage)
 {
-    json_t *object = usage->is_known ? json_object() : json_null();
+    json_t *archives = usage->is_known ? json_object() : json_null();
 
     if (usage->is_known) {
-        put(document, object, "count", count_of(usage->count));
-        put(document, object, "bytes", count_of(usage->bytes));
-        put(document, object, "replaced_count", count_of(usage->replaced_count));
-        put(document, object, "replaced_bytes", count_of(usage->replaced_bytes));
+        put(document, archives, "count", count_of(usage->count));
+        put(document, archives, "bytes", count_of(usage->bytes));
+        put(document, archives, "replaced_count", count_of(usage->replaced_count));
+        put(document, archives, "replaced_bytes", count_of(usage->replaced_bytes));
     }
-    put(document, root, "archives", object);
+    put(document, root, "archives", archives);
 }
 
 static void put_restore(struct document *document, json_t *root, const struct snapshot *snapshot)
