@@ -121,6 +121,7 @@ def restart_sidecar(pod):
     pod.wait_ready()
 
 
+@pytest.mark.slow
 @pytest.mark.one_version
 def test_a_split_brain_is_reported_on_both_sides(bed, secret):  # noqa: F811
     large = bed.grow(bed.set(2, "large", user="root", password_file=secret))
