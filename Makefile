@@ -48,9 +48,9 @@ OPTIMIZE := -O0
 FLAVOUR_FLAGS := --coverage
 endif
 
-PACKAGES := libcurl jansson libmicrohttpd libssl libcrypto libprotobuf-c
+PACKAGES := libcurl jansson libmicrohttpd libssl libcrypto libprotobuf-c zlib
 PACKAGE_CFLAGS := $(shell pkg-config --cflags $(PACKAGES) 2>/dev/null)
-PACKAGE_LIBS := $(or $(shell pkg-config --libs $(PACKAGES) 2>/dev/null),-lcurl -ljansson -lmicrohttpd -lssl -lcrypto -lprotobuf-c)
+PACKAGE_LIBS := $(or $(shell pkg-config --libs $(PACKAGES) 2>/dev/null),-lcurl -ljansson -lmicrohttpd -lssl -lcrypto -lprotobuf-c -lz)
 # As the image has it: all within the program. glibc has files and DNS for names within itself.
 ifeq ($(FLAVOUR),static)
 STATIC := $(BUILD)/libraries

@@ -39,7 +39,7 @@ def fresh_bed(version="3.4"):
 
 def build_bare():
     target = BUILD / "bench-bare"
-    packages = ["libcurl", "jansson", "libmicrohttpd", "libssl", "libcrypto", "libprotobuf-c"]
+    packages = ["libcurl", "jansson", "libmicrohttpd", "libssl", "libcrypto", "libprotobuf-c", "zlib"]
     flags = subprocess.run(["pkg-config", "--cflags", "--libs", *packages], capture_output=True, text=True, check=True).stdout.split()
     subprocess.run([os.environ.get("CC", "gcc"), "-O2", ROOT / "tests/bench/bare.c", "-o", target, "-Wl,-z,now", *flags], check=True)
     return target
