@@ -1,41 +1,46 @@
-/* `etcd-usher receive [FILE] <SNAPSHOT`: a snapshot reaches a pod's volume, where a restore finds it. `kubectl exec` can lose the end of a large file and end with 0 all the same:
- * FILE is there only when its checksum is right. */
-#include <errno.h>
+/* `etcd-usher receive [FILE] <SNAPSHOT`: saves a snapshot on a pod's volume, where a restore finds it. `kubectl exec` can lose the end of a
+ * large file and still exit with 0, so FILE appears only after the snapshot was verified. */
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "usher/command/commands.h"
 #include "usher/command/common.h"
 #include "usher/core/join/trial_words.h"
-#include "usher/host/restore_room.h"
-#include "usher/host/settings.h"
-#include "usher/host/text_parts.h"
-#include "usher/host/trailing_sum.h"
-#include "usher/host/whole_file.h"
+#include "usher/store/result_json.h"
 
-enum { PIECE_BYTES = 64 * 1024 };
+enum { SILENCE_MS = 10 * 60 * 1000 }; /* the sender may be a slow pipeline, or wait for a passphrase */
 
-static bool take_all(struct whole_file *file, struct trailing_sum *sum, struct usher_error *err)
+static const char usage[] =
+    "usage: etcd-usher receive [FILE] [FLAGS] <SNAPSHOT\n\n"
+    "FILE: where to save the snapshot from standard input, once it is verified (default: " RESTORE_SENT " in USHER_DATA_DIR)\n\n"
+    "  --output FORMAT  table | json (default: table)";
+
+struct arguments {
+    const char *path; /* NULL = the default */
+    bool wants_json;
+};
+
+static bool read_arguments(int argc, char *argv[], struct arguments *out)
 {
-    static char piece[PIECE_BYTES];
-    ssize_t bytes = 1;
-
-    while (bytes > 0) {
-        bytes = read(STDIN_FILENO, piece, sizeof piece);
-        if (bytes < 0 && errno == EINTR)
-            bytes = 1;
-        else if (bytes < 0)
-            return usher_error_errno(err, errno, "cannot read standard input");
-        else if (!whole_file_has_room(file, (size_t)bytes, err) || !trailing_sum_add(sum, piece, (size_t)bytes, err) ||
-                 !whole_file_add(file, piece, (size_t)bytes, err))
-            return false; /* an etcd may run on this volume */
+    for (int i = 1; i < argc; i++) {
+        const char *format = NULL;
+        if (strncmp(argv[i], "--output=", strlen("--output=")) == 0)
+            format = argv[i] + strlen("--output=");
+        else if (strcmp(argv[i], "--output") == 0 && i + 1 < argc)
+            format = argv[++i];
+        else if (out->path == NULL && strncmp(argv[i], "--", 2) != 0)
+            out->path = argv[i];
+        else
+            return false;
+        if (format != NULL && strcmp(format, "json") != 0 && strcmp(format, "table") != 0)
+            return false;
+        if (format != NULL)
+            out->wants_json = strcmp(format, "json") == 0;
     }
-    return trailing_sum_is_right(sum) ||
-           usher_error_set(err,
-                           "what came is no whole snapshot" TEXT_SEEN
-                           "its last 32 bytes are not the checksum of the %llu before them" TEXT_NEXT "send it once more",
-                           (unsigned long long)(sum->bytes < TRAILING_SUM_BYTES ? 0 : sum->bytes - TRAILING_SUM_BYTES));
+    return true;
 }
 
 static const char *find_data_dir(void)
@@ -47,26 +52,35 @@ static const char *find_data_dir(void)
     return data_dir == NULL || data_dir[0] == '\0' ? "/var/lib/etcd" : data_dir;
 }
 
+/* Installed kubectl plugins match the line "file:/...". */
+static enum usher_exit receive(const struct arguments *arguments)
+{
+    const struct store_limits limits = {.deadline = deadline_never(), .silence_ms = SILENCE_MS};
+    struct usher_error err = {.exit = USHER_EXIT_FAILED};
+    char usual[PATH_BYTES + 32], place[PATH_MAX + 8];
+    const char *path = arguments->path != NULL ? arguments->path : usual, *data_dir = find_data_dir();
+    struct store_result result;
+    bool is_done;
+
+    snprintf(usual, sizeof usual, "%.1000s/" RESTORE_SENT, data_dir);
+    snprintf(place, sizeof place, "file:%s", path);
+    is_done = store_receive(STDIN_FILENO, "standard input", &limits, path, arguments->path == NULL ? data_dir : NULL, &result, &err);
+    if (arguments->wants_json && !is_done)
+        store_print_failure(stdout, place, result.reason, err.text);
+    else if (arguments->wants_json)
+        is_done = store_print_result(stdout, place, &result, NULL, &err);
+    else if (is_done)
+        puts(place);
+    return command_end("receive", is_done ? USHER_EXIT_DONE : err.exit, &err);
+}
+
 enum usher_exit command_receive(int argc, char *argv[])
 {
-    struct whole_file file = {.fd = -1, .directory = -1};
-    struct trailing_sum sum = {0};
-    struct usher_error err = {.exit = USHER_EXIT_FAILED};
-    char usual[PATH_BYTES + 32];
-    const char *path = argc > 1 ? argv[1] : usual, *data_dir = find_data_dir();
-    bool is_kept;
+    struct arguments arguments = {0};
 
-    if (command_wants_help(argc, argv) || argc > 2 || isatty(STDIN_FILENO) == 1) {
-        puts("usage: etcd-usher receive [FILE] <SNAPSHOT\n\nFILE: where a snapshot from standard input goes, whole or not at all "
-             "(default: " RESTORE_SENT " in USHER_DATA_DIR)");
+    if (command_wants_help(argc, argv) || !read_arguments(argc, argv, &arguments) || isatty(STDIN_FILENO) == 1) {
+        puts(usage);
         return command_wants_help(argc, argv) ? USHER_EXIT_DONE : USHER_EXIT_USAGE;
     }
-    snprintf(usual, sizeof usual, "%.1000s/" RESTORE_SENT, data_dir);
-    is_kept = whole_file_begin(&file, path, &err) && trailing_sum_init(&sum, &err) && take_all(&file, &sum, &err) &&
-              (argc > 1 || restore_has_room(data_dir, sum.bytes, &err)) && whole_file_keep(&file, &err);
-    whole_file_drop(&file);
-    trailing_sum_done(&sum);
-    if (is_kept)
-        printf("file:%s\n", path);
-    return command_end("receive", is_kept ? USHER_EXIT_DONE : err.exit == USHER_EXIT_DONE ? USHER_EXIT_FAILED : err.exit, &err);
+    return receive(&arguments);
 }

@@ -99,6 +99,10 @@ void settings_check(enum settings_command command, const struct settings *settin
         return;
     check_tls("", &settings->tls, problems);
     check_tls("remote-", &settings->remote_tls, problems);
+    if (settings->only_checks && settings->only_lists)
+        settings_problem(problems, "--check and --list cannot be combined");
+    if (settings->s3.encryption == S3_ENCRYPTION_AES256 && settings->s3.kms_key_id[0] != '\0')
+        settings_problem(problems, "--s3-sse-kms-key-id cannot be combined with --s3-sse=AES256: use aws:kms");
     if (command == SETTINGS_FOR_RETIRE)
         check_retire(settings, problems);
     if (command == SETTINGS_FOR_RESTORE)

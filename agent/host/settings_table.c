@@ -122,6 +122,11 @@ LOOSE_SETTING(set_s3_endpoint, s3.endpoint)
 LOOSE_SETTING(set_s3_region, s3.region)
 LOOSE_SETTING(set_s3_cacert, s3.cacert)
 LOOSE_SETTING(set_s3_credentials, s3.credentials_file)
+LOOSE_SETTING(set_s3_kms_key_id, s3.kms_key_id)
+WORD_SETTING(set_s3_addressing, s3.addressing, enum s3_addressing, {"auto", S3_ADDRESSING_UNKNOWN}, {"path", S3_ADDRESSING_PATH},
+             {"virtual", S3_ADDRESSING_VIRTUAL})
+WORD_SETTING(set_s3_sse, s3.encryption, enum s3_encryption, {"AES256", S3_ENCRYPTION_AES256}, {"aws:kms", S3_ENCRYPTION_KMS})
+WORD_SETTING(set_list, only_lists, bool, {"true", 1}, {"false", 0})
 
 static bool set_directory(char *out, const char *text, struct usher_error *err)
 {
@@ -479,13 +484,8 @@ const struct setting settings_table[] = {
      NULL,
      FOR_SNAPSHOT | FOR_RESTORE,
      "use the database in --data-dir as the source, after the quorum was lost"},
-    {"check",
-     {NULL},
-     set_check,
-     "false",
-     NULL,
-     FOR_SNAPSHOT,
-     "take none: read FILE, or the newest snapshot in PLACE, to its end, and say whether it is whole"},
+    {"check", {NULL}, set_check, "false", NULL, FOR_SNAPSHOT, "verify FILE, or the newest snapshot in PLACE, instead of taking one"},
+    {"list", {NULL}, set_list, "false", NULL, FOR_SNAPSHOT, "list the snapshots in PLACE instead of taking one"},
     {"yes", {NULL}, set_yes, "false", NULL, FOR_RESTORE, "do not ask for confirmation"},
     {"allow-older", {NULL}, set_allow_older, "false", NULL, FOR_RESTORE, "during an outage, accept a source that is not the newest"},
     {"again", {NULL}, set_again, "false", NULL, FOR_RESTORE, "restore even if this cluster was restored from the same source"},
@@ -560,7 +560,22 @@ const struct setting settings_table[] = {
      NULL,
      "FILE",
      FOR_STORE,
-     "file with the keys, as the AWS tools have it (or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY); -: standard input, without a profile"},
+     "AWS credentials file, directory of a mounted Secret, or - for standard input (or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)"},
+    {"s3-addressing",
+     {NULL},
+     set_s3_addressing,
+     "auto",
+     "STYLE",
+     FOR_STORE,
+     "auto | path | virtual: whether the bucket is named in the path or in the host name"},
+    {"s3-sse",
+     {NULL},
+     set_s3_sse,
+     NULL,
+     "TYPE",
+     FOR_STORE,
+     "AES256 | aws:kms: server-side encryption of new snapshots (default: the bucket's)"},
+    {"s3-sse-kms-key-id", {NULL}, set_s3_kms_key_id, NULL, "KEY", FOR_STORE, "ID, alias or ARN of the KMS key; implies --s3-sse=aws:kms"},
     {"etcd-flags", {NULL}, set_etcd_flags, NULL, "FLAGS", FOR_PREFLIGHT, "all flags of this pod's etcd, as one word, to compare them"},
     {"listen-for",
      {NULL},

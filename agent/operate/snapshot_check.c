@@ -1,16 +1,13 @@
-/* `etcd-usher snapshot PLACE --check`: can the newest snapshot there be read from here, with these keys, and is it whole? Known before a cluster is given up for it. */
+/* `etcd-usher snapshot LOCATION --check`: verifies that a snapshot can be read from here with these credentials, and that it is intact. */
 #include "snapshot_check.h"
 
 #include <errno.h>
-#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-#include "usher/host/foreign_text.h"
 #include "usher/host/restore_room.h"
-#include "usher/store/store.h"
+#include "usher/store/result_json.h"
 
 /* A file's name as a place, wherever it is typed. */
 static bool find_place(const char *word, char out[STORE_TEXT_BYTES], struct usher_error *err)
@@ -37,43 +34,61 @@ const char *snapshot_size_text(uint64_t bytes, char out[32])
     return out;
 }
 
-static void tell(const struct order *order, const char *place, uint64_t bytes, const unsigned char sum[STORE_SUM_BYTES])
+bool snapshot_open_location(const struct order *order, struct store **out_store, struct store_limits *out_limits, enum reason *out_failure,
+                            struct usher_error *err)
 {
-    char text[2 * STORE_SUM_BYTES + 1], size[32], *line = NULL;
-    struct usher_error problem;
-    json_t *told;
+    const struct settings *settings = order->settings;
+    char place[STORE_TEXT_BYTES];
 
-    for (size_t i = 0; i < STORE_SUM_BYTES; i++)
-        snprintf(text + 2 * i, 3, "%02x", sum[i]);
-    if (order->settings->output != STATUS_OUTPUT_JSON) {
-        order_say(order, "%s is whole: %s, SHA-256 %s", place, snapshot_size_text(bytes, size), text);
-        if (!restore_has_room(order->settings->data_dir, bytes, &problem))
-            order_say(order, "warning: %s", problem.text);
-        return;
-    }
-    told = json_pack("{so sI ss}", "place", foreign_text(place), "bytes", (json_int_t)bytes, "sha256", text);
-    line = json_dumps(told, JSON_COMPACT);
-    if (line != NULL)
-        order->say(order->say_self, line);
-    free(line);
-    json_decref(told);
+    *out_limits = (struct store_limits){.deadline = settings->timeout_ms > 0 ? deadline_in_ms(settings->timeout_ms) : deadline_never(),
+                                        .is_over = order->world->is_stopping,
+                                        .self = order->world->self};
+    if (find_place(settings->words[0], place, err) && store_open(place, settings, environ, out_store, err))
+        return true;
+    *out_failure = !store_place_is_meant(settings->words[0]) && access(settings->words[0], F_OK) != 0 && errno == ENOENT
+                       ? REASON_STORE_NOT_FOUND
+                       : REASON_STORE_UNREADABLE;
+    return false;
+}
+
+/* Installed kubectl plugins match " is whole: N kB, " and the warning about free space. */
+static void tell(const struct order *order, const char *place, const struct store_result *result, const char *space_warning)
+{
+    char sum[STORE_SUM_TEXT_BYTES], size[32];
+
+    order_say(order, "%s is whole: %s, SHA-256 %s", place, snapshot_size_text(result->bytes, size), store_sum_text(result->sum, sum));
+    if (result->is_bare)
+        order_say(order,
+                  "warning: this is a bare database: it has no checksum of its own, and lacks writes that were only in the member's WAL");
+    if (result->reason == REASON_STORE_UNVERIFIED)
+        order_say(order, "warning: %s", reason_sentence(result->reason));
+    if (space_warning != NULL)
+        order_say(order, "warning: %s", space_warning);
 }
 
 enum usher_exit snapshot_check(const struct order *order, struct usher_error *err)
 {
     const struct settings *settings = order->settings;
-    const struct store_limits limits = {.deadline = settings->timeout_ms > 0 ? deadline_in_ms(settings->timeout_ms) : deadline_never(),
-                                        .is_over = order->world->is_stopping,
-                                        .self = order->world->self};
-    unsigned char sum[STORE_SUM_BYTES];
-    char place[STORE_TEXT_BYTES];
+    const char *place = settings->words[0], *space_warning = NULL;
+    struct store_result result = {0};
+    struct usher_error space;
+    struct store_limits limits;
     struct store *store = NULL;
-    uint64_t bytes = 0;
-    bool is_whole = find_place(settings->words[0], place, err) && store_open(place, settings, environ, &store, err) &&
-                    store_check(store, &limits, &bytes, sum, err);
+    bool is_intact = snapshot_open_location(order, &store, &limits, &result.reason, err);
 
-    if (is_whole)
-        tell(order, store_fetched(store), bytes, sum);
+    if (is_intact) {
+        is_intact = store_check(store, &limits, &result.bytes, result.sum, err);
+        result = *store_result(store);
+        place = store_fetched(store);
+    }
+    if (is_intact && !restore_has_room(settings->data_dir, result.bytes, &space))
+        space_warning = space.text;
+    if (settings->output == STATUS_OUTPUT_JSON && !is_intact)
+        store_print_failure(stdout, place, result.reason, err->text);
+    else if (settings->output == STATUS_OUTPUT_JSON)
+        is_intact = store_print_result(stdout, place, &result, space_warning, err);
+    else if (is_intact)
+        tell(order, place, &result, space_warning);
     store_close(store);
-    return is_whole ? USHER_EXIT_DONE : err->exit;
+    return is_intact ? USHER_EXIT_DONE : err->exit;
 }

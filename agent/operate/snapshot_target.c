@@ -163,12 +163,12 @@ bool snapshot_target_restart(struct snapshot_target *target)
     return whole_file_begin(&target->file, target->path, &ignored);
 }
 
-/* Two of one second and revision get one name, and one of them has to be taken again: in the next second. */
+/* A snapshot is taken again if its upload has to restart, or if another one of the same second and revision has its name. */
 bool snapshot_target_rename(struct snapshot_target *target)
 {
     const struct timespec pause = {.tv_nsec = 10 * 1000 * 1000};
 
-    if (target->kind != TO_STORE || !store_name_is_taken(target->store) || ++target->name_count == NAMES_MAX ||
+    if (target->kind != TO_STORE || !store_write_may_restart(target->store) || ++target->name_count == NAMES_MAX ||
         !snapshot_target_restart(target))
         return false;
     while (snapshot_time_now() == target->name.time)

@@ -1,53 +1,75 @@
-/* Snapshots in a bucket. */
+/* Snapshots in a bucket. Every function retries transient failures (s3_retry.h). */
 #ifndef USHER_STORE_S3_H
 #define USHER_STORE_S3_H
 
-#include "s3_call.h"
+#include "s3_retry.h"
 #include "store_parts.h"
 
-/* What one request takes at most, and how large the parts of a larger snapshot are. */
-#define S3_SINGLE_BYTES ((uint64_t)5 * 1024 * 1024 * 1024)
-#define S3_PART_BYTES ((uint64_t)1024 * 1024 * 1024)
-/* A bucket with Object Lock wants the MD5 of each request before its body: parts of this size are collected first. And so is a small snapshot as a whole: newer versions of
- * libcurl send such a body at once, and a refusal that has a way around it would come too late. */
-enum { S3_SUMMED_BYTES = 8 * 1024 * 1024, S3_SMALL_BYTES = 1024 * 1024 };
+/* The largest single PUT: 5 GiB at AWS, 5 MiB less at Cloudflare R2. */
+#define S3_SINGLE_BYTES ((uint64_t)(5 * 1024 - 5) * 1024 * 1024)
+enum { S3_PART_BYTES = 8 * 1024 * 1024, S3_SMALL_BYTES = 1024 * 1024 };
+
+/* What failed attempts have shown. It outlives a write, so that the restarted one does better. */
+struct s3_write_mode {
+    bool is_buffered;     /* send from memory, with Content-MD5, and in parts if necessary */
+    bool omits_condition; /* the server rejects If-None-Match */
+    bool may_have_landed; /* an attempt sent the whole object and got no verdict */
+    struct s3_retry restarts;
+};
+
+struct s3_write {
+    const struct store_limits *limits;
+    const struct store_place *target;
+    bool is_new_name;
+    uint64_t bytes, given_bytes;
+    struct s3_call stream; /* the streamed PUT */
+    bool is_streaming;
+    unsigned char *buffer; /* one part; NULL while streaming */
+    size_t buffered_bytes;
+    char upload[3 * 1024]; /* percent-encoded ID of the multipart upload; "" = none */
+    unsigned part_count;
+    struct bounded_text parts; /* the body of CompleteMultipartUpload */
+    bool is_encrypted;         /* a response confirmed server-side encryption */
+    /* The checksum is held back until the caller has verified the snapshot: without it the server stores nothing. */
+    unsigned char last[TRAILING_SUM_BYTES];
+    size_t last_bytes;
+    /* After a failure: */
+    bool is_taken;           /* another object has this name */
+    bool has_new_mode;       /* a restart would go differently */
+    enum s3_failure failure; /* of a request that cannot be replayed */
+};
 
 struct s3 {
     struct s3_access access;
-    uint64_t single_bytes, part_bytes;
-    /* Of the write: */
-    const struct store_limits *limits;
-    const struct store_place *target;
-    bool is_new_name, leaves_out_condition;
-    bool is_taken; /* the write failed because another one has its name */
-    uint64_t bytes, given_bytes;
-    struct s3_call call; /* that takes it now, or the next part of it */
-    bool is_open;
-    uint64_t left_of_call;
-    char upload[2048];         /* encoded ID of an upload in parts; "" = there is none */
-    unsigned part;             /* its last one */
-    struct bounded_text parts; /* and all of them, as XML */
-    unsigned char *summed;     /* room for what is collected; NULL = nothing is */
-    size_t summed_bytes;
-    /* The checksum is held back: without it the server keeps nothing. */
-    unsigned char last[TRAILING_SUM_BYTES];
-    size_t last_bytes;
+    uint64_t single_bytes; /* S3_SINGLE_BYTES; tests lower these three */
+    size_t part_bytes;     /* S3_PART_BYTES */
+    int64_t backoff_ms;    /* S3_BACKOFF_MS */
+    long status;           /* HTTP status of the last request of s3_ask() or s3_read(); 0 = no response */
+    struct s3_write_mode mode;
+    struct s3_write write;
 };
 
+/* --- requests that can be replayed (s3_read.c) ------------------------------------------------------------------------------------------- */
+/* Runs the request until it succeeds or fails for good. `place` is its subject in messages. Either way *out_call holds the last attempt;
+ * end it with s3_call_end(). */
+USHER_MUST_CHECK bool s3_ask(struct s3 *s3, const struct s3_request *request, const struct store_place *place,
+                             const struct store_limits *limits, struct s3_call *out_call, struct usher_error *err);
+
 /* --- writing (s3_write.c) ---------------------------------------------------------------------------------------------------------------- */
-/* `is_new_name`: of the second, the revision and the cluster, so that nothing can be replaced. */
+/* `is_new_name`: the name is made of the time, revision and cluster, so it cannot belong to an older snapshot. */
 USHER_MUST_CHECK bool s3_write_begin(struct s3 *s3, const struct store_place *target, bool is_new_name, uint64_t bytes,
                                      const struct store_limits *limits, struct usher_error *err);
 USHER_MUST_CHECK bool s3_write_add(struct s3 *s3, const void *data, size_t bytes, struct usher_error *err);
 USHER_MUST_CHECK bool s3_write_keep(struct s3 *s3, struct usher_error *err);
+bool s3_write_may_restart(struct s3 *s3); /* see store_write_may_restart() */
 void s3_write_drop(struct s3 *s3);
 
 /* --- reading (s3_list.c, s3_read.c) ------------------------------------------------------------------------------------------------------ */
-USHER_MUST_CHECK bool s3_walk(const struct s3 *s3, const struct store_place *folder, const struct store_limits *limits,
+USHER_MUST_CHECK bool s3_walk(struct s3 *s3, const struct store_place *folder, const struct store_limits *limits,
                               const struct folder_visitor *visitor, struct usher_error *err);
-USHER_MUST_CHECK bool s3_stat(const struct s3 *s3, const struct store_place *object, const struct store_limits *limits,
-                              struct folder_item *out, struct usher_error *err);
-USHER_MUST_CHECK bool s3_read(const struct s3 *s3, const struct store_place *from, const struct store_limits *limits, struct arrival *to,
+USHER_MUST_CHECK bool s3_stat(struct s3 *s3, const struct store_place *object, const struct store_limits *limits, struct folder_item *out,
+                              struct usher_error *err);
+USHER_MUST_CHECK bool s3_read(struct s3 *s3, const struct store_place *from, const struct store_limits *limits, struct arrival *to,
                               struct usher_error *err);
 
 #endif

@@ -5,19 +5,32 @@
 #include "usher/host/settings.h"
 #include "usher/store/place.h"
 
-enum { S3_URL_BYTES = PATH_BYTES + STORE_BUCKET_BYTES, S3_KEY_BYTES = 512, S3_TOKEN_BYTES = 8 * 1024, S3_REGION_BYTES = 64 };
+enum { S3_URL_BYTES = PATH_BYTES + STORE_BUCKET_BYTES + 16, S3_KEY_BYTES = 512, S3_TOKEN_BYTES = 8 * 1024, S3_REGION_BYTES = 64 };
 
 struct s3_access {
     char base[S3_URL_BYTES]; /* of the bucket, without a slash behind it; "/KEY" follows */
-    char host[S3_URL_BYTES]; /* for people: HOST or HOST:PORT */
+    char host[S3_URL_BYTES]; /* HOST or HOST:PORT, as in the Host header */
+    size_t origin_bytes;     /* length of the scheme, host and port in `base` */
+    bool host_may_be_bucket; /* the endpoint starts with "BUCKET.", and nothing says whether that is a coincidence */
+    const char *encryption;  /* value of x-amz-server-side-encryption; NULL = none */
+    char kms_key_id[PATH_BYTES];
     char region[S3_REGION_BYTES], cacert[PATH_BYTES];
     char key[S3_KEY_BYTES], secret[S3_KEY_BYTES], token[S3_TOKEN_BYTES]; /* "" = no session token */
 };
 
-/* From the settings, and as the AWS tools have it: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, else the profile AWS_PROFILE of the file with credentials.
- * False: err names what is missing or mistyped, no secret among it. */
+/* Reads the address from the settings, and the credentials as s3_credentials_read() does.
+ * False: err names what is missing or mistyped, and contains no secret. */
 USHER_MUST_CHECK bool s3_access_read(const char *bucket, const struct s3_settings *settings, char *const environment[],
                                      struct s3_access *out, struct usher_error *err);
+/* Fills in key, secret and token from the first of:
+ *   1. standard input, if credentials_file is "-";
+ *   2. a mounted Secret, if credentials_file is a directory with the files AWS_ACCESS_KEY_ID and so on;
+ *   3. the variables AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN;
+ *   4. the profile AWS_PROFILE in credentials_file, or else in ~/.aws/credentials. */
+USHER_MUST_CHECK bool s3_credentials_read(const struct s3_settings *settings, char *const environment[], struct s3_access *out,
+                                          struct usher_error *err);
+/* Sets err to a usage error, and returns false. */
+bool s3_refuse(struct usher_error *err, const char *what, const char *next);
 void s3_access_forget(struct s3_access *access);
 
 #endif

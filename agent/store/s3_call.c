@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "s3_sign.h"
 #include "store_parts.h"
 #include "usher/host/text_parts.h"
 
@@ -77,28 +78,38 @@ static size_t give(char *room, size_t size, size_t count, void *self)
     return bytes;
 }
 
+/* Returns how much of the piece an earlier attempt has delivered already. */
+static size_t skip_repeated(struct s3_call *call, size_t bytes)
+{
+    uint64_t left_bytes = call->request.from_bytes - call->skipped_bytes;
+    size_t now = left_bytes < bytes ? (size_t)left_bytes : bytes;
+
+    call->skipped_bytes += now;
+    return now;
+}
+
 static size_t take(char *piece, size_t size, size_t count, void *self)
 {
     struct s3_call *call = self;
-    size_t bytes = size * count;
+    size_t bytes = size * count, skipped;
     curl_off_t length = 0;
     long status = 0;
 
     call->moved_at_ms = monotonic_ms();
     (void)curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &status);
-    if (call->request.take != NULL && call->request.from_bytes > 0 && status == 200) {
-        call->has_told = true;
-        usher_error_set(call->err, "%s begins anew where it should go on", call->access->host);
+    if (call->request.skips_body && status == 200)
         return 0;
-    }
-    if (call->request.take == NULL || status != (call->request.from_bytes > 0 ? 206 : 200)) {
+    if (call->request.take == NULL || (status != 200 && status != 206)) {
         (void)bounded_text_add(&call->reply, piece, bytes); /* of a long page its beginning is enough */
         return bytes;
     }
-    if (call->taken_bytes == 0)
-        (void)curl_easy_getinfo(call->easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
-    call->taken_bytes += bytes;
-    call->has_told = !call->request.take(call->request.self, piece, bytes, length > 0 ? (uint64_t)length : 0, call->err);
+    skipped = status == 200 ? skip_repeated(call, bytes) : 0;
+    if (skipped == bytes)
+        return bytes;
+    (void)curl_easy_getinfo(call->easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
+    call->has_told =
+        !call->request.take(call->request.self, piece + skipped, bytes - skipped, length > 0 ? (uint64_t)length : 0, call->err);
+    call->taken_bytes += bytes - skipped;
     return call->has_told ? 0 : bytes;
 }
 
@@ -116,40 +127,54 @@ static bool add_header(struct s3_call *call, const char *name, const char *value
     return longer != NULL;
 }
 
-/* All of them are signed. */
-static bool set_headers(struct s3_call *call)
+static const char *unless_empty(const char *text) { return text[0] != '\0' ? text : NULL; }
+
+/* `path` is that of the URL. All headers that are set here are signed. */
+static bool set_headers(struct s3_call *call, const char *path)
 {
-    return add_header(call, "x-amz-content-sha256", "UNSIGNED-PAYLOAD") &&
-           (call->access->token[0] == '\0' || add_header(call, "x-amz-security-token", call->access->token)) &&
-           (call->request.sum == NULL || add_header(call, "Content-MD5", call->request.sum)) &&
-           (!call->request.replaces_nothing || add_header(call, "If-None-Match", "*")) &&
-           (call->request.body == NULL || add_header(call, "Content-Type", "application/xml")) &&
+    const struct s3_request *request = &call->request;
+    const struct s3_access *access = call->access;
+    char now[32], authorization[S3_AUTHORIZATION_BYTES];
+    uint64_t digits = snapshot_time_now();
+    const struct s3_header headers[] = {
+        {"content-md5", request->sum},
+        {"content-type", request->body != NULL ? "application/xml" : NULL},
+        {"host", access->host},
+        {"if-none-match", request->replaces_nothing ? "*" : NULL},
+        {"x-amz-content-sha256", S3_UNSIGNED_PAYLOAD},
+        {"x-amz-date", now},
+        {"x-amz-security-token", unless_empty(access->token)},
+        {"x-amz-server-side-encryption", request->sets_encryption ? access->encryption : NULL},
+        {"x-amz-server-side-encryption-aws-kms-key-id", request->sets_encryption ? unless_empty(access->kms_key_id) : NULL},
+    };
+    const struct s3_signed_request to_sign = {.method = request->method,
+                                              .path = path,
+                                              .query = request->query != NULL ? request->query : "",
+                                              .time = now,
+                                              .headers = headers,
+                                              .header_count = sizeof headers / sizeof headers[0]};
+
+    snprintf(now, sizeof now, "%08" PRIu64 "T%06" PRIu64 "Z", digits / 1000000, digits % 1000000);
+    for (size_t i = 0; i < to_sign.header_count; i++)
+        if (headers[i].value != NULL && !add_header(call, headers[i].name, headers[i].value))
+            return false;
+    return s3_sign(access, &to_sign, authorization) && add_header(call, "Authorization", authorization) &&
            curl_easy_setopt(call->easy, CURLOPT_HTTPHEADER, call->headers) == CURLE_OK;
 }
 
-static bool set_url(struct s3_call *call)
+static bool set_url_and_headers(struct s3_call *call)
 {
     struct bounded_text url;
     bool is_set;
 
-    bounded_text_init(&url, 16 * 1024);
+    bounded_text_init(&url, 32 * 1024);
     (void)bounded_text_printf(&url, "%s%s", call->access->base, "/");
     s3_encode(call->request.key, "/", &url);
-    if (call->request.query != NULL)
-        (void)bounded_text_printf(&url, "?%s", call->request.query);
-    is_set = !url.overflowed && curl_easy_setopt(call->easy, CURLOPT_URL, bounded_text_c(&url)) == CURLE_OK;
+    is_set = !url.overflowed && set_headers(call, bounded_text_c(&url) + call->access->origin_bytes) &&
+             (call->request.query == NULL || bounded_text_printf(&url, "?%s", call->request.query)) &&
+             curl_easy_setopt(call->easy, CURLOPT_URL, bounded_text_c(&url)) == CURLE_OK;
     bounded_text_done(&url);
     return is_set;
-}
-
-static bool set_signature(struct s3_call *call)
-{
-    char scope[S3_REGION_BYTES + 32];
-
-    snprintf(scope, sizeof scope, "aws:amz:%s:s3", call->access->region);
-    return curl_easy_setopt(call->easy, CURLOPT_AWS_SIGV4, scope) == CURLE_OK &&
-           curl_easy_setopt(call->easy, CURLOPT_USERNAME, call->access->key) == CURLE_OK &&
-           curl_easy_setopt(call->easy, CURLOPT_PASSWORD, call->access->secret) == CURLE_OK;
 }
 
 static bool set_method(struct s3_call *call)
@@ -198,8 +223,8 @@ bool s3_call_begin(struct s3_call *call, const struct s3_access *access, const s
     call->moved_at_ms = monotonic_ms();
     call->multi = curl_multi_init();
     call->easy = curl_easy_init();
-    call->has_told = call->multi == NULL || call->easy == NULL || !set_way(call) || !set_url(call) || !set_signature(call) ||
-                     !set_method(call) || !set_headers(call) || curl_multi_add_handle(call->multi, call->easy) != CURLM_OK;
+    call->has_told = call->multi == NULL || call->easy == NULL || !set_way(call) || !set_url_and_headers(call) || !set_method(call) ||
+                     curl_multi_add_handle(call->multi, call->easy) != CURLM_OK;
     return !call->has_told || usher_error_set(err, "the request to S3 cannot be made: out of memory");
 }
 
@@ -262,7 +287,7 @@ static bool may_go_on(struct s3_call *call)
                         "%s has stopped %s" TEXT_SEEN "nothing for %lld s, after %.1f MB" TEXT_NEXT
                         "try again; look at that server, and at the network",
                         call->access->host, call->piece_bytes > 0 ? "reading" : "answering", (long long)silence_ms / 1000, megabytes);
-        call->has_told = true;
+        call->has_told = call->has_stalled = true;
     }
     return !call->has_told;
 }
@@ -296,7 +321,20 @@ bool s3_call_push(struct s3_call *call, const void *data, size_t bytes, struct u
     while (call->piece_bytes > 0 && !call->is_over)
         if (!turn(call))
             return false;
+    call->is_unconfirmed =
+        call->piece_bytes > 0 && call->status >= 200 && call->status < 300; /* it cannot have stored what it did not read */
     return call->piece_bytes == 0;
+}
+
+/* Any web server can answer 200, and a static one adds the ETag of its page. S3 answers a PUT with an ETag and no body. */
+static bool is_confirmed(const struct s3_call *call)
+{
+    const char *reply = bounded_text_c(&call->reply);
+
+    if (call->request.result != NULL)
+        return strstr(reply, call->request.result) != NULL;
+    return strcmp(call->request.method, "PUT") != 0 ||
+           (s3_call_header(call, "ETag")[0] != '\0' && !call->reply.overflowed && reply[strspn(reply, " \t\r\n")] == '\0');
 }
 
 bool s3_call_finish(struct s3_call *call, struct usher_error *err)
@@ -305,5 +343,35 @@ bool s3_call_finish(struct s3_call *call, struct usher_error *err)
     while (!call->is_over)
         if (!turn(call))
             return false;
-    return call->result == CURLE_OK && call->status >= 200 && call->status < 300 && strstr(bounded_text_c(&call->reply), "<Error>") == NULL;
+    if (call->request.skips_body && call->status == 200 && call->result == CURLE_WRITE_ERROR)
+        return true;
+    if (call->result != CURLE_OK || call->status < 200 || call->status >= 300 || strstr(bounded_text_c(&call->reply), "<Error>") != NULL)
+        return false;
+    call->is_unconfirmed = !is_confirmed(call);
+    return !call->is_unconfirmed;
+}
+
+/* --- what came of it --------------------------------------------------------------------------------------------------------------------- */
+bool s3_call_has_response(const struct s3_call *call)
+{
+    return call->is_over && !call->has_told &&
+           (call->result == CURLE_OK || (call->status >= 400 && (call->result == CURLE_SEND_ERROR || call->result == CURLE_RECV_ERROR)));
+}
+
+bool s3_call_has_code(const struct s3_call *call, const char *code)
+{
+    const char *at = bounded_text_c(&call->reply);
+    char found[64];
+
+    return s3_element(&at, "Code", found, sizeof found) && strcmp(found, code) == 0;
+}
+
+/* A server without a key service says NotImplemented about the encryption headers too. */
+bool s3_call_rejects_condition(const struct s3_call *call)
+{
+    const char *reply = bounded_text_c(&call->reply);
+
+    return call->request.replaces_nothing && s3_call_has_response(call) && strcasestr(reply, "encryption") == NULL &&
+           (call->status == 501 || s3_call_has_code(call, "NotImplemented") ||
+            (call->status == 400 && strcasestr(reply, "If-None-Match") != NULL));
 }

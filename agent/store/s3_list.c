@@ -16,7 +16,7 @@ enum {
 };
 
 struct listing {
-    const struct s3 *s3;
+    struct s3 *s3;
     const struct store_place *folder;
     const struct store_limits *limits;
     const struct folder_visitor *visitor;
@@ -132,17 +132,12 @@ static void write_query(const struct listing *listing, struct bounded_text *quer
 
 static bool read_page(struct listing *listing, const char *page, struct usher_error *err)
 {
-    if (strstr(page, "</ListBucketResult>") == NULL)
-        return usher_error_set(err,
-                               "%s does not list its objects as S3 does" TEXT_SEEN "the response is not a ListBucketResult" TEXT_NEXT
-                               "check that --s3-endpoint is the S3 API, not a console or a web server",
-                               listing->s3->access.host);
     return visit_all(listing, page, false, err) && visit_all(listing, page, true, err) && find_next_page(listing, page, err);
 }
 
 static bool list_page(struct listing *listing, struct usher_error *err)
 {
-    struct s3_request request = {.method = "GET", .key = "", .max_reply_bytes = PAGE_BYTES};
+    struct s3_request request = {.method = "GET", .key = "", .result = "</ListBucketResult>", .max_reply_bytes = PAGE_BYTES};
     struct bounded_text query;
     struct s3_call call;
     bool is_done;
@@ -150,15 +145,14 @@ static bool list_page(struct listing *listing, struct usher_error *err)
     bounded_text_init(&query, QUERY_BYTES);
     write_query(listing, &query);
     request.query = bounded_text_c(&query);
-    is_done = s3_call_begin(&call, &listing->s3->access, listing->limits, &request, err) &&
-              (s3_call_finish(&call, err) || s3_call_explain(&call, listing->folder, err)) &&
-              read_page(listing, bounded_text_c(&call.reply), err);
+    is_done =
+        s3_ask(listing->s3, &request, listing->folder, listing->limits, &call, err) && read_page(listing, bounded_text_c(&call.reply), err);
     s3_call_end(&call);
     bounded_text_done(&query);
     return is_done;
 }
 
-bool s3_walk(const struct s3 *s3, const struct store_place *folder, const struct store_limits *limits, const struct folder_visitor *visitor,
+bool s3_walk(struct s3 *s3, const struct store_place *folder, const struct store_limits *limits, const struct folder_visitor *visitor,
              struct usher_error *err)
 {
     struct listing listing = {.s3 = s3, .folder = folder, .limits = limits, .visitor = visitor};

@@ -19,8 +19,13 @@ static const struct advice by_code[] = {
     {"SignatureDoesNotMatch", "the secret key does not fit the access key", "look at AWS_SECRET_ACCESS_KEY"},
     {"ExpiredToken", "the session token for S3 has expired", "give it new keys"},
     {"InvalidToken", "the session token does not fit the keys for S3", "look at AWS_SESSION_TOKEN: only temporary keys have one"},
-    {"NotImplemented", "%h cannot keep an old snapshot from being overwritten",
-     "name a folder in place of one snapshot: each gets a new name there"},
+    {"PathStyleDomainForbidden", "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
+    {"SecondLevelDomainForbidden", "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
+    {"InvalidPathAccess", "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
+    {"VirtualHostDomainRequired", "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
+    {"AllAccessDisabled", "all access to the bucket %b is disabled", "ask the provider, or the bucket's owner"},
+    {"AccountProblem", "the provider has blocked the account of the bucket %b", "ask the provider"},
+    {"XMinioAdminBucketQuotaExceeded", "the bucket %b is full", "have a lifecycle rule delete old snapshots, or raise its quota"},
     {"NoSuchBucket", "there is no bucket %b at %h", "make it, or correct s3://BUCKET/PREFIX"},
     {"NoSuchKey", "there is no %p", "look at its name"},
     {"PreconditionFailed", "%p is there already, and stays as it is", "give the new snapshot another name"},
@@ -42,6 +47,9 @@ static const struct {
 } by_status[] = {
     {404, {NULL, "there is no %p", "look at its name, and at the server's address"}},
     {412, {NULL, "%p is there already, and stays as it is", "give the new snapshot another name"}},
+    {407, {NULL, "the proxy for %h requires authentication", "add the credentials to the proxy variable, or add the server to NO_PROXY"}},
+    {413, {NULL, "%h, or a proxy in front of it, limits the size of a request", "allow at least 9 MB (in nginx: client_max_body_size)"}},
+    {429, {NULL, "%h is busy", "try again"}},
     {507, {NULL, "%h is full", "make room there; a lifecycle rule deletes old snapshots"}},
     {500, {NULL, "%h has an error of its own", "try again, and look at its log"}},
     {502, {NULL, "%h is out of reach for what stands before it", "try again"}},
@@ -137,12 +145,69 @@ static bool tell_region(const struct answer *answer, const char *seen, struct us
     return tell(answer, "the bucket %b is in another region", seen, next, err);
 }
 
+static bool mentions(const struct answer *answer, const char *text) { return strcasestr(answer->message, text) != NULL; }
+
+/* Causes that show in the message only. Most share the code AccessDenied, and granting s3:PutObject fixes none of them. */
+static const struct advice *advice_by_message(const struct answer *answer, bool reads)
+{
+    static const struct advice kms = {NULL, "the KMS key for %p cannot be used",
+                                      "check that the key exists and is enabled; writing needs kms:GenerateDataKey on it, and reading and "
+                                      "multipart uploads need kms:Decrypt"};
+    static const struct advice encryption = {NULL, "%h rejects the encryption settings for %p",
+                                             "make --s3-sse and --s3-sse-kms-key-id match what the server and the bucket support; "
+                                             "customer-provided keys (SSE-C) are not supported"};
+    static const struct advice denied_write = {NULL, "a policy explicitly denies writing %p",
+                                               "check its conditions: if it requires encryption, set --s3-sse and --s3-sse-kms-key-id to "
+                                               "match; it may also require HTTPS or a certain network"};
+    static const struct advice denied_read = {NULL, "a policy explicitly denies reading %p",
+                                              "check its conditions, such as the principal, HTTPS or the network"};
+    static const struct advice condition = {NULL, "%h cannot keep an old snapshot from being overwritten",
+                                            "name a folder in place of one snapshot: each gets a new name there"};
+
+    if (s3_call_rejects_condition(answer->call))
+        return &condition;
+    if (strncmp(answer->code, "KMS", 3) == 0 || mentions(answer, "perform: kms:") || mentions(answer, "KMS key"))
+        return &kms;
+    if (mentions(answer, "explicit deny"))
+        return reads ? &denied_read : &denied_write;
+    return mentions(answer, "side encryption") || mentions(answer, "side-encryption") || strstr(answer->code, "Encryption") != NULL
+               ? &encryption
+               : NULL;
+}
+
+static bool tell_denied(const struct answer *answer, bool reads, const char *seen, struct usher_error *err)
+{
+    if (answer->code[0] == '\0')
+        return tell(answer, "%h denies access to %p", seen, "the response is not from S3: check proxies, firewalls and --s3-endpoint", err);
+    if (reads)
+        return tell(answer, "the keys may not read %p", seen, "allow them s3:GetObject and s3:ListBucket on the bucket %b", err);
+    return tell(answer, "the keys may not write %p", seen,
+                "allow them s3:PutObject on the bucket %b; if they have it, check whether the bucket policy requires encryption (--s3-sse)",
+                err);
+}
+
+static bool tell_unconfirmed(const struct answer *answer, struct usher_error *err)
+{
+    const struct s3_request *request = &answer->call->request;
+    char seen[256];
+
+    snprintf(seen, sizeof seen, "HTTP status %ld, but %s%s", answer->call->status,
+             request->result != NULL ? "the response lacks " : "not the empty response with an ETag that follows a complete upload",
+             request->result != NULL ? request->result : "");
+    return tell(answer,
+                strcmp(request->method, "GET") == 0 ? "%h does not list its objects as S3 does" : "%h did not confirm that it stored %p",
+                seen, "check --s3-endpoint: is that S3? It must be the API, not a console or a web server", err);
+}
+
 static bool explain_answer(const struct answer *answer, struct usher_error *err)
 {
     bool reads = strcmp(answer->call->request.method, "GET") == 0;
     long status = answer->call->status;
+    const struct advice *advice = advice_by_message(answer, reads);
     char seen[2 * WORD_BYTES];
 
+    if (answer->call->is_unconfirmed)
+        return tell_unconfirmed(answer, err);
     if (answer->code[0] != '\0')
         snprintf(seen, sizeof seen, "%s: %s", answer->code, answer->message);
     else
@@ -151,17 +216,68 @@ static bool explain_answer(const struct answer *answer, struct usher_error *err)
         return tell_clock(answer, seen, err);
     if (is_about_region(answer))
         return tell_region(answer, seen, err);
+    if (advice != NULL)
+        return tell(answer, advice->headline, seen, advice->next, err);
+    if (status == 404 && answer->call->access->host_may_be_bucket)
+        return tell(answer, "there is no %p", seen,
+                    "check its name; if %h is the bucket's own host name, remove \"%b.\" from --s3-endpoint", err);
     for (size_t i = 0; i < sizeof by_code / sizeof by_code[0]; i++)
         if (strcmp(answer->code, by_code[i].code) == 0)
             return tell(answer, by_code[i].headline, seen, by_code[i].next, err);
     if (status == 401 || status == 403)
-        return tell(answer, reads ? "the keys may not read %p" : "the keys may not write %p", seen,
-                    reads ? "allow them s3:GetObject and s3:ListBucket on the bucket %b" : "allow them s3:PutObject on the bucket %b", err);
+        return tell_denied(answer, reads, seen, err);
     for (size_t i = 0; i < sizeof by_status / sizeof by_status[0]; i++)
         if (status == by_status[i].status && (reads || status != 404)) /* who writes asks for nothing that is there */
             return tell(answer, by_status[i].advice.headline, seen, by_status[i].advice.next, err);
     return tell(answer, "%h refuses", seen,
                 answer->code[0] != '\0' ? "look at its documentation" : "look at the server's address: is that S3?", err);
+}
+
+/* The variable that gives libcurl its proxy for this server, or NULL. Its value may contain a password, and is never shown. */
+static const char *proxy_variable(const struct s3_call *call)
+{
+    static const char *const for_https[] = {"https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY", NULL};
+    static const char *const for_http[] = {"http_proxy", "all_proxy", "ALL_PROXY", NULL};
+
+    for (const char *const *name = strncmp(call->access->base, "https", 5) == 0 ? for_https : for_http; *name != NULL; name++) {
+        const char *value = getenv(*name);
+        if (value != NULL && value[0] != '\0')
+            return *name;
+    }
+    return NULL;
+}
+
+/* libcurl before 8.7 does not say whether it used the proxy (NO_PROXY may exempt the server), but its error names the host it dialed. */
+static bool dialed_another_host(const struct s3_call *call)
+{
+    const char *host = call->access->host, *end = strrchr(host, ']'), *port = strchr(end != NULL ? end : host, ':');
+    const char *usual_port = strncmp(call->access->base, "https", 5) == 0 ? "443" : "80";
+    char direct[S3_URL_BYTES + 32];
+
+    end = end != NULL ? end : host + strcspn(host, ":");
+    host += host[0] == '[' ? 1 : 0;
+    snprintf(direct, sizeof direct, "connect to %.*s port %s", (int)(end - host), host, port != NULL ? port + 1 : usual_port);
+    return strstr(call->problem, "connect to ") != NULL && strcasestr(call->problem, direct) == NULL;
+}
+
+/* False if the failure is not the proxy's. */
+static bool blame_proxy(const struct answer *answer, struct usher_error *err)
+{
+    const struct s3_call *call = answer->call;
+    const char *variable = proxy_variable(call), *seen = call->problem;
+    char headline[128];
+    long tunnel = 0;
+
+    (void)curl_easy_getinfo(call->easy, CURLINFO_HTTP_CONNECTCODE, &tunnel);
+    if (call->result == CURLE_COULDNT_RESOLVE_PROXY) /* its details may quote the variable */
+        seen = curl_easy_strerror(call->result);
+    else if (tunnel < 300 && call->result != CURLE_PROXY && !dialed_another_host(call))
+        return false;
+    if (variable == NULL)
+        return false;
+    snprintf(headline, sizeof headline, "cannot reach %%h through the proxy in %s", variable);
+    (void)tell(answer, headline, seen, "check that proxy, or add the S3 server to NO_PROXY", err);
+    return true;
 }
 
 static bool explain_silence(const struct answer *answer, struct usher_error *err)
@@ -170,6 +286,12 @@ static bool explain_silence(const struct answer *answer, struct usher_error *err
     const char *words = call->problem[0] != '\0' ? call->problem : curl_easy_strerror(call->result);
     char seen[CURL_ERROR_SIZE + 64];
 
+    if (blame_proxy(answer, err))
+        return false;
+    if (call->result == CURLE_COULDNT_RESOLVE_HOST &&
+        strncmp(call->access->host, answer->place->bucket, strlen(answer->place->bucket)) == 0)
+        return tell(answer, "the name %h was not found", words,
+                    "check DNS, the region and --s3-endpoint; a server without wildcard DNS needs --s3-addressing=path", err);
     for (size_t i = 0; i < sizeof by_result / sizeof by_result[0]; i++)
         if (call->result == by_result[i].result)
             return tell(answer, by_result[i].advice.headline, words, by_result[i].advice.next, err);
@@ -185,7 +307,7 @@ bool s3_call_explain(const struct s3_call *call, const struct store_place *place
         return false;
     if (!call->is_over)
         return usher_error_set(err, "libcurl fails");
-    if (call->result != CURLE_OK)
+    if (!s3_call_has_response(call))
         return explain_silence(&answer, err);
     read_answer(&answer);
     return explain_answer(&answer, err);

@@ -1,251 +1,337 @@
-/* One request for a snapshot or, where it is too large for that, one for each part of it. */
+/* Uploads a snapshot in one of two modes.
+ *
+ * Streamed: one PUT, straight from etcd. It needs no memory and the fewest permissions, but it cannot be replayed, so after a failure
+ * the caller restarts the whole snapshot.
+ * Buffered: from memory, with Content-MD5, as a multipart upload if it exceeds one part. Each request is retried by itself. This is for
+ * small and very large snapshots, for servers that reject the streamed PUT, and for connections that keep breaking. */
 #include <openssl/evp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "s3.h"
+#include "usher/host/text_parts.h"
 
-enum { REPLY_BYTES = 64 * 1024, PARTS_BYTES = 4 * 1024 * 1024, ABORT_MS = 10 * 1000 };
+enum { PARTS_BYTES = 4 * 1024 * 1024, ABORT_MS = 10 * 1000, STREAMED_ATTEMPTS = 2 };
 
-/* Of a server that does not know the condition: then the new name alone keeps the old ones. What it has taken until then has to be there still. */
-static bool may_do_without_condition(struct s3 *s3, const struct s3_call *call)
+/* --- what a refusal shows ---------------------------------------------------------------------------------------------------------------- */
+static bool mentions(const struct s3_call *call, const char *text) { return strcasestr(bounded_text_c(&call->reply), text) != NULL; }
+
+/* Only a new name can do without the condition: it cannot belong to an older snapshot. */
+static bool drop_condition(struct s3 *s3, const struct s3_call *call)
 {
-    if (!s3->is_new_name || !call->request.replaces_nothing || call->result != CURLE_OK || call->status != 501 ||
-        (call->sent_bytes > 0 && s3->summed == NULL))
-        return false;
-    s3->leaves_out_condition = true;
+    bool is_dropped = s3->write.is_new_name && s3_call_rejects_condition(call);
+
+    s3->mode.omits_condition |= is_dropped;
+    return is_dropped;
+}
+
+/* Object Lock requires Content-MD5, and proxies limit the size of a request. */
+static bool needs_buffering(const struct s3_call *call)
+{
+    return s3_call_has_response(call) &&
+           ((call->status == 400 && (mentions(call, "Content-MD5") || s3_call_has_code(call, "MissingContentMD5"))) ||
+            call->status == 413 || s3_call_has_code(call, "EntityTooLarge"));
+}
+
+static bool exists_already(const struct s3 *s3, struct usher_error *err)
+{
+    char place[STORE_TEXT_BYTES];
+
+    store_place_write(s3->write.target, place);
+    if (s3->mode.may_have_landed)
+        return usher_error_set(err,
+                               "the upload of %s was not confirmed" TEXT_SEEN
+                               "an attempt got no response, and now an object with this name exists" TEXT_NEXT
+                               "verify it with `etcd-usher snapshot %s --check`, or take a snapshot under another name",
+                               place, place);
+    return usher_error_set(err, "%s is there already, and stays as it is" TEXT_NEXT "give the new snapshot another name", place);
+}
+
+/* Records what a restart can do about a call that failed for good. err has its explanation already. */
+static bool note_failure(struct s3 *s3, const struct s3_call *call, struct usher_error *err)
+{
+    bool has_response = s3_call_has_response(call);
+
+    s3->write.is_taken = has_response && (call->status == 412 || s3_call_has_code(call, "ConditionalRequestConflict"));
+    if (has_response && s3_call_has_code(call, "NoSuchUpload")) /* it was aborted, or completed by an attempt that got no response */
+        s3->write.failure = S3_FAILURE_TRANSIENT;
+    return s3->write.is_taken && s3->mode.may_have_landed ? exists_already(s3, err) : false;
+}
+
+static void note_success(struct s3 *s3, const struct s3_call *call)
+{
+    s3->write.is_encrypted |= s3_call_header(call, "x-amz-server-side-encryption")[0] != '\0';
+}
+
+/* --- buffered ---------------------------------------------------------------------------------------------------------------------------- */
+/* End *out_call either way. */
+static bool ask(struct s3 *s3, struct s3_request *request, struct s3_call *out_call, struct usher_error *err)
+{
+    request->key = s3->write.target->path;
+    request->max_reply_bytes = S3_REPLY_BYTES;
+    request->replaces_nothing = request->stores_object && !s3->mode.omits_condition;
+    while (!s3_ask(s3, request, s3->write.target, s3->write.limits, out_call, err)) {
+        if (!drop_condition(s3, out_call))
+            return note_failure(s3, out_call, err);
+        s3_call_end(out_call);
+        request->replaces_nothing = false;
+    }
+    note_success(s3, out_call);
     return true;
 }
 
-static bool explain(struct s3 *s3, const struct s3_call *call, struct usher_error *err)
+/* A server that takes the bucket from the host name puts our path-style "BUCKET/" into the key, where no listing would find it. */
+static bool confirm_key(const struct s3 *s3, const char *reply, struct usher_error *err)
 {
-    s3->is_taken = call->is_over && call->result == CURLE_OK &&
-                   (call->status == 412 || strstr(bounded_text_c(&call->reply), "ConditionalRequestConflict") != NULL);
-    return s3_call_explain(call, s3->target, err);
-}
+    char key[STORE_BUCKET_BYTES + STORE_PATH_BYTES], misplaced[sizeof key];
 
-/* --- in parts ---------------------------------------------------------------------------------------------------------------------------- */
-/* The first and the last request of such an upload. `out_upload` NULL = nothing is wanted of the answer. */
-static bool ask(struct s3 *s3, const struct s3_request *request, const struct store_limits *limits, struct bounded_text *out_upload,
-                struct usher_error *err)
-{
-    struct s3_call call;
-    char id[1024] = "";
-    const char *at;
-    bool is_done = s3_call_begin(&call, &s3->access, limits, request, err) &&
-                   (s3_call_finish(&call, err) || may_do_without_condition(s3, &call) || explain(s3, &call, err));
-
-    at = bounded_text_c(&call.reply);
-    if (is_done && out_upload != NULL) {
-        is_done = s3_element(&at, "UploadId", id, sizeof id) || usher_error_set(err, "%s names no upload", s3->access.host);
-        s3_encode(id, "", out_upload);
-    }
-    s3_call_end(&call);
-    return is_done;
+    snprintf(misplaced, sizeof misplaced, "%s/%s", s3->write.target->bucket, s3->write.target->path);
+    return !s3_element(&reply, "Key", key, sizeof key) || strcmp(key, misplaced) != 0 ||
+           usher_error_set(err,
+                           "the bucket's name stands in the address of the S3 server, too" TEXT_SEEN "%s would store the key %s" TEXT_NEXT
+                           "remove \"%s.\" from --s3-endpoint, and set --s3-addressing=virtual",
+                           s3->access.host, key, s3->write.target->bucket);
 }
 
 static bool begin_parts(struct s3 *s3, struct usher_error *err)
 {
-    const struct s3_request request = {
-        .method = "POST", .key = s3->target->path, .query = "uploads=", .body = "", .max_reply_bytes = REPLY_BYTES};
-    struct bounded_text upload;
-    bool is_done;
-
-    bounded_text_init(&upload, sizeof s3->upload - 1);
-    is_done = ask(s3, &request, s3->limits, &upload, err);
-    if (is_done)
-        snprintf(s3->upload, sizeof s3->upload, "%s", bounded_text_c(&upload));
-    bounded_text_done(&upload);
-    return is_done && bounded_text_add_c(&s3->parts, "<CompleteMultipartUpload>");
-}
-
-static bool note_part(struct s3 *s3, struct usher_error *err)
-{
-    struct curl_header *tag = NULL;
-
-    if (curl_easy_header(s3->call.easy, "ETag", 0, CURLH_HEADER, -1, &tag) != CURLHE_OK || strpbrk(tag->value, "<&") != NULL)
-        return usher_error_set(err, "%s gives the part %u of the snapshot no ETag", s3->access.host, s3->part);
-    return bounded_text_printf(&s3->parts, "<Part><PartNumber>%u</PartNumber><ETag>%s</ETag></Part>", s3->part, tag->value) ||
-           usher_error_set(err, "the snapshot has too many parts");
-}
-
-static bool join_parts(struct s3 *s3, struct usher_error *err)
-{
-    struct s3_request request = {.method = "POST", .key = s3->target->path, .replaces_nothing = true, .max_reply_bytes = REPLY_BYTES};
-    char query[sizeof s3->upload + 16];
-
-    snprintf(query, sizeof query, "uploadId=%s", s3->upload);
-    request.query = query;
-    if (!bounded_text_add_c(&s3->parts, "</CompleteMultipartUpload>"))
-        return usher_error_set(err, "the snapshot has too many parts");
-    request.body = bounded_text_c(&s3->parts);
-    if (!ask(s3, &request, s3->limits, NULL, err))
-        return false;
-    request.replaces_nothing = false;
-    if (s3->leaves_out_condition && !ask(s3, &request, s3->limits, NULL, err))
-        return false;
-    s3->upload[0] = '\0';
-    return true;
-}
-
-/* Without it the parts stay, unseen and paid for, until a lifecycle rule takes them away. */
-static void abort_parts(struct s3 *s3)
-{
-    const struct store_limits limits = {.deadline = deadline_in_ms(ABORT_MS)};
-    char query[sizeof s3->upload + 16];
-    struct s3_request request = {.method = "DELETE", .key = s3->target->path, .query = query, .max_reply_bytes = REPLY_BYTES};
-
-    snprintf(query, sizeof query, "uploadId=%s", s3->upload);
-    (void)ask(s3, &request, &limits, NULL, NULL);
-    s3->upload[0] = '\0';
-}
-
-/* --- one request ------------------------------------------------------------------------------------------------------------------------- */
-static bool open_call(struct s3 *s3, uint64_t bytes, const char *sum, struct usher_error *err)
-{
     struct s3_request request = {
-        .method = "PUT", .key = s3->target->path, .length_bytes = bytes, .sum = sum, .max_reply_bytes = REPLY_BYTES};
-    char query[sizeof s3->upload + 64];
+        .method = "POST", .query = "uploads=", .body = "", .result = "</InitiateMultipartUploadResult>", .sets_encryption = true};
+    struct bounded_text upload;
+    struct s3_call call;
+    char id[sizeof s3->write.upload / 3] = "";
+    bool is_done = ask(s3, &request, &call, err);
+    const char *at = bounded_text_c(&call.reply);
 
-    request.replaces_nothing = s3->upload[0] == '\0' && !s3->leaves_out_condition;
-    if (s3->upload[0] != '\0') {
-        snprintf(query, sizeof query, "partNumber=%u&uploadId=%s", ++s3->part, s3->upload);
-        request.query = query;
-    }
-    s3->left_of_call = bytes;
-    s3->is_open = true;
-    return s3_call_begin(&s3->call, &s3->access, s3->limits, &request, err);
-}
-
-static void drop_call(struct s3 *s3)
-{
-    if (s3->is_open)
-        s3_call_end(&s3->call);
-    s3->is_open = false;
-}
-
-static bool close_call(struct s3 *s3, struct usher_error *err)
-{
-    bool is_done = (s3_call_finish(&s3->call, err) || explain(s3, &s3->call, err)) && (s3->upload[0] == '\0' || note_part(s3, err));
-
-    drop_call(s3);
+    bounded_text_init(&upload, sizeof s3->write.upload - 1);
+    if (is_done && s3_element(&at, "UploadId", id, sizeof id))
+        s3_encode(id, "", &upload);
+    snprintf(s3->write.upload, sizeof s3->write.upload, "%s", bounded_text_c(&upload));
+    is_done = is_done && (s3->write.upload[0] != '\0' || usher_error_set(err, "%s returned no UploadId", s3->access.host)) &&
+              confirm_key(s3, bounded_text_c(&call.reply), err) &&
+              (bounded_text_add_c(&s3->write.parts, "<CompleteMultipartUpload>") || usher_error_set(err, "out of memory"));
+    bounded_text_done(&upload);
+    s3_call_end(&call);
     return is_done;
 }
 
-/* --- what was collected first ------------------------------------------------------------------------------------------------------------ */
-static bool send_summed(struct s3 *s3, struct usher_error *err)
+static bool note_part(struct s3 *s3, const char *etag, struct usher_error *err)
 {
-    unsigned char digest[EVP_MAX_MD_SIZE], text[2 * EVP_MAX_MD_SIZE];
-    unsigned length = 0;
-    size_t bytes = s3->summed_bytes;
-    bool has_sum = EVP_Digest(s3->summed, bytes, digest, &length, EVP_md5(), NULL) == 1 && EVP_EncodeBlock(text, digest, (int)length) > 0;
-
-    s3->summed_bytes = 0;
-    for (;;) {
-        if (!open_call(s3, bytes, has_sum ? (const char *)text : NULL, err))
-            return false;
-        if (s3_call_push(&s3->call, s3->summed, bytes, err) && s3_call_finish(&s3->call, err))
-            return close_call(s3, err);
-        if (!may_do_without_condition(s3, &s3->call))
-            return explain(s3, &s3->call, err);
-        drop_call(s3);
-    }
+    if (strpbrk(etag, "<&") != NULL)
+        return usher_error_set(err, "%s returned an invalid ETag for part %u", s3->access.host, s3->write.part_count);
+    return bounded_text_printf(&s3->write.parts, "<Part><PartNumber>%u</PartNumber><ETag>%s</ETag></Part>", s3->write.part_count, etag) ||
+           usher_error_set(err, "the snapshot has too many parts");
 }
 
-static bool collect(struct s3 *s3, const unsigned char *data, size_t bytes, struct usher_error *err)
+static bool send_buffer(struct s3 *s3, struct usher_error *err)
 {
+    struct s3_write *write = &s3->write;
+    bool is_part = write->upload[0] != '\0', is_done;
+    struct s3_request request = {.method = "PUT",
+                                 .data = write->buffer,
+                                 .length_bytes = write->buffered_bytes,
+                                 .stores_object = !is_part,
+                                 .sets_encryption = !is_part};
+    unsigned char digest[EVP_MAX_MD_SIZE], md5[2 * EVP_MAX_MD_SIZE];
+    char query[sizeof write->upload + 64];
+    unsigned length = 0;
+    struct s3_call call;
+
+    /* In FIPS mode there is no MD5, and most servers do without it. */
+    if (EVP_Digest(write->buffer, write->buffered_bytes, digest, &length, EVP_md5(), NULL) == 1 &&
+        EVP_EncodeBlock(md5, digest, (int)length) > 0)
+        request.sum = (const char *)md5;
+    if (is_part) {
+        snprintf(query, sizeof query, "partNumber=%u&uploadId=%s", ++write->part_count, write->upload);
+        request.query = query;
+    }
+    write->buffered_bytes = 0;
+    is_done = ask(s3, &request, &call, err) && (!is_part || note_part(s3, s3_call_header(&call, "ETag"), err));
+    s3_call_end(&call);
+    return is_done;
+}
+
+/* A full buffer is sent only when more data follows, so that nothing is complete before s3_write_keep(). */
+static bool add_to_buffer(struct s3 *s3, const unsigned char *data, size_t bytes, struct usher_error *err)
+{
+    struct s3_write *write = &s3->write;
+
     while (bytes > 0) {
-        size_t room = S3_SUMMED_BYTES - s3->summed_bytes, now = bytes < room ? bytes : room;
-        memcpy(s3->summed + s3->summed_bytes, data, now);
-        s3->summed_bytes += now;
-        s3->given_bytes += now;
+        size_t now;
+        if (write->buffered_bytes == s3->part_bytes && !send_buffer(s3, err))
+            return false;
+        now = s3->part_bytes - write->buffered_bytes < bytes ? s3->part_bytes - write->buffered_bytes : bytes;
+        memcpy(write->buffer + write->buffered_bytes, data, now);
+        write->buffered_bytes += now;
         data += now;
         bytes -= now;
-        if (s3->summed_bytes == S3_SUMMED_BYTES && !send_summed(s3, err))
-            return false;
     }
     return true;
 }
 
-/* --- all of it --------------------------------------------------------------------------------------------------------------------------- */
-/* The server refused before it took anything: is there another way? False: err says why not. */
-static bool find_way(struct s3 *s3, struct usher_error *err)
+static bool complete_parts(struct s3 *s3, struct usher_error *err)
 {
-    bool wants_sum = s3->call.status == 400 && s3->call.sent_bytes == 0 && strstr(bounded_text_c(&s3->call.reply), "Content-MD5") != NULL;
+    char query[sizeof s3->write.upload + 16];
+    struct s3_request request = {.method = "POST", .query = query, .result = "</CompleteMultipartUploadResult>", .stores_object = true};
+    struct s3_call call;
+    bool is_done;
 
-    if (!wants_sum && !may_do_without_condition(s3, &s3->call))
-        return explain(s3, &s3->call, err);
-    drop_call(s3);
-    if (!wants_sum)
-        return true;
-    s3->summed = malloc(S3_SUMMED_BYTES);
-    return (s3->summed != NULL || usher_error_set(err, "out of memory")) && (s3->upload[0] != '\0' || begin_parts(s3, err));
+    snprintf(query, sizeof query, "uploadId=%s", s3->write.upload);
+    if (!bounded_text_add_c(&s3->write.parts, "</CompleteMultipartUpload>"))
+        return usher_error_set(err, "the snapshot has too many parts");
+    request.body = bounded_text_c(&s3->write.parts);
+    is_done = ask(s3, &request, &call, err);
+    s3_call_end(&call);
+    if (is_done)
+        s3->write.upload[0] = '\0';
+    return is_done;
 }
 
-static bool give(struct s3 *s3, const unsigned char *data, size_t bytes, struct usher_error *err)
+/* Best effort: otherwise the parts stay, invisible and billed, until a lifecycle rule deletes them. */
+static void abort_parts(struct s3 *s3)
 {
-    while (bytes > 0 && s3->summed == NULL) {
-        uint64_t left = s3->bytes - s3->given_bytes;
-        size_t now;
-        if (s3->is_open && s3->left_of_call == 0 && !close_call(s3, err))
-            return false;
-        if (!s3->is_open && !open_call(s3, s3->upload[0] != '\0' && left > s3->part_bytes ? s3->part_bytes : left, NULL, err))
-            return false;
-        now = bytes < s3->left_of_call ? bytes : (size_t)s3->left_of_call;
-        if (s3_call_push(&s3->call, data, now, err)) {
-            s3->left_of_call -= now;
-            s3->given_bytes += now;
-            data += now;
-            bytes -= now;
-        } else if (!find_way(s3, err)) {
-            return false;
-        }
-    }
-    return s3->summed == NULL || collect(s3, data, bytes, err);
+    const struct store_limits limits = {.deadline = deadline_in_ms(ABORT_MS)};
+    char query[sizeof s3->write.upload + 16];
+    const struct s3_request request = {
+        .method = "DELETE", .key = s3->write.target->path, .query = query, .max_reply_bytes = S3_REPLY_BYTES};
+    struct s3_call call;
+    bool is_aborted;
+
+    snprintf(query, sizeof query, "uploadId=%s", s3->write.upload);
+    is_aborted = s3_ask(s3, &request, s3->write.target, &limits, &call, NULL);
+    (void)is_aborted;
+    s3_call_end(&call);
+}
+
+static bool begin_buffered(struct s3 *s3, struct usher_error *err)
+{
+    s3->write.buffer = malloc(s3->part_bytes);
+    if (s3->write.buffer == NULL)
+        return usher_error_set(err, "out of memory");
+    return (s3->write.bytes <= s3->part_bytes && !s3->access.host_may_be_bucket) || begin_parts(s3, err);
+}
+
+/* --- streamed ---------------------------------------------------------------------------------------------------------------------------- */
+static bool begin_stream(struct s3 *s3, struct usher_error *err)
+{
+    const struct s3_request request = {.method = "PUT",
+                                       .key = s3->write.target->path,
+                                       .length_bytes = s3->write.bytes,
+                                       .stores_object = true,
+                                       .sets_encryption = true,
+                                       .replaces_nothing = !s3->mode.omits_condition,
+                                       .max_reply_bytes = S3_REPLY_BYTES};
+
+    s3->write.is_streaming = true;
+    return s3_call_begin(&s3->write.stream, &s3->access, s3->write.limits, &request, err);
+}
+
+/* A refusal can come at any time: a proxy answers "100 Continue" by itself, and libcurl waits for it for only one second. */
+static bool fail_stream(struct s3 *s3, struct usher_error *err)
+{
+    const struct s3_call *call = &s3->write.stream;
+
+    s3->mode.is_buffered = needs_buffering(call);
+    s3->mode.may_have_landed |= s3_may_have_stored(call);
+    s3->write.has_new_mode = s3->mode.is_buffered || drop_condition(s3, call);
+    s3->write.failure = s3_failure_of(call);
+    (void)s3_call_explain(call, s3->write.target, err);
+    return note_failure(s3, call, err);
+}
+
+static bool finish_stream(struct s3 *s3, struct usher_error *err)
+{
+    if (!s3_call_finish(&s3->write.stream, err))
+        return fail_stream(s3, err);
+    note_success(s3, &s3->write.stream);
+    return true;
+}
+
+/* --- either mode ------------------------------------------------------------------------------------------------------------------------- */
+/* Some servers ignore If-None-Match. Write-only credentials cannot look, and have to rely on it. */
+static bool name_is_free(struct s3 *s3, struct usher_error *err)
+{
+    struct folder_item existing;
+
+    if (s3_stat(s3, s3->write.target, s3->write.limits, &existing, err))
+        return exists_already(s3, err);
+    return s3->status >= 300 && s3->status < 500;
 }
 
 bool s3_write_begin(struct s3 *s3, const struct store_place *target, bool is_new_name, uint64_t bytes, const struct store_limits *limits,
                     struct usher_error *err)
 {
-    s3->is_new_name = is_new_name;
-    s3->leaves_out_condition = s3->is_taken = false;
-    s3->target = target;
-    s3->limits = limits;
-    s3->bytes = bytes;
-    s3->given_bytes = s3->last_bytes = s3->part = 0;
-    bounded_text_init(&s3->parts, PARTS_BYTES);
-    if (bytes > S3_SMALL_BYTES)
-        return bytes <= s3->single_bytes || begin_parts(s3, err);
-    s3->summed = malloc(S3_SUMMED_BYTES);
-    return s3->summed != NULL || usher_error_set(err, "out of memory");
+    bool is_streamed = bytes > S3_SMALL_BYTES && bytes <= s3->single_bytes && !s3->mode.is_buffered &&
+                       s3->mode.restarts.failures < STREAMED_ATTEMPTS && !s3->access.host_may_be_bucket;
+
+    s3_write_drop(s3);
+    s3->write = (struct s3_write){.limits = limits, .target = target, .is_new_name = is_new_name, .bytes = bytes};
+    bounded_text_init(&s3->write.parts, PARTS_BYTES);
+    return (is_new_name || name_is_free(s3, err)) && (is_streamed ? begin_stream(s3, err) : begin_buffered(s3, err));
+}
+
+static bool give(struct s3 *s3, const unsigned char *data, size_t bytes, struct usher_error *err)
+{
+    s3->write.given_bytes += bytes;
+    if (!s3->write.is_streaming)
+        return add_to_buffer(s3, data, bytes, err);
+    return bytes == 0 || s3_call_push(&s3->write.stream, data, bytes, err) || fail_stream(s3, err);
 }
 
 bool s3_write_add(struct s3 *s3, const void *data, size_t bytes, struct usher_error *err)
 {
-    uint64_t free_bytes = s3->bytes - TRAILING_SUM_BYTES - s3->given_bytes;
+    struct s3_write *write = &s3->write;
+    uint64_t free_bytes = write->bytes - TRAILING_SUM_BYTES - write->given_bytes;
     size_t now = bytes < free_bytes ? bytes : (size_t)free_bytes, kept = bytes - now;
 
     if (!give(s3, data, now, err))
         return false;
-    memcpy(s3->last + s3->last_bytes, (const unsigned char *)data + now, kept);
-    s3->last_bytes += kept;
+    memcpy(write->last + write->last_bytes, (const unsigned char *)data + now, kept);
+    write->last_bytes += kept;
     return true;
 }
 
 bool s3_write_keep(struct s3 *s3, struct usher_error *err)
 {
-    return give(s3, s3->last, s3->last_bytes, err) && (s3->summed_bytes == 0 || send_summed(s3, err)) &&
-           (!s3->is_open || close_call(s3, err)) && (s3->upload[0] == '\0' || join_parts(s3, err));
+    struct s3_write *write = &s3->write;
+    char place[STORE_TEXT_BYTES];
+
+    if (!give(s3, write->last, write->last_bytes, err) ||
+        !(write->is_streaming ? finish_stream(s3, err) : send_buffer(s3, err) && (write->upload[0] == '\0' || complete_parts(s3, err))))
+        return false;
+    s3->mode = (struct s3_write_mode){0};
+    store_place_write(write->target, place);
+    return s3->access.encryption == NULL || write->is_encrypted ||
+           usher_error_set(err,
+                           "%s was stored, but may be unencrypted" TEXT_SEEN "%s did not confirm x-amz-server-side-encryption" TEXT_NEXT
+                           "enable server-side encryption on that server, or remove --s3-sse",
+                           place, s3->access.host);
+}
+
+bool s3_write_may_restart(struct s3 *s3)
+{
+    struct s3_write *write = &s3->write;
+    bool may_restart = (write->is_taken && write->is_new_name) || write->has_new_mode;
+    enum s3_failure failure = write->failure;
+
+    write->is_taken = write->has_new_mode = false;
+    write->failure = S3_FAILURE_UNKNOWN;
+    s3_write_drop(s3);
+    return may_restart || s3_retry_wait(&s3->mode.restarts, failure, s3->backoff_ms, write->limits);
 }
 
 void s3_write_drop(struct s3 *s3)
 {
-    drop_call(s3);
-    if (s3->upload[0] != '\0')
+    struct s3_write *write = &s3->write;
+
+    if (write->is_streaming)
+        s3_call_end(&write->stream);
+    if (write->upload[0] != '\0')
         abort_parts(s3);
-    bounded_text_done(&s3->parts);
-    free(s3->summed);
-    s3->summed = NULL;
-    s3->summed_bytes = 0;
+    bounded_text_done(&write->parts);
+    free(write->buffer);
+    write->buffer = NULL;
+    write->is_streaming = false;
+    write->upload[0] = '\0';
 }

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "s3.h"
-#include "usher/host/text_parts.h"
+#include "usher/host/restore_room.h"
 
 static bool open_s3(struct store *store, const struct settings *settings, char *const environment[], struct usher_error *err)
 {
@@ -16,6 +16,7 @@ static bool open_s3(struct store *store, const struct settings *settings, char *
         return usher_error_set(err, "out of memory");
     store->s3->single_bytes = S3_SINGLE_BYTES;
     store->s3->part_bytes = S3_PART_BYTES;
+    store->s3->backoff_ms = S3_BACKOFF_MS;
     return s3_access_read(store->place.bucket, &settings->s3, environment, &store->s3->access, err);
 }
 
@@ -50,6 +51,7 @@ void store_close(struct store *store)
 const struct store_place *store_place(const struct store *store) { return &store->place; }
 const char *store_written(const struct store *store) { return store->written; }
 const char *store_fetched(const struct store *store) { return store->fetched; }
+const struct store_result *store_result(const struct store *store) { return &store->result; }
 
 /* --- a new snapshot ---------------------------------------------------------------------------------------------------------------------- */
 bool store_write_begin(struct store *store, const struct snapshot_name *name, uint64_t bytes, const struct store_limits *limits,
@@ -93,11 +95,11 @@ void store_write_drop(struct store *store)
     whole_file_drop(&store->file);
 }
 
-bool store_name_is_taken(const struct store *store)
+bool store_write_may_restart(struct store *store)
 {
     struct stat entry;
 
-    return !store->place.is_one && (store->s3 != NULL ? store->s3->is_taken : lstat(store->target.path, &entry) == 0);
+    return store->s3 != NULL ? s3_write_may_restart(store->s3) : !store->place.is_one && lstat(store->target.path, &entry) == 0;
 }
 
 /* --- an old one -------------------------------------------------------------------------------------------------------------------------- */
@@ -112,50 +114,68 @@ bool store_find_newest(struct store *store, const struct store_limits *limits, c
     return true;
 }
 
-/* `path` NULL = nowhere. */
-static bool bring(struct store *store, const struct store_limits *limits, const char *path, struct arrival *arrival,
-                  struct usher_error *err)
+static bool read_source(const struct store *store, const struct store_place *source, struct arrival *arrival, struct usher_error *err)
+{
+    const char *slash = strrchr(source->path, '/');
+    struct snapshot_name name;
+
+    arrival->needs_checksum = snapshot_name_read(slash != NULL ? slash + 1 : source->path, &name);
+    if (store->s3 != NULL ? s3_read(store->s3, source, &store->limits, arrival, err) : store_file_read(store, source->path, arrival, err))
+        return true;
+    if (store_is_absent(store, source))
+        arrival->result.reason = REASON_STORE_NOT_FOUND;
+    return false;
+}
+
+/* With `path` NULL it only verifies. */
+bool store_fetch(struct store *store, const struct store_limits *limits, const char *path, struct usher_error *err)
 {
     struct store_place found;
+    struct arrival arrival;
+    bool is_done;
 
     store->limits = *limits;
+    store_place_write(&store->place, store->fetched);
     if (!store_find(store, &found, err))
         return false;
     store_place_write(&found, store->fetched);
-    return arrival_begin(arrival, store->fetched, path, err) &&
-           (store->s3 != NULL ? s3_read(store->s3, &found, &store->limits, arrival, err)
-                              : store_file_read(store, found.path, arrival, err)) &&
-           arrival_keep(arrival, err);
-}
-
-bool store_fetch(struct store *store, const struct store_limits *limits, const char *path, struct usher_error *err)
-{
-    struct arrival arrival = {.file = {.fd = -1, .directory = -1}};
-    bool is_whole = bring(store, limits, path, &arrival, err);
-
+    is_done = arrival_begin(&arrival, store->fetched, limits, path, err) && read_source(store, &found, &arrival, err) &&
+              arrival_verify(&arrival, err) && arrival_keep(&arrival, err);
+    store->result = arrival.result;
     arrival_done(&arrival);
-    return is_whole;
-}
-
-bool store_fetch_fd(int fd, const char *label, const struct store_limits *limits, const char *path, struct usher_error *err)
-{
-    struct arrival arrival;
-    bool is_whole = arrival_begin(&arrival, label, path, err) && store_file_copy(fd, limits, &arrival, err) && arrival_keep(&arrival, err);
-
-    arrival_done(&arrival);
-    return is_whole;
+    return is_done;
 }
 
 bool store_check(struct store *store, const struct store_limits *limits, uint64_t *out_bytes, unsigned char out_sum[STORE_SUM_BYTES],
                  struct usher_error *err)
 {
-    struct arrival arrival = {.file = {.fd = -1, .directory = -1}};
-    bool is_whole = bring(store, limits, NULL, &arrival, err);
+    if (!store_fetch(store, limits, NULL, err))
+        return false;
+    *out_bytes = store->result.bytes;
+    memcpy(out_sum, store->result.sum, STORE_SUM_BYTES);
+    return true;
+}
 
-    if (is_whole) {
-        *out_bytes = arrival.sum.bytes;
-        memcpy(out_sum, arrival.sum.last, STORE_SUM_BYTES);
+bool store_receive(int fd, const char *label, const struct store_limits *limits, const char *path, const char *data_dir,
+                   struct store_result *out_result, struct usher_error *err)
+{
+    struct arrival arrival;
+    bool is_done =
+        arrival_begin(&arrival, label, limits, path, err) && store_file_copy(fd, limits, &arrival, err) && arrival_verify(&arrival, err);
+
+    if (is_done && data_dir != NULL && !restore_has_room(data_dir, arrival.result.bytes, err)) {
+        arrival.result.reason = REASON_STORE_NO_SPACE;
+        is_done = false;
     }
+    is_done = is_done && arrival_keep(&arrival, err);
+    *out_result = arrival.result;
     arrival_done(&arrival);
-    return is_whole;
+    return is_done;
+}
+
+bool store_fetch_fd(int fd, const char *label, const struct store_limits *limits, const char *path, struct usher_error *err)
+{
+    struct store_result result;
+
+    return store_receive(fd, label, limits, path, NULL, &result, err);
 }

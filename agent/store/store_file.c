@@ -134,7 +134,7 @@ bool store_file_read(const struct store *store, const char *path, struct arrival
     bool is_done;
     int from;
 
-    if (!store_file_stat(path, &file, err) || !whole_file_has_room(&to->file, file.bytes, err))
+    if (!store_file_stat(path, &file, err) || !arrival_expect(to, file.bytes, err))
         return false;
     from = open(path, O_RDONLY | O_CLOEXEC);
     if (from < 0)

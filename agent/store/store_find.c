@@ -1,6 +1,8 @@
 /* Resolves a location to one snapshot: the file or object that it names, or the newest snapshot in the folder. */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "s3.h"
 #include "usher/host/text_parts.h"
@@ -27,9 +29,31 @@ bool store_walk(const struct store *store, const struct folder_visitor *visitor,
 
 bool store_stat(const struct store *store, struct folder_item *out, struct usher_error *err)
 {
-    if (store->place.path[0] == '\0')
-        return usher_error_set(err, "a bucket is not an object");
     return store->s3 != NULL ? s3_stat(store->s3, &store->place, &store->limits, out, err) : store_file_stat(store->place.path, out, err);
+}
+
+bool store_is_absent(const struct store *store, const struct store_place *place)
+{
+    return store->s3 != NULL ? store->s3->status == 404 : access(place->path, F_OK) != 0 && errno == ENOENT;
+}
+
+/* Credentials may be allowed to read and not to list. A policy for "PREFIX/" and below denies reading the object "PREFIX". */
+bool store_probe_single(const struct store *store, bool is_listed, bool *out_is_single, struct folder_item *out, struct usher_error *err)
+{
+    const struct s3 *s3 = store->s3;
+    struct usher_error problem = {0};
+
+    *out_is_single = false;
+    if (store->place.path[0] == '\0' || (!is_listed && s3 != NULL && s3->status != 403))
+        return is_listed;
+    *out_is_single = store_stat(store, out, &problem);
+    if (*out_is_single || !is_listed)
+        return *out_is_single;
+    if (s3 == NULL || s3->status == 404 || s3->status == 403)
+        return true;
+    if (err != NULL)
+        *err = problem;
+    return false;
 }
 
 /* --- a folder without our names ---------------------------------------------------------------------------------------------------------- */
@@ -59,17 +83,20 @@ static bool add_to_sample(void *self, const struct folder_item *item, struct ush
 }
 
 /* Other tools keep deltas, metadata and other clusters' snapshots side by side, so the newest file is not safe to pick. */
-static bool explain_no_snapshot(const struct store *store, struct usher_error *err)
+static bool explain_no_snapshot(struct store *store, struct usher_error *err)
 {
     char place[STORE_TEXT_BYTES], names[SHOWN_MAX * (SHOWN_NAME_BYTES + 2)] = "";
     struct sample sample = {0};
     const struct folder_visitor visitor = {.prefix = "", .visit = add_to_sample, .self = &sample};
+    bool is_denied = store->s3 != NULL && store->s3->status == 403; /* by the probe for a single object */
 
     if (!store_walk(store, &visitor, err))
         return false;
     store_place_write(&store->place, place);
+    store->result.reason = sample.count == 0 ? REASON_STORE_NOT_FOUND : REASON_STORE_AMBIGUOUS;
     if (sample.count == 0)
-        return usher_error_set(err, "there is no snapshot in %s" TEXT_SEEN "the location is empty" TEXT_NEXT "check it for typos", place);
+        return usher_error_set(err, "there is no snapshot in %s" TEXT_SEEN "the location is empty" TEXT_NEXT "check it for typos%s", place,
+                               is_denied ? "; if it names one object, the credentials may not read that, or it is archived" : "");
     for (size_t i = 0; i < sample.shown_count; i++)
         snprintf(names + strlen(names), sizeof names - strlen(names), "%s%s", i > 0 ? ", " : "", sample.items[i].name);
     return usher_error_set(err,
@@ -89,7 +116,7 @@ static bool place_of(const struct store *store, const struct snapshot_name *name
 }
 
 /* Only a person knows which of both is wanted. */
-static bool ask_for_one(const struct store *store, const struct snapshot_name *at, const struct snapshot_name *other, bool are_two_clusters,
+static bool ask_for_one(struct store *store, const struct snapshot_name *at, const struct snapshot_name *other, bool are_two_clusters,
                         struct usher_error *err)
 {
     char place[STORE_TEXT_BYTES], other_place[STORE_TEXT_BYTES];
@@ -99,6 +126,7 @@ static bool ask_for_one(const struct store *store, const struct snapshot_name *a
         return false;
     store_place_write(&found, place);
     store_place_write(&another, other_place);
+    store->result.reason = REASON_STORE_AMBIGUOUS;
     if (are_two_clusters)
         usher_error_set(err,
                         "two clusters write their snapshots to the same place" TEXT_SEEN "the newest of each are %s and %s" TEXT_NEXT
@@ -116,7 +144,7 @@ static bool ask_for_one(const struct store *store, const struct snapshot_name *a
     return false;
 }
 
-static bool choose(const struct store *store, const struct name_list *list, struct store_place *out, struct usher_error *err)
+static bool choose(struct store *store, const struct name_list *list, struct store_place *out, struct usher_error *err)
 {
     size_t at = 0, other = 0;
 
@@ -133,20 +161,23 @@ static bool choose(const struct store *store, const struct name_list *list, stru
     return explain_no_snapshot(store, err);
 }
 
-/* Other tools' snapshots need not end in .db, so such a name is tried as a folder first and as a single snapshot second. The second
- * attempt also serves credentials that may read but not list. */
-bool store_find(const struct store *store, struct store_place *out, struct usher_error *err)
+/* Other tools' snapshots need not end in .db, so such a name is tried as a folder first and as a single snapshot second. */
+bool store_find(struct store *store, struct store_place *out, struct usher_error *err)
 {
     struct name_list list = {0};
     const struct folder_visitor visitor = name_list_visitor(&list);
     struct folder_item single;
-    bool is_listed = !store->place.is_one && store_walk(store, &visitor, err), is_found = true;
+    bool is_single = store->place.is_one, is_found = is_single || store_walk(store, &visitor, err);
 
+    store->result = (struct store_result){.reason = !is_found && store_is_absent(store, &store->place) ? REASON_STORE_NOT_FOUND
+                                                                                                       : REASON_STORE_UNREADABLE};
+    if (!is_single && list.count == 0)
+        is_found = store_probe_single(store, is_found, &is_single, &single, err);
     name_list_sort(&list);
-    if (store->place.is_one || (list.count == 0 && store_stat(store, &single, NULL)))
+    if (is_single)
         *out = store->place;
     else
-        is_found = is_listed && choose(store, &list, out, err);
+        is_found = is_found && choose(store, &list, out, err);
     name_list_done(&list);
     return is_found;
 }

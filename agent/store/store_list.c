@@ -77,12 +77,14 @@ static bool collect(const struct store *store, struct collection *all, struct us
 {
     const struct folder_visitor visitor = {.prefix = "", .visit = visit, .self = all};
     struct folder_item single;
-    bool is_listed;
+    bool is_listed, is_single = false;
 
     if (store->place.is_one)
         return store_stat(store, &single, err) && add(all, &store->place, &single, err);
     is_listed = store_walk(store, &visitor, err);
-    return all->count == 0 && store_stat(store, &single, NULL) ? add(all, &store->place, &single, err) : is_listed;
+    if (all->count > 0)
+        return is_listed;
+    return store_probe_single(store, is_listed, &is_single, &single, err) && (!is_single || add(all, &store->place, &single, err));
 }
 
 /* One allocation: the entries, followed by their locations. NULL without memory. */
@@ -113,6 +115,7 @@ bool store_list(struct store *store, const struct store_limits *limits, struct s
     struct collection all = {.place = &store->place, .rows = calloc(CAPACITY, sizeof *all.rows)};
     struct store_entry *entries = NULL;
 
+    store->result = (struct store_result){.reason = REASON_STORE_UNREADABLE};
     if (all.rows == NULL)
         return usher_error_set(err, "out of memory");
     store->limits = *limits;
@@ -121,6 +124,8 @@ bool store_list(struct store *store, const struct store_limits *limits, struct s
         entries = pack(&all);
         if (entries == NULL)
             usher_error_set(err, "out of memory");
+    } else if (store_is_absent(store, &store->place)) {
+        store->result.reason = REASON_STORE_NOT_FOUND;
     }
     for (size_t i = 0; i < all.count; i++)
         free(all.rows[i].location);

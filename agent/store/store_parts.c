@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "store_parts.h"
-#include "usher/host/text_parts.h"
 
 bool store_limits_are_over(const struct store_limits *limits, struct usher_error *err)
 {
@@ -60,36 +59,4 @@ void name_list_sort(struct name_list *list)
 {
     if (list->count > 1)
         qsort(list->names, list->count, sizeof *list->names, snapshot_name_compare);
-}
-
-/* --- what is fetched --------------------------------------------------------------------------------------------------------------------- */
-bool arrival_begin(struct arrival *arrival, const char *name, const char *path, struct usher_error *err)
-{
-    *arrival = (struct arrival){.name = name, .file = {.fd = -1, .directory = -1}};
-    return (path == NULL || whole_file_begin(&arrival->file, path, err)) && trailing_sum_init(&arrival->sum, err);
-}
-
-bool arrival_add(struct arrival *arrival, const void *piece, size_t bytes, struct usher_error *err)
-{
-    return trailing_sum_add(&arrival->sum, piece, bytes, err) &&
-           (arrival->file.path == NULL ||
-            (whole_file_has_room(&arrival->file, bytes, err) && whole_file_add(&arrival->file, piece, bytes, err)));
-}
-
-bool arrival_keep(struct arrival *arrival, struct usher_error *err)
-{
-    if (!trailing_sum_is_right(&arrival->sum))
-        return usher_error_set(err,
-                               "%s is no whole snapshot" TEXT_SEEN
-                               "the last 32 of its %llu bytes are not the checksum of the others" TEXT_NEXT
-                               "take another one, or unpack it where it is compressed; of a member's volume `etcd-usher snapshot FILE "
-                               "--from-volume` makes one",
-                               arrival->name, (unsigned long long)arrival->sum.bytes);
-    return arrival->file.path == NULL || whole_file_keep(&arrival->file, err);
-}
-
-void arrival_done(struct arrival *arrival)
-{
-    whole_file_drop(&arrival->file);
-    trailing_sum_done(&arrival->sum);
 }

@@ -2,9 +2,7 @@
 #ifndef USHER_STORE_STORE_PARTS_H
 #define USHER_STORE_STORE_PARTS_H
 
-#include "usher/host/trailing_sum.h"
-#include "usher/host/whole_file.h"
-#include "usher/store/store.h"
+#include "arrival.h"
 
 /* The snapshots of a folder, by their names. */
 struct name_list {
@@ -34,19 +32,6 @@ struct folder_visitor {
 /* A visitor that collects the snapshots with our names. */
 struct folder_visitor name_list_visitor(struct name_list *list);
 
-/* A snapshot that comes: to a file that is kept only when its checksum is right, or to nowhere. */
-struct arrival {
-    const char *name; /* for people; borrowed */
-    struct whole_file file;
-    struct trailing_sum sum;
-};
-
-/* `path` NULL = nowhere: only the checksum is wanted. Give it back with arrival_done() either way. */
-USHER_MUST_CHECK bool arrival_begin(struct arrival *arrival, const char *name, const char *path, struct usher_error *err);
-USHER_MUST_CHECK bool arrival_add(struct arrival *arrival, const void *piece, size_t bytes, struct usher_error *err);
-USHER_MUST_CHECK bool arrival_keep(struct arrival *arrival, struct usher_error *err);
-void arrival_done(struct arrival *arrival);
-
 struct s3;
 
 struct store {
@@ -54,6 +39,7 @@ struct store {
     struct store_limits limits;                                /* of the call that goes on */
     char written[STORE_TEXT_BYTES], fetched[STORE_TEXT_BYTES]; /* whole texts of places */
     struct store_place target;                                 /* of the write */
+    struct store_result result;                                /* of the last read */
     uint64_t announced_bytes, given_bytes;
     struct whole_file file; /* of a directory */
     struct s3 *s3;          /* of a bucket */
@@ -69,8 +55,14 @@ USHER_MUST_CHECK bool store_place_in(const struct store_place *folder, const cha
 USHER_MUST_CHECK bool store_walk(const struct store *store, const struct folder_visitor *visitor, struct usher_error *err);
 /* Size and modification time of the file or object that the store's location names. False if there is none, or it cannot be read. */
 USHER_MUST_CHECK bool store_stat(const struct store *store, struct folder_item *out, struct usher_error *err);
-/* The snapshot that the store's location names, or the newest one in it. */
-USHER_MUST_CHECK bool store_find(const struct store *store, struct store_place *out, struct usher_error *err);
+/* After a request for `place` failed: is that because it does not exist? */
+bool store_is_absent(const struct store *store, const struct store_place *place);
+/* For a location whose listing showed nothing of use, or failed (`is_listed` false): does it name a single file or object instead?
+ * False if that is unknown too, or the listing's error stands; err says why. */
+USHER_MUST_CHECK bool store_probe_single(const struct store *store, bool is_listed, bool *out_is_single, struct folder_item *out,
+                                         struct usher_error *err);
+/* The snapshot that the store's location names, or the newest one in it. Sets the store's result.reason on failure. */
+USHER_MUST_CHECK bool store_find(struct store *store, struct store_place *out, struct usher_error *err);
 
 /* --- a directory (store_file.c) ---------------------------------------------------------------------------------------------------------- */
 USHER_MUST_CHECK bool store_file_begin(struct store *store, uint64_t bytes, struct usher_error *err);

@@ -40,13 +40,16 @@ def sign(secret, date, region, to_sign):
 class S3Server:
     """`objects` is bucket -> name -> bytes. What a test may set at any time: `clock_s`, how far its clock is ahead; `region`; `refuse`, a Refusal for everything;
     `room`, the bytes that still fit; `stall_after` and `cut_after`, of a body; `bytes_a_second`; `page`, names in one list; `locks`, as a
-    bucket with Object Lock."""
+    bucket with Object Lock; `faults`, a list of (pattern, action) that each hit the first request whose "METHOD PATH" matches, where an action is a
+    Refusal or a function of the handler that replaces its response; `buffers`, like a proxy that reads the body before anything is checked; `domain`,
+    to accept only BUCKET.DOMAIN as the host; `encryption`, the (type, KMS key) that the bucket policy requires; `list_version`; `modified`, name -> time."""
 
     def __init__(self, address, port=0, buckets=("backups",), certificate=None):
         self.objects = {bucket: {} for bucket in buckets}
         self.uploads, self.requests, self.secrets = {}, [], dict((KEY, WRITER))
         self.clock_s, self.region, self.page, self.knows_conditions, self.locks = 0, "us-east-1", 1000, True, False
         self.refuse = self.room = self.stall_after = self.cut_after = self.bytes_a_second = None
+        self.faults, self.buffers, self.domain, self.encryption, self.list_version, self.modified = [], False, None, None, 2, {}
         self.lock, self.ends, self.stands = threading.Lock(), threading.Event(), 0
         self.server = http.server.ThreadingHTTPServer((address, port), type("Handler", (Handler,), {"s3": self}))
         self.server.daemon_threads = True
@@ -55,7 +58,7 @@ class S3Server:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(certificate["cert"], certificate["key"])
             self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+        threading.Thread(target=self.server.serve_forever, args=(0.05,), daemon=True).start()
 
     def env(self, key=WRITER):
         return {"AWS_ENDPOINT_URL_S3": self.url, "AWS_ACCESS_KEY_ID": key[0], "AWS_SECRET_ACCESS_KEY": key[1]}
@@ -76,7 +79,7 @@ class S3Server:
 
 class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
-    s3 = None
+    s3 = body = None
 
     def log_message(self, *args):
         pass
@@ -115,6 +118,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def check(self):
         """Everything that is known before the body. Returns bucket, name and query."""
         path, _, query = self.path.partition("?")
+        if self.s3.domain:
+            host = self.headers["Host"].rpartition(":")[0]
+            if not host.endswith(f".{self.s3.domain}"):
+                raise Refusal(403, "PathStyleDomainForbidden", "The bucket you are attempting to access must be addressed using a virtual-styled domain.")
+            path = host.removesuffix(f".{self.s3.domain}") + path
         bucket, _, name = urllib.parse.unquote(path).lstrip("/").partition("/")
         query = dict(urllib.parse.parse_qsl(query, keep_blank_values=True))
         action = {"GET": "GetObject" if name else "ListBucket", "PUT": "PutObject", "POST": "PutObject",
@@ -130,7 +138,15 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.check_condition(bucket, name)
         if self.s3.locks and self.command == "PUT" and "Content-MD5" not in self.headers:
             raise Refusal(400, "InvalidRequest", "Content-MD5 OR x-amz-checksum- HTTP header is required for Put Object requests with Object Lock parameters")
+        self.check_encryption(self.command in ("PUT", "POST") and "uploadId" not in query)
         return bucket, name, query
+
+    def check_encryption(self, begins_object):
+        asked = self.headers["x-amz-server-side-encryption"], self.headers["x-amz-server-side-encryption-aws-kms-key-id"]
+        if not begins_object and any(asked):
+            raise Refusal(400, "InvalidArgument", "x-amz-server-side-encryption header is not supported for this operation.")
+        if begins_object and self.s3.encryption and asked != self.s3.encryption:
+            raise Refusal(403, "AccessDenied", "User: backup is not authorized to perform: s3:PutObject with an explicit deny in a resource-based policy")
 
     def check_condition(self, bucket, name):
         if not self.s3.knows_conditions:
@@ -140,7 +156,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def handle_expect_100(self):
         try:
-            self.check()
+            if not self.s3.buffers:
+                self.check()
         except Refusal as refusal:
             self.answer_refusal(refusal)
             return False
@@ -148,7 +165,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     # -- what comes --
     def read_body(self):
-        length, body = int(self.headers["Content-Length"]), bytearray()
+        if self.body is not None:
+            return self.body
+        length, body = int(self.headers.get("Content-Length", 0)), bytearray()
         while len(body) < length:
             if self.s3.room is not None and len(body) > self.s3.room:
                 raise Refusal(507, "XMinioStorageFull", "Storage backend has reached its minimum free drive threshold.")
@@ -169,6 +188,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_response(status)
         for name, value in dict(headers).items():
             self.send_header(name, value)
+        if self.s3.encryption and status == 200:
+            self.send_header("x-amz-server-side-encryption", self.s3.encryption[0])
         self.send_header("Content-Length", str(len(body)))
         if status >= 300:
             self.close_connection = True
@@ -193,10 +214,23 @@ class Handler(http.server.BaseHTTPRequestHandler):
         except OSError:
             pass
 
+    def take_fault(self):
+        with self.s3.lock:
+            found = [fault for fault in self.s3.faults if re.search(fault[0], f"{self.command} {self.path}")]
+            return self.s3.faults.pop(self.s3.faults.index(found[0]))[1] if found else None
+
     def handle_one(self, act):
         self.s3.requests.append(f"{self.command} {self.path}")
         try:
-            act(*self.check())
+            fault, self.body = self.take_fault(), None
+            if fault or self.s3.buffers:
+                self.body = self.read_body()
+            if isinstance(fault, Refusal):
+                raise fault
+            if fault:
+                fault(self)
+            else:
+                act(*self.check())
         except Refusal as refusal:
             self.answer_refusal(refusal)
         except KeyError:
@@ -228,7 +262,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if "uploads" in query:
             upload = f"up+load/{len(self.s3.uploads)}="
             self.s3.uploads[upload] = {}
-            self.answer(200, f"<InitiateMultipartUploadResult><UploadId>{upload}</UploadId></InitiateMultipartUploadResult>".encode())
+            self.answer(200, f"<InitiateMultipartUploadResult><Key>{escape(name)}</Key><UploadId>{upload}</UploadId></InitiateMultipartUploadResult>".encode())
             return
         parts = self.s3.uploads[query["uploadId"]]
         if re.findall(r"<PartNumber>(\d+)</PartNumber><ETag>([^<]+)</ETag>", body) != [(str(number), tag) for number, (_, tag) in sorted(parts.items())]:
@@ -241,25 +275,33 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if name:
             if name not in self.s3.objects[bucket]:
                 raise Refusal(404, "NoSuchKey", "The specified key does not exist.")
-            self.give(self.s3.objects[bucket][name], int(self.headers.get("Range", "bytes=0-")[6:-1]))
+            self.give(name, self.s3.objects[bucket][name], int(self.headers.get("Range", "bytes=0-")[6:-1]))
             return
-        prefix, after = query.get("prefix", ""), query.get("continuation-token", "")
-        names = sorted(each for each in self.s3.objects[bucket] if each.startswith(prefix) and each > after.removeprefix("after "))
-        if query.get("delimiter") == "/":
-            names = [each for each in names if "/" not in each[len(prefix):]]
+        is_second = self.s3.list_version == 2 and query.get("list-type") == "2"
+        prefix, after = query.get("prefix", ""), query.get("continuation-token" if is_second else "marker", "").removeprefix("after ")
+        names = {prefix + "".join(each[len(prefix):].partition("/")[:2]) for each in self.s3.objects[bucket] if each.startswith(prefix)}
+        names = sorted(each for each in names if each > after)
         page, more = names[:self.s3.page], len(names) > self.s3.page
-        text = "".join(f"<Contents><Key>{escape(each)}</Key></Contents>" for each in page)
-        if more:
+        text = f"<Prefix>{escape(prefix)}</Prefix>" + "".join(self.describe(bucket, each) for each in page)
+        if more and is_second:
             text += f"<NextContinuationToken>after {escape(page[-1])}</NextContinuationToken>"
         self.answer(200, f"<ListBucketResult><IsTruncated>{str(more).lower()}</IsTruncated>{text}</ListBucketResult>".encode())
 
-    def give(self, body, start):
+    def describe(self, bucket, name):
+        if name not in self.s3.objects[bucket]:
+            return f"<CommonPrefixes><Prefix>{escape(name)}</Prefix></CommonPrefixes>"
+        modified = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime(self.s3.modified.get(name, 1)))
+        return f"<Contents><Key>{escape(name)}</Key><LastModified>{modified}</LastModified><Size>{len(self.s3.objects[bucket][name])}</Size></Contents>"
+
+    def give(self, name, body, start):
+        headers = {"ETag": f'"{hashlib.md5(body).hexdigest()}"', "Last-Modified": email.utils.formatdate(self.s3.modified.get(name, 1), usegmt=True)}
         status, body = 206 if start else 200, body[start:]
         if self.s3.cut_after is None and self.s3.stall_after is None:
-            self.answer(status, body)
+            self.answer(status, body, headers)
             return
         self.send_response(status)
-        self.send_header("Content-Length", str(len(body)))
+        for header, value in {**headers, "Content-Length": str(len(body))}.items():
+            self.send_header(header, value)
         self.end_headers()
         self.wfile.write(body[:self.s3.cut_after if self.s3.cut_after is not None else self.s3.stall_after])
         if self.s3.stall_after is not None:

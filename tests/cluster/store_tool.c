@@ -3,30 +3,31 @@
  * store_tool write PLACE PART_BYTES drop <FILE            all comes, and its checksum is wrong
  * store_tool fetch PLACE FILE                             as a restore fetches it
  * store_tool newest PLACE
- * With SILENCE_MS in its environment it waits so long for a server that stands still. */
+ * The variables SILENCE_MS and BACKOFF_MS (default: 1) shorten the waits for a server that stalls or fails. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "../../agent/store/s3.h"
 
-enum { PIECE_BYTES = 32 * 1024 /* as etcd sends them */ };
+enum { PIECE_BYTES = 32 * 1024 /* as etcd sends them */, ATTEMPTS_MAX = 10 };
 
 static struct store_limits limits = {.deadline = {INT64_MAX}};
 
-static bool write_all(struct store *store, const char *part_bytes, const char *more_bytes, struct usher_error *err)
+static bool write_once(struct store *store, unsigned attempt, const char *more_bytes, struct usher_error *err)
 {
-    const struct snapshot_name name = {snapshot_time_now(), 7, {0xc1}};
+    const struct snapshot_name name = {snapshot_time_from_unix(time(NULL) + attempt), 7, {0xc1}};
     char piece[PIECE_BYTES];
     struct stat file;
     ssize_t bytes;
 
     if (fstat(STDIN_FILENO, &file) != 0)
         return usher_error_set(err, "standard input is no file");
-    if (store->s3 != NULL)
-        store->s3->single_bytes = store->s3->part_bytes = strtoull(part_bytes, NULL, 10);
+    if (lseek(STDIN_FILENO, 0, SEEK_SET) != 0)
+        return usher_error_set(err, "standard input cannot be rewound");
     if (!store_write_begin(store, &name, (uint64_t)file.st_size + strtoull(more_bytes, NULL, 10), &limits, err))
         return false;
     while ((bytes = read(STDIN_FILENO, piece, sizeof piece)) > 0)
@@ -37,17 +38,35 @@ static bool write_all(struct store *store, const char *part_bytes, const char *m
     return store_write_keep(store, err);
 }
 
+static bool write_all(struct store *store, const char *part_bytes, const char *more_bytes, struct usher_error *err)
+{
+    if (store->s3 != NULL) {
+        store->s3->single_bytes = strtoull(part_bytes, NULL, 10);
+        if (store->s3->single_bytes < store->s3->part_bytes)
+            store->s3->part_bytes = (size_t)store->s3->single_bytes;
+    }
+    for (unsigned attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+        if (write_once(store, attempt, more_bytes, err))
+            return true;
+        if (!store_write_may_restart(store))
+            break;
+    }
+    return false;
+}
+
 int main(int argc, char *argv[])
 {
     struct settings *settings = calloc(1, sizeof *settings);
     struct store *store = NULL;
     struct usher_error err = {0};
     char found[STORE_TEXT_BYTES] = "", *none[] = {argv[0], NULL};
-    const char *silence = getenv("SILENCE_MS");
+    const char *silence = getenv("SILENCE_MS"), *backoff = getenv("BACKOFF_MS");
     bool is_done = settings != NULL && argc >= 3 && settings_read(SETTINGS_FOR_SNAPSHOT, 1, none, environ, settings, &err) &&
                    store_open(argv[2], settings, environ, &store, &err);
 
     limits.silence_ms = silence != NULL ? strtoll(silence, NULL, 10) : 0;
+    if (is_done && store->s3 != NULL)
+        store->s3->backoff_ms = backoff != NULL ? strtoll(backoff, NULL, 10) : 1;
     if (is_done && strcmp(argv[1], "newest") == 0)
         is_done = store_find_newest(store, &limits, found, &err);
     else if (is_done && strcmp(argv[1], "fetch") == 0 && argc == 4)

@@ -15,6 +15,7 @@ import pytest
 from bed.bed import ROOT, USHER, built_tool
 from bed.process import Process, wait_until
 from s3_server import KEY, WRITER, Refusal, S3Server
+from snapshot_files import snapshot
 from test_keep import fill, settings
 from test_rows import can_mount
 from test_tls_and_auth import Authority
@@ -91,8 +92,7 @@ def test_several_in_one_second(bed, s3, megabytes):
 @pytest.fixture
 def tool(bed, s3):
     """What a restore calls, and what the order does, without an etcd. A file of 3 MB goes in."""
-    content = os.urandom(3_000_000)
-    (bed.folder / "new.db").write_bytes(content + hashlib.sha256(content).digest())
+    (bed.folder / "new.db").write_bytes(snapshot(3_000_000))
 
     def run(*words, key=KEY, server=s3, **env):
         with open(bed.folder / "new.db", "rb") as file:
@@ -146,8 +146,7 @@ def real(bed):
 @pytest.mark.one_version
 def test_a_real_server(bed, real, tool):
     """What the stand-in above promises, promised by somebody else."""
-    file, content, parts = bed.folder / "fetched.db", (bed.folder / "new.db").read_bytes() * 4, 5 * 1024 * 1024
-    content = content[:-32] + hashlib.sha256(content[:-32]).digest()
+    file, content, parts = bed.folder / "fetched.db", snapshot(12_000_000), 5 * 1024 * 1024
     (bed.folder / "new.db").write_bytes(content)
     for size in 10 * parts, parts:
         place = f"s3://backups/a b/c&d=é/{size}"
@@ -184,7 +183,7 @@ def test_the_newest_is_fetched(bed, s3, tool):
     stored["whole.db"], s3.cut_after = content, 1_200_000  # it goes on where it broke off
     assert tool("fetch", "s3://backups/whole.db", file) == "s3://backups/whole.db" and file.read_bytes() == content and s3.requests.count("GET /backups/whole.db") == 3
     s3.cut_after = 1
-    assert "broke. Seen: after 0.0 MB" in tool("fetch", "s3://backups/a b/c&d=é", file) and file.read_bytes() == content
+    assert "broke. Seen: after 0.0 MB" in tool("fetch", "s3://backups/whole.db", file) and file.read_bytes() == content
 
 
 @pytest.mark.one_version
@@ -229,7 +228,7 @@ def test_what_exists_stays(s3, tool):
     for size in SINGLE, PARTS:
         assert "s3://backups/x.db is there already, and stays as it is" in tool("write", "s3://backups/x.db", size)
         s3.knows_conditions = False  # a name that nobody else can have needs none
-        assert "cannot keep an old snapshot from being overwritten" in tool("write", "s3://backups/x.db", size)
+        assert "cannot keep an old snapshot from being overwritten" in tool("write", "s3://backups/x.db", size, key=WRITER)
         assert "/etcd-" in tool("write", f"s3://backups/{size}", size)
         s3.knows_conditions = True
     assert stored["x.db"] == b"old" and len(stored) == 3 and not s3.uploads
@@ -238,8 +237,7 @@ def test_what_exists_stays(s3, tool):
 @pytest.mark.one_version
 def test_a_bucket_that_locks(bed, s3, tool):
     """It wants the sum of each request before its body: 20 MB go in parts of 8."""
-    content = os.urandom(20_000_000)
-    content += hashlib.sha256(content).digest()
+    content = snapshot(20_000_000)
     (bed.folder / "new.db").write_bytes(content)
     s3.locks = True
     for size in 10 * SINGLE, PARTS:

@@ -2,8 +2,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <zlib.h>
 
+#include "../../agent/store/bare_database.h"
 #include "../../agent/store/s3_call.h"
+#include "../../agent/store/unpack.h"
 #include "targets.h"
 #include "usher/core/join/join_decision.h"
 #include "usher/core/join/permit.h"
@@ -194,11 +197,47 @@ static void feed_database(const char *bytes, size_t length)
     fuzz_require(check_database(bytes, length, 333) == check_database(bytes, length, length), "the size of the pieces does not matter");
 }
 
+static bool add_unpacked(void *self, const void *piece, size_t bytes, struct usher_error *err)
+{
+    uLong *crc = self;
+
+    (void)err;
+    *crc = crc32_z(*crc, piece, bytes);
+    return true;
+}
+
+/* The CRC-32 of the unpacked data, or -1 if the input was rejected. */
+static int64_t unpack_in_pieces(const char *bytes, size_t length, size_t piece_bytes)
+{
+    const struct store_limits limits = {.deadline = deadline_never()};
+    uLong crc = 0;
+    struct unpack *unpack = unpack_new("input", &limits, (struct unpack_sink){add_unpacked, &crc});
+    bool is_good = true;
+
+    fuzz_require(unpack != NULL, "there is memory");
+    for (size_t at = 0; at < length && is_good; at += piece_bytes)
+        is_good = unpack_add(unpack, bytes + at, length - at < piece_bytes ? length - at : piece_bytes, NULL);
+    is_good = is_good && unpack_end(unpack, NULL);
+    fuzz_require(is_good == (unpack_failure(unpack) == REASON_UNKNOWN), "every rejection has a reason");
+    unpack_free(unpack);
+    return is_good ? (int64_t)crc : -1;
+}
+
+static void feed_packed(const char *bytes, size_t length)
+{
+    struct bare_database file = {0};
+
+    fuzz_require(unpack_in_pieces(bytes, length, 7) == unpack_in_pieces(bytes, length, length), "the size of the pieces does not matter");
+    bare_database_add(&file, bytes, length);
+    fuzz_require(!bare_database_is_one(&file) || length % 512 == 0, "a file with a checksum is not a bare database");
+}
+
 const struct fuzz_target fuzz_host[] = {
     {"clients", feed_clients, {"unit/proc-net"}, NULL},
     {"status for people", feed_status, {"fuzz/corpus/status"}, NULL},
     {"WAL header", feed_wal, {"unit/wal-headers"}, NULL},
     {"database", feed_database, {"fuzz/corpus/bolt"}, NULL},
+    {"packed snapshot", feed_packed, {"fuzz/corpus/packed"}, NULL},
     {"set record", feed_record, {"fuzz/corpus/record"}, NULL},
     {"facts", feed_facts, {"fuzz/corpus/facts"}, NULL},
     {"permits", feed_permits, {"fuzz/corpus/permits"}, NULL},

@@ -28,6 +28,7 @@ static void meta(uint8_t *pages, unsigned number, uint64_t root, uint64_t transa
     bolt_put(at + 4, 2, 4);
     bolt_put(at + 8, BOLT_PAGE, 4);
     bolt_put(at + 16, root, 8);
+    bolt_put(at + 32, UINT64_MAX, 8); /* no freelist page, as in etcd */
     bolt_put(at + 40, BOLT_PAGES, 8);
     bolt_put(at + 48, transaction, 8);
     for (unsigned i = 0; i < 56; i++)

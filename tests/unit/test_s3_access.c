@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include <cmocka.h>
 
@@ -49,6 +50,10 @@ static const struct {
     {"backups", "https://minio.example/backups", "", false, "the bucket's name stands in the address"},
     {"backups", "https://minio.example/backups/", "", false, "the bucket's name stands in the address"},
     {"backups", "https://backups.s3.eu-central-1.amazonaws.com", "", false, "the bucket's name stands in the address"},
+    {"backups", "https://backups.example.com", "", true, "https://backups.example.com/backups"},
+    {"backups", "https://minio.example:443", "", true, "https://minio.example/backups"},
+    {"backups", "https://minio.example/old-backups", "", true, "https://minio.example/old-backups/backups"},
+    {"backups", "", "eusc-de-east-1", true, "https://backups.s3.eusc-de-east-1.amazonaws.eu"},
     {"backups", "https://backups", "", true, "https://backups/backups"},
     {"backups", "", "\"eu-central-1\"", false, "the region of S3 is mistyped"},
     {"backups", "", "eu:s3", false, "the region of S3 is mistyped"},
@@ -72,6 +77,44 @@ static void where_a_bucket_is(void **state)
     }
 }
 
+static void addressing_styles(void **state)
+{
+    static const struct {
+        enum s3_addressing addressing;
+        const char *endpoint, *expected;
+    } rows[] = {
+        {S3_ADDRESSING_VIRTUAL, "https://oss.example:9000/", "https://backups.oss.example:9000"},
+        {S3_ADDRESSING_VIRTUAL, "https://10.0.0.1:9000", "needs a host name"},
+        {S3_ADDRESSING_VIRTUAL, "https://[fd00::1]", "needs a host name"},
+        {S3_ADDRESSING_PATH, "", "https://s3.us-east-1.amazonaws.com/backups"},
+        {S3_ADDRESSING_PATH, "https://backups.s3.example", "https://backups.s3.example/backups"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct s3_settings settings = {.addressing = rows[i].addressing};
+
+        snprintf(settings.endpoint, sizeof settings.endpoint, "%s", rows[i].endpoint);
+        if (read_access("backups", &settings, "key", "secret", "") ? strcmp(access.base, rows[i].expected) != 0
+                                                                   : strstr(err.text, rows[i].expected) == NULL)
+            fail_msg("%s: %s%s", rows[i].endpoint, access.base, err.text);
+    }
+}
+
+static void from_the_home_directory(void **state)
+{
+    static const char text[] = "[default]\naws_access_key_id = AKIA\naws_secret_access_key = wJalr\n";
+    const struct s3_settings settings = {0};
+    char home[200];
+
+    snprintf(home, sizeof home, "HOME=%s", (char *)*state);
+    assert_false(read_access("b", &settings, "", "", home));
+    assert_int_equal(mkdir(scratch_path("%s/.aws", (char *)*state), 0700), 0);
+    scratch_write(scratch_path("%s/.aws/credentials", (char *)*state), text, strlen(text));
+    assert_true(read_access("b", &settings, "", "", home));
+    assert_string_equal(access.secret, "wJalr");
+}
+
 static void as_a_secret_of_kubernetes_has_them(void **state)
 {
     const struct s3_settings settings = {0};
@@ -92,6 +135,7 @@ static void what_is_wrong_with_keys(void **state)
     } rows[] = {
         {"", "", "", "there are no keys for S3. Next: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or --s3-credentials=FILE"},
         {"", "", "AWS_WEB_IDENTITY_TOKEN_FILE=/x", "a pod's role (AWS_WEB_IDENTITY_TOKEN_FILE) is not asked for any"},
+        {"", "", "AWS_CONTAINER_CREDENTIALS_FULL_URI=x", "a pod's role (AWS_CONTAINER_CREDENTIALS_FULL_URI)"},
         {"AKIA", "", "", "half of the keys for S3 is missing"},
         {"", "wJalr", "", "half of the keys for S3 is missing"},
         {"AKIA", "\"wJalr\"", "", "AWS_SECRET_ACCESS_KEY has a quote, a blank or a line end in it"},
@@ -153,9 +197,13 @@ static void elements_of_an_answer(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(where_a_bucket_is),       cmocka_unit_test(as_a_secret_of_kubernetes_has_them),
-        cmocka_unit_test(what_is_wrong_with_keys), cmocka_unit_test_setup_teardown(from_a_file, scratch_make, scratch_remove),
+        cmocka_unit_test(where_a_bucket_is),
+        cmocka_unit_test(as_a_secret_of_kubernetes_has_them),
+        cmocka_unit_test(what_is_wrong_with_keys),
+        cmocka_unit_test_setup_teardown(from_a_file, scratch_make, scratch_remove),
         cmocka_unit_test(elements_of_an_answer),
+        cmocka_unit_test(addressing_styles),
+        cmocka_unit_test_setup_teardown(from_the_home_directory, scratch_make, scratch_remove),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

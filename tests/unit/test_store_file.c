@@ -10,6 +10,7 @@
 #include <cmocka.h>
 #include <openssl/sha.h>
 
+#include "bolt_bench.h"
 #include "scratch.h"
 #include "usher/store/store.h"
 
@@ -35,12 +36,14 @@ static bool write_one(struct store *store, uint64_t time, uint64_t cluster, cons
 {
     const struct snapshot_name name = {time, 7, {cluster}};
     unsigned char sum[SHA256_DIGEST_LENGTH];
+    uint8_t pages[BOLT_BYTES] = {0};
     bool is_done;
 
-    SHA256((const unsigned char *)keys, strlen(keys), sum);
+    bolt_give_text(pages, "meta", "keys", keys);
+    SHA256(pages, sizeof pages, sum);
     err = (struct usher_error){0};
-    is_done = store_write_begin(store, &name, strlen(keys) + sizeof sum, &limits, &err) &&
-              store_write_add(store, keys, strlen(keys), &err) && store_write_add(store, sum, sizeof sum, &err) && is_kept &&
+    is_done = store_write_begin(store, &name, sizeof pages + sizeof sum, &limits, &err) &&
+              store_write_add(store, pages, sizeof pages, &err) && store_write_add(store, sum, sizeof sum, &err) && is_kept &&
               store_write_keep(store, &err);
     store_write_drop(store);
     return is_done;
@@ -50,7 +53,7 @@ static void the_newest_comes_back(void **state)
 {
     struct store *store = open_store("", state);
     const char *copy = scratch_path("%s/copy", (char *)*state);
-    char found[STORE_TEXT_BYTES], text[128];
+    char found[STORE_TEXT_BYTES], text[BOLT_BYTES + 64];
 
     assert_false(store_fetch(store, &limits, copy, &err));
     assert_non_null(strstr(err.text, "there is no snapshot in file:/"));
@@ -60,10 +63,11 @@ static void the_newest_comes_back(void **state)
     assert_int_equal(scratch_mode(scratch_path("%s/etcd-20261231T000001Z-7-0000000000000001.db", (char *)*state)) & 0777, 0600);
     assert_true(store_find_newest(store, &limits, found, &err));
     assert_non_null(strstr(found, "/etcd-20261231T000002Z-7-0000000000000001.db"));
-    assert_true(store_fetch(store, &limits, copy, &err));
+    if (!store_fetch(store, &limits, copy, &err))
+        fail_msg("%s", err.text);
     assert_string_equal(store_fetched(store), found);
-    assert_int_equal(scratch_read(copy, text, sizeof text), strlen("second") + 32);
-    assert_memory_equal(text, "second", 6);
+    assert_int_equal(scratch_read(copy, text, sizeof text), BOLT_BYTES + 32);
+    assert_non_null(memmem(text, BOLT_BYTES, "second", 6));
     store_close(store);
 }
 

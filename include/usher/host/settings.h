@@ -25,9 +25,17 @@ struct tls_settings {
     char password[NAME_BYTES];
 };
 
+/* Where a request names the bucket. UNKNOWN is "auto": in the host name at AWS, in the path at any other endpoint. */
+enum s3_addressing { S3_ADDRESSING_UNKNOWN = 0, S3_ADDRESSING_PATH, S3_ADDRESSING_VIRTUAL };
+/* The server-side encryption to request. UNKNOWN leaves it to the bucket. */
+enum s3_encryption { S3_ENCRYPTION_UNKNOWN = 0, S3_ENCRYPTION_AES256, S3_ENCRYPTION_KMS };
+
 /* Of a server for s3://BUCKET/PREFIX, as written and not looked at; "" = not given. The secrets stand in no setting (include/usher/store/store.h). */
 struct s3_settings {
     char endpoint[PATH_BYTES], region[PATH_BYTES], cacert[PATH_BYTES], credentials_file[PATH_BYTES];
+    char kms_key_id[PATH_BYTES];
+    enum s3_addressing addressing;
+    enum s3_encryption encryption;
 };
 
 /* Of `etcd-usher restore`. */
@@ -85,6 +93,7 @@ struct settings {
     char delete_archive[NAME_BYTES];                  /* archives --delete; "" = none */
     bool from_volume;                                 /* snapshot --from-volume */
     bool only_checks;                                 /* snapshot --check */
+    bool only_lists;                                  /* snapshot --list */
     char prefix[PATH_BYTES], dest_prefix[PATH_BYTES]; /* import-v2: keys below the one get the other in its place */
     bool has_dest_prefix;                             /* "" is one, too */
     char transformer[PATH_BYTES];                     /* import-v2: a program; "" = none */

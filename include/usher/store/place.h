@@ -1,4 +1,5 @@
-/* Where snapshots lie, as people write it: s3://BUCKET/PREFIX or file:DIR, a folder of them, or one by its name, which ends in .db. */
+/* Where snapshots lie, as people write it: s3://BUCKET/PREFIX or file:DIR, a folder of them, or one by its name.
+ * A name that ends in .db is one snapshot. Any other is a folder when writing, and may be either when reading. */
 #ifndef USHER_STORE_PLACE_H
 #define USHER_STORE_PLACE_H
 

@@ -1,9 +1,13 @@
-/* A place for snapshots that is open: S3, or a directory. What is written there is whole or not there, and never replaces anything; what is fetched is whole and has the right
- * checksum, or is not there. Every call ends: at its deadline, when the other side kept silent for STORE_SILENCE_MS, or when somebody wants an end; the
- * message says which side it was. One thread. */
+/* An open snapshot location: an S3 prefix or a directory.
+ *
+ * A write is atomic, does not replace an existing snapshot, and succeeds only if the store acknowledged it. A read accepts an etcd
+ * snapshot or a bare member/snap/db, either of them plain, gzip or zip, and verifies the checksum and the database's structure. Transient S3
+ * errors are retried with back-off. Every call ends at its deadline, after STORE_SILENCE_MS of silence (retried once for S3), or when
+ * `is_over` says so. Not thread-safe. */
 #ifndef USHER_STORE_STORE_H
 #define USHER_STORE_STORE_H
 
+#include "usher/core/cluster/reason.h"
 #include "usher/core/order/snapshot_retention.h"
 #include "usher/host/deadline.h"
 #include "usher/host/settings.h"
@@ -22,7 +26,7 @@ struct store_limits {
 
 /* Nothing is asked of the place yet; that it can be meant, and that its credentials are there, is looked at. Of `settings` the s3_ fields count; the secrets come from
  * `environment` (a NULL-terminated KEY=VALUE array) or the file that it names: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN,
- * AWS_SHARED_CREDENTIALS_FILE. No metadata service is ever asked. */
+ * AWS_SHARED_CREDENTIALS_FILE, or a mounted Secret. They are read once, so open a store for each use. No metadata service is ever asked. */
 USHER_MUST_CHECK bool store_open(const char *text, const struct settings *settings, char *const environment[], struct store **out_store,
                                  struct usher_error *err);
 void store_close(struct store *store); /* cleanses the secrets; NULL is fine */
@@ -37,8 +41,10 @@ USHER_MUST_CHECK bool store_write_begin(struct store *store, const struct snapsh
 USHER_MUST_CHECK bool store_write_add(struct store *store, const void *data, size_t bytes, struct usher_error *err);
 /* All has come, and its checksum is right: from now on it is there. Until then nobody sees anything of it. */
 USHER_MUST_CHECK bool store_write_keep(struct store *store, struct usher_error *err);
-/* Of a write that failed: another snapshot of the same second and revision has the name that `name` made. With a later time it can be written. */
-bool store_name_is_taken(const struct store *store);
+/* After a failed write: is it worth writing the snapshot again from its first byte, with a later time in its name? That is so if the name
+ * was taken, if the server needs another kind of upload, or if a streamed upload failed transiently; then this call sleeps for the
+ * back-off. Ask once per failure. */
+bool store_write_may_restart(struct store *store);
 /* Ends each write that was begun, also one that failed: what was not kept is gone. */
 void store_write_drop(struct store *store);
 /* The name of the snapshot that is written, or was written last: "s3://BUCKET/PREFIX/etcd-...db"; before, the place's own. */
@@ -50,15 +56,30 @@ USHER_MUST_CHECK bool store_tidy(struct store *store, const struct snapshot_rete
 /* The newest in the place by its name, or the one that the place names. False also when there is none, or nobody can tell whose is wanted: err says which. */
 USHER_MUST_CHECK bool store_find_newest(struct store *store, const struct store_limits *limits, char out_text[STORE_TEXT_BYTES],
                                         struct usher_error *err);
-/* That one, as a file: `path` is whole (its last 32 bytes are the SHA-256 of all before them) or as it was. What was fetched stands in store_fetched(). */
+/* Saves that snapshot. `path` becomes a verified standard snapshot (the database followed by its SHA-256), whatever the source's format, or
+ * stays as it was. Fails rather than leave less than WHOLE_FILE_SPARE_BYTES free on the volume. store_fetched() names the source. */
 USHER_MUST_CHECK bool store_fetch(struct store *store, const struct store_limits *limits, const char *path, struct usher_error *err);
-/* The same, and nothing of it is kept: its length, and its last bytes, the checksum. */
+/* Verifies that snapshot without saving it. Gives the size and the checksum of the file that store_fetch() would write. */
 USHER_MUST_CHECK bool store_check(struct store *store, const struct store_limits *limits, uint64_t *out_bytes,
                                   unsigned char out_sum[STORE_SUM_BYTES], struct usher_error *err);
 const char *store_fetched(const struct store *store);
+
+struct store_result {
+    enum reason reason; /* one of reason_store.h; on success REASON_STORE_VERIFIED or REASON_STORE_UNVERIFIED */
+    /* On success only: */
+    uint64_t bytes; /* of the standard snapshot */
+    unsigned char sum[STORE_SUM_BYTES];
+    bool is_bare; /* the source was a database without a checksum */
+};
+
+/* The result of the last store_fetch() or store_check(), or the reason why the last store_find_newest() or store_list() failed. */
+const struct store_result *store_result(const struct store *store);
 /* Like store_fetch(), but reads `fd` (a pipe or a file, which stays open) to its end. `label` names the source in messages. */
 USHER_MUST_CHECK bool store_fetch_fd(int fd, const char *label, const struct store_limits *limits, const char *path,
                                      struct usher_error *err);
+/* The same, with the result, which is set on failure too. Unless `data_dir` is NULL, it also requires the space to restore there. */
+USHER_MUST_CHECK bool store_receive(int fd, const char *label, const struct store_limits *limits, const char *path, const char *data_dir,
+                                    struct store_result *out_result, struct usher_error *err);
 
 /* --- listing ----------------------------------------------------------------------------------------------------------------------------- */
 enum { STORE_LIST_MAX = 10 * 1000 };

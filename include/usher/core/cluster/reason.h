@@ -29,6 +29,7 @@
 #include "usher/core/cluster/reason_schedule.h"
 #include "usher/core/cluster/reason_seats.h"
 #include "usher/core/cluster/reason_shrink.h"
+#include "usher/core/cluster/reason_store.h"
 #include "usher/core/cluster/reason_versions.h"
 
 /* The sentence is what a tired person reads first: one thought. What explains it belongs to what to do. */
@@ -55,6 +56,7 @@ enum { REASON_SENTENCE_BYTES = 90 };
     USHER_REASONS_MOVE(X)                                                                                                                  \
     USHER_REASONS_RETIRED(X)                                                                                                               \
     USHER_REASONS_KEEP(X)                                                                                                                  \
+    USHER_REASONS_STORE(X)                                                                                                                 \
     USHER_REASONS_SCHEDULE(X)                                                                                                              \
     USHER_REASONS_IMPORT(X)                                                                                                                \
     X(700, CALL_AMBIGUOUS, "call-ambiguous", "I8",                                                                                         \

@@ -1,0 +1,231 @@
+/* Finds the credentials for S3. Nothing is cached, so a changed file takes effect with the next snapshot or restore. */
+#include <openssl/crypto.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "s3_access.h"
+#include "usher/host/text_file.h"
+
+enum { CREDENTIALS_BYTES = 64 * 1024, S3_PROBLEM_BYTES = 1200 };
+
+#define BYTE_ORDER_MARK "\xef\xbb\xbf" /* of an editor on Windows */
+
+static const char *find_variable(char *const environment[], const char *name)
+{
+    size_t length = strlen(name);
+
+    for (; *environment != NULL; environment++)
+        if (strncmp(*environment, name, length) == 0 && (*environment)[length] == '=')
+            return *environment + length + 1;
+    return "";
+}
+
+/* Without what a file, a YAML block or an editor left around it. It is never repeated in a message. */
+static bool take_secret(const char *name, const char *text, size_t length, char *out, size_t out_bytes, struct usher_error *err)
+{
+    char what[S3_PROBLEM_BYTES];
+
+    while (length > 0 && strchr(" \t\r\n", text[0]) != NULL)
+        text++, length--;
+    while (length > 0 && strchr(" \t\r\n", text[length - 1]) != NULL)
+        length--;
+    for (size_t i = 0; i < length; i++)
+        if ((unsigned char)text[i] <= ' ' || text[i] == '"' || text[i] == '\'') {
+            snprintf(what, sizeof what, "%s has a quote, a blank or a line end in it", name);
+            return s3_refuse(err, what, "leave it out: the key alone belongs there");
+        }
+    if (length >= out_bytes) {
+        snprintf(what, sizeof what, "%s is longer than any key", name);
+        return s3_refuse(err, what, "look at what it is set to");
+    }
+    memcpy(out, text, length);
+    out[length] = '\0';
+    return true;
+}
+
+static bool take_variable(char *const environment[], const char *name, char *out, size_t out_bytes, struct usher_error *err)
+{
+    const char *text = find_variable(environment, name);
+    return take_secret(name, text, strlen(text), out, out_bytes, err);
+}
+
+/* A line NAME = VALUE of the profile's section. */
+static bool take_line(const char *line, size_t length, struct s3_access *out, struct usher_error *err)
+{
+    static const char *const names[] = {"aws_access_key_id", "aws_secret_access_key", "aws_session_token"};
+    const char *equals = memchr(line, '=', length);
+    size_t name = equals != NULL ? (size_t)(equals - line) : 0;
+
+    while (name > 0 && strchr(" \t", line[name - 1]) != NULL)
+        name--;
+    for (size_t i = 0; i < 3 && equals != NULL; i++)
+        if (strlen(names[i]) == name && strncasecmp(line, names[i], name) == 0)
+            return take_secret(names[i], equals + 1, length - (size_t)(equals + 1 - line),
+                               i == 0   ? out->key
+                               : i == 1 ? out->secret
+                                        : out->token,
+                               i == 2 ? sizeof out->token : sizeof out->secret, err);
+    return true;
+}
+
+/* `profile` NULL: all lines count. */
+static bool take_profile(const char *text, const char *profile, struct s3_access *out, struct usher_error *err)
+{
+    bool is_ours = profile == NULL;
+    size_t length;
+
+    if (strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)
+        text += strlen(BYTE_ORDER_MARK);
+    for (const char *line = text; *line != '\0'; line += length + (line[length] == '\n' ? 1 : 0)) {
+        line += strspn(line, " \t");
+        length = strcspn(line, "\n");
+        if (line[0] == '[' && profile != NULL)
+            is_ours = strncmp(line + 1, profile, strlen(profile)) == 0 && line[1 + strlen(profile)] == ']';
+        else if (is_ours && !take_line(line, length, out, err))
+            return false;
+    }
+    return true;
+}
+
+static bool lacks_keys(const char *path, const char *profile, struct usher_error *err)
+{
+    char what[S3_PROBLEM_BYTES];
+
+    snprintf(what, sizeof what, "%.1000s has no keys for the profile %.100s", path, profile);
+    return s3_refuse(err, what,
+                     "write aws_access_key_id = KEY and aws_secret_access_key = SECRET there, below a line with the profile in brackets; "
+                     "AWS_PROFILE names another one");
+}
+
+static bool take_file(const char *path, const char *profile, struct s3_access *out, struct usher_error *err)
+{
+    struct bounded_text text;
+    bool is_taken = false;
+
+    bounded_text_init(&text, CREDENTIALS_BYTES);
+    switch (text_file_read(path, CREDENTIALS_BYTES, &text, err)) {
+    case TEXT_FILE_READ:
+        is_taken = take_profile(bounded_text_c(&text), profile, out, err) &&
+                   (out->key[0] != '\0' || out->secret[0] != '\0' || lacks_keys(path, profile, err));
+        break;
+    case TEXT_FILE_ABSENT:
+        is_taken = usher_error_set(err, "there is no file %s with the keys for S3", path);
+        break;
+    case TEXT_FILE_UNKNOWN:
+    case TEXT_FILE_UNREADABLE:
+        break;
+    }
+    if (text.data != NULL)
+        OPENSSL_cleanse(text.data, text.length_bytes);
+    bounded_text_done(&text);
+    return is_taken;
+}
+
+/* Whoever sends keys means these, whatever this process was started with. */
+static bool take_sent(struct s3_access *out, struct usher_error *err)
+{
+    char text[CREDENTIALS_BYTES];
+    size_t length = fread(text, 1, sizeof text - 1, stdin);
+    bool is_taken;
+
+    text[length] = '\0';
+    is_taken = take_profile(text, NULL, out, err);
+    OPENSSL_cleanse(text, sizeof text);
+    return is_taken;
+}
+
+static bool take_mounted_file(const char *directory, const char *name, char *out, size_t out_bytes, struct usher_error *err)
+{
+    char path[PATH_BYTES + 64];
+    struct bounded_text text;
+    enum text_file_state state;
+    bool is_taken;
+
+    snprintf(path, sizeof path, "%s/%s", directory, name);
+    bounded_text_init(&text, CREDENTIALS_BYTES);
+    state = text_file_read(path, CREDENTIALS_BYTES, &text, err);
+    is_taken = (state == TEXT_FILE_READ || state == TEXT_FILE_ABSENT) &&
+               take_secret(path, bounded_text_c(&text), text.length_bytes, out, out_bytes, err);
+    if (text.data != NULL)
+        OPENSSL_cleanse(text.data, text.length_bytes);
+    bounded_text_done(&text);
+    return is_taken;
+}
+
+/* The kubelet replaces all files at once, but that can happen between two reads: then the key ID has changed when it is read again. */
+static bool take_mounted(const char *directory, struct s3_access *out, struct usher_error *err)
+{
+    char key[S3_KEY_BYTES];
+
+    for (int attempt = 0; attempt < 3; attempt++) {
+        if (!take_mounted_file(directory, "AWS_ACCESS_KEY_ID", out->key, sizeof out->key, err) ||
+            !take_mounted_file(directory, "AWS_SECRET_ACCESS_KEY", out->secret, sizeof out->secret, err) ||
+            !take_mounted_file(directory, "AWS_SESSION_TOKEN", out->token, sizeof out->token, err) ||
+            !take_mounted_file(directory, "AWS_ACCESS_KEY_ID", key, sizeof key, err))
+            return false;
+        if (strcmp(key, out->key) == 0)
+            return (out->key[0] != '\0' && out->secret[0] != '\0') ||
+                   s3_refuse(err, "the mounted Secret lacks the credentials for S3",
+                             "give it the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+    }
+    return usher_error_set(err, "the credentials in %s keep changing", directory);
+}
+
+/* The chart also passes the Secret as variables, for older images and plugins, and those go stale. It repeats the key ID in
+ * S3_SECRET_INITIAL_KEY_ID: if AWS_ACCESS_KEY_ID differs from that, it was set on purpose (`kubectl exec -- env`, `kubectl set env`). */
+static bool is_overridden(char *const environment[])
+{
+    const char *initial = find_variable(environment, "S3_SECRET_INITIAL_KEY_ID"), *key = find_variable(environment, "AWS_ACCESS_KEY_ID");
+
+    return initial[0] != '\0' && key[0] != '\0' && strcmp(initial, key) != 0;
+}
+
+static bool take_usual(const struct s3_settings *settings, char *const environment[], struct s3_access *out, struct usher_error *err)
+{
+    const char *profile = find_variable(environment, "AWS_PROFILE"), *home = find_variable(environment, "HOME");
+    const char *file = settings->credentials_file;
+    char usual[PATH_BYTES];
+    struct stat entry;
+
+    if (stat(file, &entry) == 0 && S_ISDIR(entry.st_mode) && !is_overridden(environment))
+        return take_mounted(file, out, err);
+    if (!take_variable(environment, "AWS_ACCESS_KEY_ID", out->key, sizeof out->key, err) ||
+        !take_variable(environment, "AWS_SECRET_ACCESS_KEY", out->secret, sizeof out->secret, err) ||
+        !take_variable(environment, "AWS_SESSION_TOKEN", out->token, sizeof out->token, err))
+        return false;
+    snprintf(usual, sizeof usual, "%s/.aws/credentials", home);
+    if (file[0] == '\0' && home[0] != '\0' && access(usual, F_OK) == 0)
+        file = usual;
+    if (out->key[0] == '\0' && out->secret[0] == '\0' && file[0] != '\0') {
+        out->token[0] = '\0'; /* it belongs to other keys */
+        return take_file(file, profile[0] != '\0' ? profile : "default", out, err);
+    }
+    return true;
+}
+
+static bool lacks_credentials(char *const environment[], struct usher_error *err)
+{
+    static const char *const roles[] = {"AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_CREDENTIALS_FULL_URI",
+                                        "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"};
+    char next[256] = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or --s3-credentials=FILE";
+
+    for (size_t i = 0; i < sizeof roles / sizeof roles[0]; i++)
+        if (find_variable(environment, roles[i])[0] != '\0')
+            snprintf(next, sizeof next, "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; a pod's role (%s) is not asked for any",
+                     roles[i]);
+    return s3_refuse(err, "there are no keys for S3", next);
+}
+
+bool s3_credentials_read(const struct s3_settings *settings, char *const environment[], struct s3_access *out, struct usher_error *err)
+{
+    if (!(strcmp(settings->credentials_file, "-") == 0 ? take_sent(out, err) : take_usual(settings, environment, out, err)))
+        return false;
+    if (out->key[0] != '\0' && out->secret[0] != '\0')
+        return true;
+    if (out->key[0] != '\0' || out->secret[0] != '\0')
+        return s3_refuse(err, "half of the keys for S3 is missing", "set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+    return lacks_credentials(environment, err);
+}

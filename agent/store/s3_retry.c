@@ -1,0 +1,76 @@
+/* The rules follow the AWS SDKs' "standard" retry mode. */
+#include "s3_retry.h"
+
+#include <poll.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "store_parts.h"
+
+enum { TIMEOUTS_MAX = 2, SLICE_MS = 50 };
+
+static bool is_transient_result(CURLcode result)
+{
+    static const CURLcode results[] = {
+        CURLE_COULDNT_RESOLVE_HOST, CURLE_COULDNT_RESOLVE_PROXY, CURLE_COULDNT_CONNECT, CURLE_SSL_CONNECT_ERROR, CURLE_SEND_ERROR,
+        CURLE_RECV_ERROR,           CURLE_GOT_NOTHING,           CURLE_PARTIAL_FILE};
+
+    for (size_t i = 0; i < sizeof results / sizeof results[0]; i++)
+        if (result == results[i])
+            return true;
+    return false;
+}
+
+/* The code matters too: RequestTimeout comes with status 400, and CompleteMultipartUpload reports errors inside a 200. */
+static bool is_transient_response(const struct s3_call *call)
+{
+    static const char *const codes[] = {"InternalError",    "SlowDown",   "ServiceUnavailable",  "RequestTimeout",
+                                        "OperationAborted", "Throttling", "ThrottlingException", "KMS.ThrottlingException",
+                                        "IncompleteBody",   "BadDigest"};
+    static const long statuses[] = {408, 429, 500, 502, 503, 504};
+
+    for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++)
+        if (s3_call_has_code(call, codes[i]))
+            return true;
+    for (size_t i = 0; i < sizeof statuses / sizeof statuses[0]; i++)
+        if (call->status == statuses[i])
+            return true;
+    /* A result that breaks off after the 200 says nothing about the request. */
+    return call->is_unconfirmed && call->request.result != NULL;
+}
+
+enum s3_failure s3_failure_of(const struct s3_call *call)
+{
+    if (call->has_stalled || (call->is_over && call->result == CURLE_OPERATION_TIMEDOUT))
+        return S3_FAILURE_TIMEOUT;
+    if (call->has_told || !call->is_over)
+        return S3_FAILURE_UNKNOWN;
+    return (s3_call_has_response(call) ? is_transient_response(call) : is_transient_result(call->result)) ? S3_FAILURE_TRANSIENT
+                                                                                                          : S3_FAILURE_UNKNOWN;
+}
+
+bool s3_retry_wait(struct s3_retry *retry, enum s3_failure failure, int64_t backoff_ms, const struct store_limits *limits)
+{
+    unsigned char jitter = UINT8_MAX;
+    struct deadline until;
+
+    retry->timeouts += failure == S3_FAILURE_TIMEOUT ? 1 : 0;
+    if (failure == S3_FAILURE_UNKNOWN || ++retry->failures >= S3_ATTEMPTS_MAX || retry->timeouts >= TIMEOUTS_MAX)
+        return false;
+    if (getrandom(&jitter, sizeof jitter, GRND_NONBLOCK) < 0)
+        jitter = UINT8_MAX;
+    backoff_ms <<= retry->failures - 1;
+    until = deadline_in_ms(backoff_ms / 2 + backoff_ms / 2 * jitter / UINT8_MAX);
+    while (!store_limits_are_over(limits, NULL)) {
+        int64_t left_ms = deadline_left_ms(until);
+        if (left_ms == 0)
+            return true;
+        (void)poll(NULL, 0, left_ms < SLICE_MS ? (int)left_ms : SLICE_MS);
+    }
+    return false;
+}
+
+bool s3_may_have_stored(const struct s3_call *call)
+{
+    return call->request.stores_object && call->sent_bytes == call->request.length_bytes && s3_failure_of(call) != S3_FAILURE_UNKNOWN;
+}

@@ -1,0 +1,29 @@
+/* Which failures are transient, and how long to back off before the next attempt. */
+#ifndef USHER_STORE_S3_RETRY_H
+#define USHER_STORE_S3_RETRY_H
+
+#include "s3_call.h"
+
+enum { S3_ATTEMPTS_MAX = 5, S3_BACKOFF_MS = 500 };
+
+enum s3_failure {
+    S3_FAILURE_UNKNOWN = 0, /* permanent, or caused by this side */
+    S3_FAILURE_TRANSIENT,   /* the server is busy or failed, or the connection did */
+    S3_FAILURE_TIMEOUT,     /* transient too, but every attempt takes long */
+};
+
+/* Starts zeroed; zero it again after progress. */
+struct s3_retry {
+    unsigned failures, timeouts;
+};
+
+/* Classifies a call that failed. */
+enum s3_failure s3_failure_of(const struct s3_call *call);
+/* Whether a call that failed sent everything that stores an object, and got no verdict. */
+bool s3_may_have_stored(const struct s3_call *call);
+
+/* Decides whether to try again, and sleeps if so: between half and all of `backoff_ms`, doubled for each earlier failure. False if the
+ * failure is permanent, after S3_ATTEMPTS_MAX attempts or two timeouts, and when the limits end the wait. */
+bool s3_retry_wait(struct s3_retry *retry, enum s3_failure failure, int64_t backoff_ms, const struct store_limits *limits);
+
+#endif

@@ -1,0 +1,24 @@
+/* Extracts the database from a stream that may be compressed (gzip, zlib) or a zip archive. Any other stream that is not a known foreign
+ * format passes through unchanged. Memory is constant, and the input is read once, from front to back. */
+#ifndef USHER_STORE_UNPACK_H
+#define USHER_STORE_UNPACK_H
+
+#include "usher/store/store.h"
+
+struct unpack;
+
+struct unpack_sink {
+    bool (*take)(void *self, const void *piece, size_t bytes, struct usher_error *err);
+    void *self;
+};
+
+/* `label` names the source in messages; it and `limits` are borrowed. NULL without memory. */
+struct unpack *unpack_new(const char *label, const struct store_limits *limits, struct unpack_sink sink);
+USHER_MUST_CHECK bool unpack_add(struct unpack *unpack, const void *piece, size_t bytes, struct usher_error *err);
+/* Ends the input. False if the container is incomplete or holds no database. */
+USHER_MUST_CHECK bool unpack_end(struct unpack *unpack, struct usher_error *err);
+/* Why the input was rejected; REASON_UNKNOWN if it was not, or if the sink or the limits caused the failure. */
+enum reason unpack_failure(const struct unpack *unpack);
+void unpack_free(struct unpack *unpack); /* NULL is allowed */
+
+#endif
