@@ -438,12 +438,18 @@ snapshots:
   # A volume claim that all pods can write to at the same time (ReadWriteMany). It is mounted at /DIR
   existingClaim: ""
   s3:
-    # Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and AWS_SESSION_TOKEN if you have one. Snapshots need only the right to write
+    # Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and AWS_SESSION_TOKEN if you have one. Changes apply without a restart
     secretName: ""
     # URL of the S3 server, if it is not Amazon's, such as https://minio.example.com:9000
     endpoint: ""
     # Region of the bucket, if it has one
     region: ""
+    # Where requests name the bucket: path, or virtual (in the host name). Empty: virtual at AWS, path elsewhere
+    addressing: ""
+    # Server-side encryption to request: AES256 or aws:kms. Empty: the bucket's default
+    sse: ""
+    # ID, alias or ARN of the KMS key. Implies sse: aws:kms
+    sseKmsKeyId: ""
     # Secret with the certificate of the server's authority (ca.crt), if it is not a public one
     caSecret: ""
 

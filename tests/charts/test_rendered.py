@@ -287,9 +287,23 @@ def test_every_setting_of_the_library_reaches_the_agent(rendered):
     used = {key for found in rendered.values() for key in charts.env_of(charts.containers_of(charts.pod_of(found))["usher"]) if key.startswith("USHER_")}
     others = {"USHER_TIMEOUT", "USHER_RENDER_CONFIG", "USHER_WITH_INIT", "USHER_PROMOTE_SAMPLES", "USHER_POD_NAME", "USHER_POD_NAMESPACE", "USHER_POD_UID",
               "USHER_WAL_DIR", "USHER_RESTORE_BUMP", "USHER_TLS_SERVER_NAME", "USHER_REMOTE_TLS_SERVER_NAME"}
-    others |= {f"USHER_S3_{name}" for name in ("ENDPOINT", "REGION", "CACERT", "CREDENTIALS")}  # it gives them by AWS's own names
+    others |= {f"USHER_S3_{name}" for name in ("ENDPOINT", "REGION", "CACERT")}  # it gives them by AWS's own names
     assert charts.help_flags("init") | charts.help_flags("sidecar") == used | others
     assert not used & others
+
+
+def test_the_s3_secret_is_mounted_and_still_in_variables(rendered):
+    """The mount follows a rotation. Older images and plugins know only the variables."""
+    pod = charts.pod_of(rendered["everything"])
+    volume, = (each for each in pod["volumes"] if each["name"] == "s3-credentials")
+    agents = [container for name, container in charts.containers_of(pod).items() if name in ("usher", "usher-init")]
+    assert agents
+    for container in agents:
+        mount, = (each for each in container["volumeMounts"] if each["name"] == "s3-credentials")
+        assert "subPath" not in mount and charts.env_of(container)["USHER_S3_CREDENTIALS"] == mount["mountPath"]
+        references = {each["name"]: each.get("valueFrom", {}).get("secretKeyRef") for each in container["env"]}
+        assert references["S3_SECRET_INITIAL_KEY_ID"] == references["AWS_ACCESS_KEY_ID"]
+        assert all(references[item["path"]]["name"] == volume["secret"]["secretName"] for item in volume["secret"]["items"])
 
 
 @pytest.mark.parametrize("values, name", [("tls.usher.serverName=etcd", "USHER_TLS_SERVER_NAME"), ("join.tlsServerName=west", "USHER_REMOTE_TLS_SERVER_NAME")])

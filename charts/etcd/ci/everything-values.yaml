@@ -61,7 +61,14 @@ service: {type: LoadBalancer, nodePort: 30379, annotations: {x: "y"}, loadBalanc
 snapshots:
   every: 6h
   to: s3://backups/etcd
-  s3: {secretName: "{{ .Release.Name }}-backup", endpoint: "https://s3.example.com:9000", region: eu-1, caSecret: backup-ca}
+  s3:
+    secretName: "{{ .Release.Name }}-backup"
+    endpoint: https://s3.example.com:9000
+    region: eu-1
+    caSecret: backup-ca
+    addressing: virtual
+    sse: aws:kms
+    sseKmsKeyId: alias/backups
 networkPolicy:
   enabled: true
   clientFrom: [{namespaceSelector: {matchLabels: {app: api}}}]

@@ -124,6 +124,9 @@
 {{- if ne (hasPrefix "file:" $to) (not (empty $v.snapshots.existingClaim)) }}
 {{- $problems = append $problems "snapshots.existingClaim and a snapshots.to that begins with file: go together: else the snapshots would lie in the pod, and go with it" }}
 {{- end }}
+{{- if and $v.snapshots.s3.sseKmsKeyId (eq (toString $v.snapshots.s3.sse) "AES256") }}
+{{- $problems = append $problems "snapshots.s3.sseKmsKeyId cannot be combined with snapshots.s3.sse=AES256: use aws:kms" }}
+{{- end }}
 {{- if and (hasPrefix "s3:" $to) (not $v.snapshots.s3.secretName) (not $v.usher.extraEnv) }}
 {{- $problems = append $problems "snapshots.to is a bucket, and snapshots.s3.secretName is empty: name the secret with its keys" }}
 {{- end }}

@@ -169,6 +169,10 @@ annotations: {{- tpl (toYaml .) $root | nindent 2 }}
 - name: {{ $key }}
   valueFrom: {secretKeyRef: {name: {{ tpl $s3.secretName $ | quote }}, key: {{ $key }}{{ if eq $key "AWS_SESSION_TOKEN" }}, optional: true{{ end }}}}
 {{- end }}
+{{- /* Those variables serve older images and plugins, and go stale. The agent reads the mounted Secret, unless AWS_ACCESS_KEY_ID was set to another key. */}}
+- {name: USHER_S3_CREDENTIALS, value: /etc/etcd/s3-credentials}
+- name: S3_SECRET_INITIAL_KEY_ID
+  valueFrom: {secretKeyRef: {name: {{ tpl $s3.secretName $ | quote }}, key: AWS_ACCESS_KEY_ID}}
 {{- end }}
 {{- with $s3.endpoint }}
 - {name: AWS_ENDPOINT_URL, value: {{ . | quote }}}
@@ -176,13 +180,25 @@ annotations: {{- tpl (toYaml .) $root | nindent 2 }}
 {{- with $s3.region }}
 - {name: AWS_REGION, value: {{ . | quote }}}
 {{- end }}
+{{- with $s3.addressing }}
+- {name: USHER_S3_ADDRESSING, value: {{ . | quote }}}
+{{- end }}
+{{- with $s3.sse }}
+- {name: USHER_S3_SSE, value: {{ . | quote }}}
+{{- end }}
+{{- with $s3.sseKmsKeyId }}
+- {name: USHER_S3_SSE_KMS_KEY_ID, value: {{ . | quote }}}
+{{- end }}
 {{- if $s3.caSecret }}
 - {name: AWS_CA_BUNDLE, value: /etc/etcd/s3/{{ .Values.tls.caFile }}}
 {{- end }}
 {{- end }}
 
-{{- /* Beside them: the authority's certificate, and the volume of file:/DIR. */}}
+{{- /* Mounts for the S3 credentials (no subPath, or updates would not arrive), the S3 server's CA, and the volume of file:/DIR. */}}
 {{- define "etcd.snapshotMounts" -}}
+{{- if .Values.snapshots.s3.secretName }}
+- {name: s3-credentials, mountPath: /etc/etcd/s3-credentials, readOnly: true}
+{{- end }}
 {{- if .Values.snapshots.s3.caSecret }}
 - {name: s3-ca, mountPath: /etc/etcd/s3, readOnly: true}
 {{- end }}
@@ -191,6 +207,17 @@ annotations: {{- tpl (toYaml .) $root | nindent 2 }}
 {{- end }}
 {{- end }}
 {{- define "etcd.snapshotVolumes" -}}
+{{- with .Values.snapshots.s3.secretName }}
+- name: s3-credentials
+  secret:
+    secretName: {{ tpl . $ | quote }}
+    defaultMode: 0440
+    optional: true{{/* for AWS_SESSION_TOKEN; the variables still require the other two keys */}}
+    items:
+      {{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" "AWS_SESSION_TOKEN" }}
+      - {key: {{ . }}, path: {{ . }}}
+      {{- end }}
+{{- end }}
 {{- with .Values.snapshots.s3.caSecret }}
 - name: s3-ca
   secret: {secretName: {{ tpl . $ | quote }}, defaultMode: 0440}
