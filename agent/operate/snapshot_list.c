@@ -69,7 +69,7 @@ static json_t *entry_json(const struct store_entry *entry)
 /* Entry by entry: one document with all of them would take several times their memory. */
 static bool print_json(const char *place, const struct store_entry *entries, size_t count)
 {
-    bool is_printed = print_value("{\"place\":", foreign_text(place)) &&
+    bool is_printed = print_value("{\"ok\":true,\"place\":", foreign_text(place)) &&
                       printf(",\"truncated\":%s,\"snapshots\":[", count == STORE_LIST_MAX ? "true" : "false") > 0;
 
     for (size_t i = 0; i < count && is_printed; i++)

@@ -39,7 +39,7 @@ USHER_MUST_CHECK bool snapshot_target_keep(struct snapshot_target *target, struc
 
 /* Discards what was written, for another attempt. False if that is impossible, as on standard output. */
 USHER_MUST_CHECK bool snapshot_target_restart(struct snapshot_target *target);
-/* After a failed write: true if another snapshot had the same name. The target is then restarted with a later name. */
+/* After a failed write: true if another snapshot had the same name, or the upload has to restart. The target is then restarted with a later name. */
 bool snapshot_target_rename(struct snapshot_target *target);
 void snapshot_target_clear_progress(const struct snapshot_target *target);
 

@@ -62,7 +62,9 @@ def usher(*words, env=None, given=b""):
 def result_of(*words, **how):
     code, out, _ = usher(*words, "--output=json", **how)
     line, = out.splitlines()
-    return {"code": code, **json.loads(line)}
+    result = json.loads(line)
+    assert result.pop("ok") == (code == 0)
+    return {"code": code, **result}
 
 
 @pytest.fixture
