@@ -307,8 +307,13 @@ bool s3_call_explain(const struct s3_call *call, const struct store_place *place
         return false;
     if (!call->is_over)
         return usher_error_set(err, "libcurl fails");
-    if (!s3_call_has_response(call))
-        return explain_silence(&answer, err);
-    read_answer(&answer);
-    return explain_answer(&answer, err);
+    if (s3_call_has_response(call)) {
+        read_answer(&answer);
+        (void)explain_answer(&answer, err);
+    } else {
+        (void)explain_silence(&answer, err);
+    }
+    if (err != NULL && deadline_is_over(call->limits->deadline)) /* it ended the retries */
+        err->exit = USHER_EXIT_TIMEOUT;
+    return false;
 }
