@@ -5,23 +5,15 @@
 #include <string.h>
 #include <strings.h>
 
-#include "usher/host/text_parts.h"
-
-bool s3_refuse(struct usher_error *err, const char *what, const char *next)
-{
-    usher_error_set(err, "%s" TEXT_NEXT "%s", what, next);
-    if (err != NULL)
-        err->exit = USHER_EXIT_USAGE;
-    return false;
-}
+#include "store_parts.h"
 
 static bool read_region(const char *text, char out[S3_REGION_BYTES], struct usher_error *err)
 {
     size_t length = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_");
 
     if (text[length] != '\0' || length >= S3_REGION_BYTES)
-        return s3_refuse(err, "the region of S3 is mistyped",
-                         "set --s3-region, or AWS_REGION, to a name such as eu-central-1, without quotes");
+        return store_refuse(err, "the region of S3 is mistyped",
+                            "set --s3-region, or AWS_REGION, to a name such as eu-central-1, without quotes");
     snprintf(out, S3_REGION_BYTES, "%.*s", S3_REGION_BYTES - 1, length > 0 ? text : "us-east-1");
     return true;
 }
@@ -86,11 +78,11 @@ static bool address_of_endpoint(const char *bucket, struct endpoint *endpoint, e
         endpoint->host_bytes -= strlen(usual_port);
     if ((starts_with_bucket && addressing != S3_ADDRESSING_PATH && strncmp(endpoint->host + name, ".s3.", 4) == 0) ||
         (ends_with(endpoint->path, endpoint->path_bytes, bucket) && endpoint->path[endpoint->path_bytes - name - 1] == '/'))
-        return s3_refuse(err, "the bucket's name stands in the address of the S3 server, too",
-                         "remove it from --s3-endpoint; if the server's own host name starts with it, set --s3-addressing=path");
+        return store_refuse(err, "the bucket's name stands in the address of the S3 server, too",
+                            "remove it from --s3-endpoint; if the server's own host name starts with it, set --s3-addressing=path");
     if (addressing == S3_ADDRESSING_VIRTUAL && is_ip_address(endpoint))
-        return s3_refuse(err, "--s3-addressing=virtual needs a host name, and --s3-endpoint has an IP address",
-                         "use the server's DNS name, or --s3-addressing=path");
+        return store_refuse(err, "--s3-addressing=virtual needs a host name, and --s3-endpoint has an IP address",
+                            "use the server's DNS name, or --s3-addressing=path");
     out->host_may_be_bucket = starts_with_bucket && addressing == S3_ADDRESSING_UNKNOWN;
     write_address(endpoint, bucket, addressing == S3_ADDRESSING_VIRTUAL, out);
     return true;
@@ -104,15 +96,15 @@ static bool read_endpoint(const char *bucket, const char *text, enum s3_addressi
     struct endpoint endpoint;
 
     if (host == NULL || (strncasecmp(text, "http://", 7) != 0 && strncasecmp(text, "https://", 8) != 0))
-        return s3_refuse(err, "the address of the S3 server does not begin with http:// or https://",
-                         "set --s3-endpoint, or AWS_ENDPOINT_URL_S3, to one such as https://minio.example:9000, without quotes");
+        return store_refuse(err, "the address of the S3 server does not begin with http:// or https://",
+                            "set --s3-endpoint, or AWS_ENDPOINT_URL_S3, to one such as https://minio.example:9000, without quotes");
     host += 3;
     while (length > 0 && text[length - 1] == '/')
         length--;
     path = host + strcspn(host, "/");
     if (path == host || strpbrk(host, "@?#\\\"' \t\r\n") != NULL)
-        return s3_refuse(err, "the address of the S3 server is mistyped",
-                         "set --s3-endpoint to http(s)://HOST:PORT; keys and buckets have no place in it");
+        return store_refuse(err, "the address of the S3 server is mistyped",
+                            "set --s3-endpoint to http(s)://HOST:PORT; keys and buckets have no place in it");
     endpoint = (struct endpoint){.scheme = strncasecmp(text, "https", 5) == 0 ? "https://" : "http://",
                                  .host = host,
                                  .host_bytes = (size_t)(path - host),
@@ -125,7 +117,8 @@ static bool read_encryption(const struct s3_settings *settings, struct s3_access
 {
     for (const char *at = settings->kms_key_id; *at != '\0'; at++)
         if ((unsigned char)*at <= ' ' || *at == '"' || *at == '\'')
-            return s3_refuse(err, "--s3-sse-kms-key-id contains a quote, a space or a line break", "give only the key's ID, alias or ARN");
+            return store_refuse(err, "--s3-sse-kms-key-id contains a quote, a space or a line break",
+                                "give only the key's ID, alias or ARN");
     snprintf(out->kms_key_id, sizeof out->kms_key_id, "%s", settings->kms_key_id);
     if (settings->encryption == S3_ENCRYPTION_KMS || out->kms_key_id[0] != '\0')
         out->encryption = "aws:kms";

@@ -29,8 +29,6 @@ USHER_MUST_CHECK bool s3_access_read(const char *bucket, const struct s3_setting
  *   4. the profile AWS_PROFILE in credentials_file, or else in ~/.aws/credentials. */
 USHER_MUST_CHECK bool s3_credentials_read(const struct s3_settings *settings, char *const environment[], struct s3_access *out,
                                           struct usher_error *err);
-/* Sets err to a usage error, and returns false. */
-bool s3_refuse(struct usher_error *err, const char *what, const char *next);
 void s3_access_forget(struct s3_access *access);
 
 #endif

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "s3_access.h"
+#include "store_parts.h"
 #include "usher/host/text_file.h"
 
 enum { CREDENTIALS_BYTES = 64 * 1024, S3_PROBLEM_BYTES = 1200 };
@@ -35,11 +36,11 @@ static bool take_secret(const char *name, const char *text, size_t length, char 
     for (size_t i = 0; i < length; i++)
         if ((unsigned char)text[i] <= ' ' || text[i] == '"' || text[i] == '\'') {
             snprintf(what, sizeof what, "%s has a quote, a blank or a line end in it", name);
-            return s3_refuse(err, what, "leave it out: the key alone belongs there");
+            return store_refuse(err, what, "leave it out: the key alone belongs there");
         }
     if (length >= out_bytes) {
         snprintf(what, sizeof what, "%s is longer than any key", name);
-        return s3_refuse(err, what, "look at what it is set to");
+        return store_refuse(err, what, "look at what it is set to");
     }
     memcpy(out, text, length);
     out[length] = '\0';
@@ -95,9 +96,10 @@ static bool lacks_keys(const char *path, const char *profile, struct usher_error
     char what[S3_PROBLEM_BYTES];
 
     snprintf(what, sizeof what, "%.1000s has no keys for the profile %.100s", path, profile);
-    return s3_refuse(err, what,
-                     "write aws_access_key_id = KEY and aws_secret_access_key = SECRET there, below a line with the profile in brackets; "
-                     "AWS_PROFILE names another one");
+    return store_refuse(
+        err, what,
+        "write aws_access_key_id = KEY and aws_secret_access_key = SECRET there, below a line with the profile in brackets; "
+        "AWS_PROFILE names another one");
 }
 
 static bool take_file(const char *path, const char *profile, struct s3_access *out, struct usher_error *err)
@@ -168,8 +170,8 @@ static bool take_mounted(const char *directory, struct s3_access *out, struct us
             return false;
         if (strcmp(key, out->key) == 0)
             return (out->key[0] != '\0' && out->secret[0] != '\0') ||
-                   s3_refuse(err, "the mounted Secret lacks the credentials for S3",
-                             "give it the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+                   store_refuse(err, "the mounted Secret lacks the credentials for S3",
+                                "give it the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
     }
     return usher_error_set(err, "the credentials in %s keep changing", directory);
 }
@@ -216,7 +218,7 @@ static bool lacks_credentials(char *const environment[], struct usher_error *err
         if (find_variable(environment, roles[i])[0] != '\0')
             snprintf(next, sizeof next, "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; a pod's role (%s) is not asked for any",
                      roles[i]);
-    return s3_refuse(err, "there are no keys for S3", next);
+    return store_refuse(err, "there are no keys for S3", next);
 }
 
 bool s3_credentials_read(const struct s3_settings *settings, char *const environment[], struct s3_access *out, struct usher_error *err)
@@ -226,6 +228,6 @@ bool s3_credentials_read(const struct s3_settings *settings, char *const environ
     if (out->key[0] != '\0' && out->secret[0] != '\0')
         return true;
     if (out->key[0] != '\0' || out->secret[0] != '\0')
-        return s3_refuse(err, "half of the keys for S3 is missing", "set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+        return store_refuse(err, "half of the keys for S3 is missing", "set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
     return lacks_credentials(environment, err);
 }

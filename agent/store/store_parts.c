@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "store_parts.h"
+#include "usher/host/text_parts.h"
 
 bool store_limits_are_over(const struct store_limits *limits, struct usher_error *err)
 {
@@ -13,6 +14,14 @@ bool store_limits_are_over(const struct store_limits *limits, struct usher_error
     if (err != NULL)
         err->exit = USHER_EXIT_TIMEOUT;
     return true;
+}
+
+bool store_refuse(struct usher_error *err, const char *what, const char *next)
+{
+    usher_error_set(err, "%s" TEXT_NEXT "%s", what, next);
+    if (err != NULL)
+        err->exit = USHER_EXIT_USAGE;
+    return false;
 }
 
 /* --- the names of a folder ----------------------------------------------------------------------------------------------------------------- */

@@ -45,6 +45,8 @@ struct store {
     struct s3 *s3;          /* of a bucket */
 };
 
+/* Sets err to a usage error, and returns false. */
+bool store_refuse(struct usher_error *err, const char *what, const char *next);
 /* True: err says that the call has to end. */
 bool store_limits_are_over(const struct store_limits *limits, struct usher_error *err);
 

@@ -1,113 +1,9 @@
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "store_parts.h"
 #include "unpack_state.h"
-#include "usher/host/text_parts.h"
 
 enum { GZIP_OR_ZLIB_BITS = MAX_WBITS + 32 }; /* zlib detects the header, and verifies the trailer */
-
-/* Installed kubectl plugins match "is no whole snapshot", and send the file again. */
-bool unpack_corrupt(struct unpack *unpack, const char *seen, struct usher_error *err)
-{
-    unpack->failure = REASON_STORE_INCOMPLETE;
-    return usher_error_set(err, "%s is no whole snapshot" TEXT_SEEN "%s data: %s" TEXT_NEXT "transfer it again, or use another snapshot",
-                           unpack->label, unpack->format->name, seen);
-}
-
-bool unpack_unsupported(struct unpack *unpack, const char *what, const char *command, struct usher_error *err)
-{
-    unpack->failure = REASON_STORE_UNSUPPORTED;
-    return usher_error_set(
-        err, "%s is in a format that etcd-usher does not read" TEXT_SEEN "%s" TEXT_NEXT "unpack it with `%s`, and use the snapshot in it",
-        unpack->label, what, command);
-}
-
-/* --- members ----------------------------------------------------------------------------------------------------------------------------- */
-static bool identify_member(struct unpack *unpack, struct usher_error *err)
-{
-    struct unpack_member *member = &unpack->member;
-
-    member->format = format_detect(member->head, (size_t)member->bytes);
-    if (member->format->kind != FORMAT_BBOLT) {
-        if (member->format->kind != FORMAT_UNKNOWN)
-            unpack->nested = member->format;
-        return true;
-    }
-    if (unpack->has_database)
-        return unpack_unsupported(unpack, "a zip archive with more than one database", unpack->format->command, err);
-    unpack->has_database = true;
-    return unpack->sink.take(unpack->sink.self, member->head, (size_t)member->bytes, err);
-}
-
-static bool lacks_database(struct unpack *unpack, struct usher_error *err)
-{
-    char what[64];
-
-    if (unpack->nested == NULL)
-        return unpack_corrupt(unpack, "it contains no etcd database", err);
-    snprintf(what, sizeof what, "%s inside %s", unpack->nested->name, unpack->format->name);
-    return unpack_unsupported(unpack, what, strcmp(what, "tar inside gzip") == 0 ? "tar -xzf FILE" : unpack->format->command, err);
-}
-
-bool unpack_member_add(struct unpack *unpack, const unsigned char *data, size_t bytes, struct usher_error *err)
-{
-    struct unpack_member *member = &unpack->member;
-    bool is_zip = unpack->format->kind == FORMAT_ZIP;
-
-    if (is_zip)
-        member->crc = crc32_z(member->crc, data, bytes);
-    if (member->format == NULL) {
-        size_t missing = FORMAT_HEAD_BYTES - (size_t)member->bytes, now = bytes < missing ? bytes : missing;
-        memcpy(member->head + member->bytes, data, now);
-        member->bytes += now;
-        data += now;
-        bytes -= now;
-        if (now < missing)
-            return true;
-        if (!identify_member(unpack, err))
-            return false;
-    }
-    member->bytes += bytes;
-    if (member->format->kind != FORMAT_BBOLT) /* an archive may hold other files beside the snapshot */
-        return is_zip || lacks_database(unpack, err);
-    return unpack->sink.take(unpack->sink.self, data, bytes, err);
-}
-
-bool unpack_member_end(struct unpack *unpack, struct usher_error *err)
-{
-    bool is_good = unpack->member.format != NULL || identify_member(unpack, err);
-
-    unpack->member = (struct unpack_member){0};
-    return is_good;
-}
-
-/* --- deflate ----------------------------------------------------------------------------------------------------------------------------- */
-enum unpack_step unpack_inflate(struct unpack *unpack, struct usher_error *err)
-{
-    z_stream *stream = &unpack->inflater;
-    int result;
-
-    do {
-        size_t unread = unpack->end - unpack->at;
-        stream->next_in = unpack->window + unpack->at;
-        stream->avail_in = (uInt)unread;
-        stream->next_out = unpack->output;
-        stream->avail_out = sizeof unpack->output;
-        result = inflate(stream, Z_NO_FLUSH);
-        unpack->at += unread - stream->avail_in;
-        unpack->member.packed_bytes += unread - stream->avail_in;
-        if (result != Z_OK && result != Z_STREAM_END && result != Z_BUF_ERROR) {
-            unpack_corrupt(unpack, stream->msg != NULL ? stream->msg : zError(result), err);
-            return STEP_FAILED;
-        }
-        if (store_limits_are_over(unpack->limits, err) ||
-            !unpack_member_add(unpack, unpack->output, sizeof unpack->output - stream->avail_out, err))
-            return STEP_FAILED;
-    } while (result == Z_OK && stream->avail_out == 0);
-    return result == Z_STREAM_END ? STEP_DONE : STEP_NEEDS_INPUT;
-}
 
 /* As gzip does, this joins concatenated streams and ignores zero padding after them. */
 static enum unpack_step gzip_step(struct unpack *unpack, struct usher_error *err)
@@ -190,7 +86,7 @@ bool unpack_end(struct unpack *unpack, struct usher_error *err)
         return true;
     if (!unpack->is_complete)
         return unpack_corrupt(unpack, "unexpected end of file", err);
-    return unpack_member_end(unpack, err) && (unpack->has_database || lacks_database(unpack, err));
+    return unpack_member_end(unpack, err) && (unpack->has_database || unpack_lacks_database(unpack, err));
 }
 
 enum reason unpack_failure(const struct unpack *unpack) { return unpack->failure; }

@@ -1,4 +1,4 @@
-/* Shared by unpack.c and unpack_zip.c. */
+/* Shared by unpack.c, unpack_member.c and unpack_zip.c. */
 #ifndef USHER_STORE_UNPACK_STATE_H
 #define USHER_STORE_UNPACK_STATE_H
 
@@ -46,6 +46,7 @@ struct unpack {
 
 /* Set err and the failure, and return false. */
 bool unpack_corrupt(struct unpack *unpack, const char *seen, struct usher_error *err);
+bool unpack_lacks_database(struct unpack *unpack, struct usher_error *err);
 bool unpack_unsupported(struct unpack *unpack, const char *what, const char *command, struct usher_error *err);
 
 /* Unpacked bytes of the current member. They reach the sink if the member is a database. */
