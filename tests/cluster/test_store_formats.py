@@ -13,9 +13,11 @@ import zlib
 
 import pytest
 import test_store
-from bed.bed import USHER
+from bed.bed import USHER, etcd_binary
+from bed.client import read_keys
 from s3_server import KEY, WRITER, Refusal
 from snapshot_files import PAGE, database, snapshot, with_checksum
+from test_restore import put
 from test_rows import can_mount
 from test_store import ordered
 
@@ -132,7 +134,9 @@ def test_other_formats_name_their_command(read):
 
 
 def test_the_files_of_a_real_etcd(bed, s3, read):
+    etcd_binary(bed.version, "etcdutl")
     pod, = bed.grow(bed.set(1))
+    put(pod, "kept")
     assert ordered(pod, s3, str(bed.folder / "real.db")).returncode == 0
     real = (bed.folder / "real.db").read_bytes()
     assert read(gzip.compress(real))[1] == real
@@ -140,6 +144,9 @@ def test_the_files_of_a_real_etcd(bed, s3, read):
     pod.kill()
     bare = (pod.data / "member/snap/db").read_bytes()
     assert read(bare)[1] == with_checksum(bare)
+    (bed.folder / "on-demand").write_bytes(zipped(bare, target=Pipe))
+    restored, = bed.grow(bed.set(1, "east", restore_from=f"file:{bed.folder}/on-demand"))
+    assert "kept" in read_keys(restored.client)
 
 
 def test_our_names_always_have_a_checksum(bed):
