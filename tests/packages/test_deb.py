@@ -37,12 +37,15 @@ def test_completion_offers_what_the_program_takes():
     assert completed("etcd-usher", "sidecar", "--leave=") == {"proven", "always", "asked", "never"}
     assert completed("etcd-usher", "init", "--bootstrap", "o") == {"once:"}
     assert completed("etcd-usher", "sidecar", "--janitor-after=") == {"off"}
+    assert completed("etcd-usher", "snapshot", "--li") == {"--list"}
+    assert completed("etcd-usher", "snapshot", "--s3-addressing=") == {"auto", "path", "virtual"}
+    assert completed("etcd-usher", "receive", "--output=") == {"table", "json"}
     assert completed("etcd-usher", "explain", "") == set()
 
 
 def test_the_man_page_has_every_flag():
     page = output_of(ROOT / "manual/page", ETCD_USHER).replace("\\-", "-")
-    for command in ("init", "sidecar", "status", "preflight", "retire", "shrink"):
+    for command in ("init", "sidecar", "status", "preflight", "retire", "shrink", "snapshot", "receive"):
         assert not [flag for flag in flags_of(command) if f".TP\n\\fB{flag}" not in page]
 
 
