@@ -170,6 +170,9 @@ static void ends_soon(struct pair *p) { with_certificate(p), p->facts.certificat
 static void without_our_host(struct pair *p) { with_certificate(p), p->facts.certificates[CERTIFICATE_PEER].holds_host = TRI_NO; }
 static void for_clients(struct pair *p) { with_certificate(p), p->facts.certificates[CERTIFICATE_PEER].serves = TRI_NO; }
 static void unreadable(struct pair *p) { with_certificate(p), p->facts.certificates[CERTIFICATE_SERVER].state = CERTIFICATE_UNREADABLE; }
+static void lose_peer_files(struct pair *p) { p->facts.certificates[CERTIFICATE_PEER].state = CERTIFICATE_UNREADABLE; }
+static void rejected_without_files(struct pair *p) { they_distrust_us(p), lose_peer_files(p); }
+static void unverified_without_files(struct pair *p) { we_distrust_them(p), lose_peer_files(p); }
 /* -- limits -- */
 static void small_volume(struct pair *p) { join(p)->free_bytes = 110 * MB; }
 static void no_volume(struct pair *p) { join(p)->free_bytes = -1; }
@@ -285,6 +288,8 @@ static const struct row {
     {"TLS, and all is well", with_certificate, {NULL}, SEVERITY_UNKNOWN},
     {"they do not take our certificate", they_distrust_us, {"peer-distrusts-us"}, SEVERITY_STOP},
     {"we do not take theirs", we_distrust_them, {"peer-not-trusted"}, SEVERITY_STOP},
+    {"rejected, but our certificate cannot be read", rejected_without_files, {"certificate-unreadable"}, SEVERITY_NOTE},
+    {"unverified, but our certificate cannot be read", unverified_without_files, {"certificate-unreadable"}, SEVERITY_NOTE},
     {"our certificate has ended", ended, {"certificate-ended"}, SEVERITY_STOP},
     {"it ends tomorrow", ends_soon, {"certificate-ends-soon"}, SEVERITY_WARN},
     {"it lacks our host", without_our_host, {"certificate-lacks-host"}, SEVERITY_STOP},

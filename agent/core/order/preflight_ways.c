@@ -165,17 +165,23 @@ static bool peer_certificate_is_told(const struct preflight_facts *facts)
     return facts->certificates[CERTIFICATE_PEER].state != CERTIFICATE_NOT_TOLD;
 }
 
+/* The agent's container may lack etcd's peer Secret. A handshake without those files says nothing about them. */
+static bool peer_certificate_is_read(const struct preflight_facts *facts)
+{
+    return facts->certificates[CERTIFICATE_PEER].state == CERTIFICATE_READ;
+}
+
 static bool distrusts_us(const struct preflight_facts *facts, size_t member) { return facts->members[member].peer == PORT_DISTRUSTS_US; }
 static bool is_distrusted(const struct preflight_facts *facts, size_t member) { return facts->members[member].peer == PORT_WE_DISTRUST; }
 
 static bool some_distrust_us(const struct preflight_facts *facts, struct finding *finding)
 {
-    return peer_certificate_is_told(facts) && preflight_any(facts, finding, distrusts_us);
+    return peer_certificate_is_read(facts) && preflight_any(facts, finding, distrusts_us);
 }
 
 static bool some_are_distrusted(const struct preflight_facts *facts, struct finding *finding)
 {
-    return peer_certificate_is_told(facts) && preflight_any(facts, finding, is_distrusted);
+    return peer_certificate_is_read(facts) && preflight_any(facts, finding, is_distrusted);
 }
 
 static bool peer_certificates_are_unseen(const struct preflight_facts *facts, struct finding *finding)
