@@ -179,7 +179,8 @@ static bool end_replaced(struct memory *memory, const struct turn *turn)
         !apply_hold(usher, PLAN_REFUSED, REASON_ARCHIVE_REPLACED, reason_sentence(REASON_ARCHIVE_REPLACED), &err))
         log_error("the plan could not be changed to refused: %s", err.text);
     turn_change(turn, STANDING_START_OPEN);
-    turn_say(turn, "refuse", REASON_ARCHIVE_REPLACED, "");
+    if (turn->plan == PLAN_START || turn->own.port_accepts != TRI_NO) /* once etcd is held back, the join decision says what happens */
+        turn_say(turn, "refuse", REASON_ARCHIVE_REPLACED, "");
     return true;
 }
 
