@@ -4,14 +4,14 @@ import re
 import shutil
 import sys
 import time
-from pathlib import Path
 
 import guides
 import pytest
 import yaml
 from certificates import Authority
 from lab import tools_image
-from release import ROOT, Release, call, claims, client, encode
+from release import ROOT, Release, call, client, encode
+from restores import volume_of
 
 sys.path.append(str(ROOT / "tests/charts"))
 import shapes  # noqa: E402
@@ -43,12 +43,6 @@ def install(walk, release, replicas=3, **values):
     flags = [part for key, value in {"replicaCount": replicas, **values}.items() for part in ("--set", f"{key.replace('__', '.')}={value}")]
     release.lab.helm("install", "etcd", walk.folder / "charts/etcd", "-n", release.namespace, *flags)
     return release.wait_ready(replicas)
-
-
-def volume_of(release, pod):
-    """The folder on this machine."""
-    claim = claims(release)[f"data-{pod}"]
-    return Path(release.lab.get("pv", claim["spec"]["volumeName"])["spec"]["local"]["path"])
 
 
 def archives(release, pod):
@@ -307,7 +301,7 @@ def test_restore(follow, tmp_path, rest):
     if rest == "a snapshot":
         walk.run("Restore")
     else:
-        walk.run("Restore / Without a snapshot")
+        walk.run("Rescue the newest volume")
     release.check(3)
     assert release.record()["data"]["cluster-id"] != old
     assert call(release.address("etcd-2"), "/v3/kv/range", {"key": encode("before")})["count"] == "1"
