@@ -1,60 +1,215 @@
-"""Everything is lost at once: all volumes, under a client that writes. What is left are the snapshots that the set took by itself, and one command."""
+"""One cluster through a migration and three disasters, with TLS and authentication, under a writing and a watching client.
+
+The restore commands are copied from the log, from `status` and from `snapshot --list`. Run with -s to see the outage and the lost writes of each step.
+"""
 import json
-import subprocess
+import re
+import ssl
 import sys
 import time
 
 import pytest
-from guides import kubeconfig
-from release import ROOT, Release, claims, read_keys
+from certificates import Authority
+from clients import RecordingWriter, Watcher
+from release import ROOT, Release, call, client
+from restores import Shell, advice_in, cluster_id, first_write_to, lose_volumes, lost_writes, replaced_archives, workload
 
 sys.path.insert(0, str(ROOT / "tests/cluster"))
 from s3_server import KEY, WRITER  # noqa: E402
 
-PORT, EVERY_S = 9000, 60
+pytestmark = pytest.mark.slow
+PORT, PASSWORD, LOCATION = 9000, "pass word", "s3://backups/east"
+SECURE = {"tls.client.enabled": "true", "tls.client.existingSecret": "server", "tls.peer.enabled": "true", "tls.peer.existingSecret": "peer",
+          "auth.enabled": "true", "auth.existingSecret": "root"}
+HOSTILE_TO_ROLLOUTS = "persistence.retentionPolicy.whenScaled=Delete,updateStrategy.rollingUpdate.partition=2"
 
 
 @pytest.fixture
-def bucket(lab, namespace):
-    """A server for S3 outside the set's pods, and a Secret with keys that may only write: its URL."""
-    address = lab.addresses.control
-    lab.control.start("s3", "/usr/bin/python3", ROOT / "tests/cluster/s3_server.py", f"{address}:{PORT}", "backups")
-    lab.kubectl("-n", namespace, "create", "secret", "generic", "etcd-backup", f"--from-literal=AWS_ACCESS_KEY_ID={WRITER[0]}",
-                f"--from-literal=AWS_SECRET_ACCESS_KEY={WRITER[1]}")
-    yield f"http://{address}:{PORT}"
+def s3_url(lab):
+    """An S3 server outside the pods, with the bucket `backups`."""
+    address = f"{lab.addresses.control}:{PORT}"
+    lab.control.start("s3", "/usr/bin/python3", ROOT / "tests/cluster/s3_server.py", address, "backups")
+    yield f"http://{address}"
     lab.control.kill("s3")
 
 
-def kept(writer, release):
-    """How many of the acknowledged writes are there: all up to one of them, and none behind it."""
-    there = read_keys(release.addresses()[0]) & set(writer.acknowledged)
-    assert there == set(writer.acknowledged[:len(there)]), "a write is missing in the middle"
-    return len(there)
+@pytest.fixture
+def sites(town, namespace, tmp_path):
+    """The source and the target of a migration, each in a namespace with its Secrets. The test's own requests use TLS meanwhile."""
+    source, target = Release(town, f"{namespace}-source"), Release(town, namespace, "etcd-b")
+    authority = Authority(tmp_path / "authority")
+    town.kubectl("create", "namespace", source.namespace)
+    for release in (source, target):
+        authority.secret(release, "server")
+        authority.secret(release, "peer")
+        release.kubectl("create", "secret", "generic", "root", f"--from-literal=password={PASSWORD}")
+    context = ssl.create_default_context(cafile=authority.folder / "ca.crt")
+    context.check_hostname = False  # members are addressed by their pod IPs
+    client.TLS.append(context)
+    yield source, target
+    client.TLS.clear()
+    client.HEADERS.clear()
+    town.kubectl("delete", "namespace", source.namespace, "--wait=false")
 
 
-@pytest.mark.slow
-def test_all_volumes_are_lost(lab, namespace, bucket, tmp_path):
+def set_s3_credentials(release, credentials):
+    data = {"AWS_ACCESS_KEY_ID": credentials[0], "AWS_SECRET_ACCESS_KEY": credentials[1]}
+    release.kubectl("apply", "-f", "-", input=json.dumps({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "s3"}, "stringData": data}))
+
+
+def next_snapshot(release):
+    """Waits for the schedule."""
+    before = release.record()["data"].get("snapshot")
+    release.lab.wait(lambda: release.record()["data"].get("snapshot") != before, "a scheduled snapshot", 240, 1)
+
+
+def log_in(release):
+    client.HEADERS.clear()
+    client.HEADERS["Authorization"] = call(release.addresses()[0], "/v3/auth/authenticate", {"name": "root", "password": PASSWORD}, 20)["token"]
+
+
+def enable_auth(release):
+    address = release.addresses()[0]
+    call(address, "/v3/auth/user/add", {"name": "root", "password": PASSWORD}, 20)
+    call(address, "/v3/auth/user/grant", {"user": "root", "role": "root"}, 20)
+    call(address, "/v3/auth/enable", {}, 20)
+
+
+class Scenario:
+    """The steps, and what has to hold after each."""
+
+    def __init__(self, shell, release, writer, watcher):
+        self.shell, self.release, self.writer, self.watcher = shell, release, writer, watcher
+        self.given_up, self.figures = set(), []
+        self.pods = [f"{release.name}-{ordinal}" for ordinal in range(3)]
+
+    def agent(self, words, status=0):
+        return self.shell.run(f"kubectl exec {self.pods[0]} -c usher -- etcd-usher {words}", status)
+
+    def expected_writes(self, until=None):
+        return [write for write in self.writer.writes[:until] if write.key not in self.given_up]
+
+    def check_clients(self):
+        """Both are served, and neither has seen a revision go back."""
+        count = len(self.writer.writes)
+        self.release.lab.wait(lambda: len(self.writer.writes) > count + 25, "more writes", 60)
+        written = [write.revision for write in self.writer.writes]
+        self.release.lab.wait(lambda: self.watcher.revisions[-1] >= written[-1], "the watcher sees the newest write", 60)
+        for revisions in (written, list(self.watcher.revisions)):
+            assert revisions == sorted(set(revisions))
+
+    def migrate(self, source, s3_url):
+        target, old = self.release, cluster_id(source)
+        backups = f"snapshots.every=1m,snapshots.to={LOCATION},snapshots.s3.endpoint={s3_url},snapshots.s3.secretName=s3"
+        set_s3_credentials(target, WRITER)
+        self.shell.run(f"kubectl usher values --from here -n {source.namespace} --to-namespace {target.namespace} >east.yaml")
+        self.shell.run(f"helm install {target.name} {ROOT}/charts/etcd -f east.yaml --set {backups},{HOSTILE_TO_ROLLOUTS} >/dev/null")
+        self.shell.run(f"kubectl usher move --from-namespace {source.namespace} --to-namespace {target.namespace} --to-set {target.name} --clients=moved")
+        log_in(target)
+        target.check(3)
+        self.check_clients()
+        writes = self.expected_writes()
+        assert not source.pods() and cluster_id(target) == old and not lost_writes(target, writes) and self.watcher.compactions == 0
+        self.figures.append(f"migration: longest gap {max(b.at - a.at for a, b in zip(writes, writes[1:])):.1f} s, 0 of {len(writes)} writes lost")
+
+    def restore(self, step, command):
+        """Returns the writes that it lost."""
+        release, old, compactions = self.release, cluster_id(self.release), self.watcher.compactions
+        before, archives = workload(release), {pod: replaced_archives(release, pod) for pod in self.pods}
+        typed_at = time.monotonic()
+        assert "Done." in self.shell.run(f"{command} --yes")
+        done_at = time.monotonic()
+        log_in(release)
+        release.check(3)
+        assert cluster_id(release) != old and workload(release) == before
+        assert all(archives[pod] <= replaced_archives(release, pod) for pod in self.pods)
+        first = first_write_to(release, self.writer, cluster_id(release))
+        at = self.writer.writes.index(first)
+        writes = self.expected_writes(at)
+        lost = lost_writes(release, writes)
+        self.given_up.update(write.key for write in lost)
+        self.check_clients()
+        assert self.watcher.compactions == compactions + 1
+        self.figures.append(f"{step}: outage {first.at - self.writer.writes[at - 1].at:.1f} s; first write {first.at - typed_at:.1f} s and verified "
+                            f"{done_at - typed_at:.1f} s after the command; {len(lost)} of {len(writes)} writes lost")
+        print(self.figures[-1])
+        self.repeat(command)
+        return lost
+
+    def repeat(self, command):
+        def state():
+            return cluster_id(release), workload(release), [(release.restarts(pod, "etcd"), replaced_archives(release, pod)) for pod in self.pods]
+        release = self.release
+        before = state()
+        assert "Nothing was changed now" in self.shell.run(f"{command} --yes")
+        assert state() == before and not lost_writes(release, self.expected_writes())
+
+    def listed_snapshots(self):
+        """(revision, location), oldest first. The kubelet needs a minute or two to update a mounted Secret."""
+        return self.release.lab.wait(lambda: [(int(revision), location) for revision, location in re.findall(
+            r"^\S+Z +(\d+) .* (s3://\S+)$", self.agent(f"snapshot {LOCATION} --list", None), re.M)], "the list of snapshots", 180, 5)
+
+    def restore_snapshot(self, step, command, revision):
+        """Exactly the writes after the snapshot are lost."""
+        lost = self.restore(step, command)
+        kept = [write for write in self.expected_writes() if write.at < lost[0].at]
+        assert kept[-1].revision >= revision - 1 and lost[0].revision > revision
+
+    def lose_all_volumes(self):
+        release = self.release
+        lose_volumes(release, *self.pods)
+        set_s3_credentials(release, KEY)
+        command = release.lab.wait(lambda: advice_in(release.log(self.pods[0])), "the log names a command", 180, 1)
+        newest = json.loads(release.record()["data"]["snapshot"])
+        assert command.startswith(f"kubectl usher restore --from {LOCATION}/")
+        self.restore_snapshot("all volumes lost, restore", command, int(newest["revision"]))
+        return command
+
+    def restore_earlier_snapshot(self, last_command):
+        snapshots = self.listed_snapshots()
+        at = next(index for index, (_, location) in enumerate(snapshots) if location in last_command)
+        assert at > 0, snapshots
+        revision, location = snapshots[at - 1]
+        self.restore_snapshot("earlier snapshot", last_command.replace(snapshots[at][1], location), revision)
+        assert [len(replaced_archives(self.release, pod)) for pod in self.pods] == [1, 1, 1]
+
+    def lose_two_volumes(self):
+        """The survivor is not the first pod, and its volume is newer than any snapshot."""
+        release, survivor = self.release, self.pods[1]
+        next_snapshot(release)
+        self.check_clients()
+        lose_volumes(release, self.pods[0], self.pods[2])
+        command = release.lab.wait(lambda: advice_in(self.shell.run(f"kubectl exec {survivor} -c usher -- etcd-usher status --output=table", None)),
+                                   "status names a command", 180, 3)
+        assert command.startswith("kubectl usher rescue")
+        lost = self.restore("two volumes lost, rescue", command)
+        assert not lost or lost[-1].at - lost[0].at < 1, "more is lost than the last commits"
+        assert len(replaced_archives(release, survivor)) == 2
+
+
+def test_migration_restores_and_rescue(sites, s3_url, tmp_path):
+    source, target = sites
+    source.install(3, **SECURE)
+    enable_auth(source)
+    addresses = target.addresses_now([source])
+    with RecordingWriter(addresses, PASSWORD) as writer, Watcher(addresses, PASSWORD) as watcher:
+        scenario = Scenario(Shell(target.lab, target.namespace, tmp_path), target, writer, watcher)
+        scenario.migrate(source, s3_url)
+        next_snapshot(target)
+        next_snapshot(target)
+        scenario.check_clients()
+        scenario.restore_earlier_snapshot(scenario.lose_all_volumes())
+        scenario.lose_two_volumes()
+    print("\n".join(scenario.figures))
+
+
+def test_rotated_s3_credentials_are_used_without_a_restart(lab, namespace, s3_url):
     release = Release(lab, namespace)
-    release.install(3, snapshots__every="1m", snapshots__to="s3://backups/west", snapshots__s3__endpoint=bucket, snapshots__s3__secretName="etcd-backup")
-    writer = release.write()
-    lab.wait(lambda: "snapshot" in release.record()["data"], "the first snapshot", 120)
-    first = release.record()["data"]["snapshot"]
-    lab.wait(lambda: release.record()["data"]["snapshot"] != first, "one by the schedule", 2 * EVERY_S)
-    old, before = release.record()["data"]["cluster-id"], claims(release)
-    release.kubectl("delete", "pvc", *before, "--wait=false")
-    release.end_pods("--all", "--grace-period=0", "--force")
-    lost_at = time.monotonic()
-    lab.wait(lambda: all(claims(release).get(name, claim)["metadata"]["uid"] != claim["metadata"]["uid"] for name, claim in before.items()), "all volumes are others", 180)
-    writer.stop()
-    release.kubectl("patch", "secret", "etcd-backup", "-p", json.dumps({"stringData": {"AWS_ACCESS_KEY_ID": KEY[0], "AWS_SECRET_ACCESS_KEY": KEY[1]}}))
-    typed_at = time.monotonic()
-    done = subprocess.run([ROOT / "plugin/kubectl-usher", "restore", "--from", "s3://backups/west", "--yes"], capture_output=True, text=True, timeout=600, check=False,
-                          env=kubeconfig(tmp_path / "kubeconfig", namespace, here=lab))
-    assert done.returncode == 0 and "Done." in done.stdout, done.stdout + done.stderr
-    assert " tries to read s3://backups/west." in done.stdout and " goes back to s3://backups/west/etcd-" in done.stdout, done.stdout
-    release.check(3)
-    served_at = time.monotonic()
-    count = kept(writer, release)
-    print(f"three members serve {served_at - lost_at:.0f} s after the loss, {served_at - typed_at:.0f} s after the command; of {len(writer.acknowledged)} writes "
-          f"{len(writer.acknowledged) - count} came after the last snapshot, from {writer.acknowledged[count:][:1]} on")
-    assert 0 < count and release.record()["data"]["cluster-id"] != old
+    set_s3_credentials(release, ("AKIAREVOKED", "revoked"))
+    release.install(1, snapshots__every="1m", snapshots__to=LOCATION, snapshots__s3__endpoint=s3_url, snapshots__s3__secretName="s3")
+    lab.wait(lambda: "InvalidAccessKeyId" in release.log("etcd-0"), "the server rejects the credentials", 180, 1)
+    before = release.uids()
+    assert "snapshot" not in release.record()["data"]
+    set_s3_credentials(release, WRITER)
+    next_snapshot(release)
+    assert release.uids() == before and release.restarts("etcd-0", "usher") == 0
