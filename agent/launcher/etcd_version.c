@@ -30,8 +30,8 @@ static _Noreturn void become_asked(const char *program, int out)
     _exit(127);
 }
 
-/* The answer's beginning, until the end or the deadline. */
-static void read_answer(int from, char answer[ANSWER_BYTES])
+/* The answer's beginning, until the end or the deadline. False: the deadline came first. */
+static bool read_answer(int from, char answer[ANSWER_BYTES])
 {
     long long until_ms = now_ms() + ASK_LIMIT_MS;
     size_t length = 0;
@@ -47,7 +47,10 @@ static void read_answer(int from, char answer[ANSWER_BYTES])
         length += count > 0 ? (size_t)count : 0;
     }
     answer[length] = '\0';
+    return now_ms() < until_ms;
 }
+
+static bool has_timed_out;
 
 static struct etcd_version ask(const char *program)
 {
@@ -62,7 +65,7 @@ static struct etcd_version ask(const char *program)
         become_asked(program, ends[1]);
     close(ends[1]);
     if (child > 0) {
-        read_answer(ends[0], answer);
+        has_timed_out = !read_answer(ends[0], answer);
         kill(child, SIGKILL); /* ours, and it has said what it had to say */
         do
             ended = waitpid(child, NULL, 0);
@@ -104,6 +107,8 @@ bool tell_etcd_version(const char *program)
     (void)our_version(program);
     return was_left;
 }
+
+bool version_query_timed_out(const char *program) { return !version_is_known(our_version(program)) && has_timed_out; }
 
 bool can_bump_revision(const char *program) { return etcd_has(our_version(program), ETCD_RAISES_REVISIONS); }
 

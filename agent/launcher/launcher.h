@@ -52,6 +52,8 @@ bool is_etcd(const char *program);
 bool tell_etcd_version(const char *program);
 /* Why this etcd must not meet the members that the plan names, in one sentence; NULL = nothing speaks against it. */
 const char *object_to_version(const struct launch_plan *plan, const char *program);
+/* True if the version is unknown only because `etcd --version` was too slow, so that another start may find it. */
+bool version_query_timed_out(const char *program);
 /* Does its tool take --bump-revision? */
 bool can_bump_revision(const char *program);
 

@@ -140,6 +140,10 @@ bool restore_snapshot(const struct launch_plan *plan, const char *program, const
         return false;
     if (is_there(join3(places.member, "/snap/db", "")))
         return true;
+    if (strcmp(plan->restore_bump, "0") != 0 && version_query_timed_out(program)) { /* revisions cannot be raised afterwards */
+        say("`etcd --version` did not answer in time, and the restore needs it to raise the revisions: exiting, to be restarted", END);
+        return false;
+    }
     lock = open(plan->restore_from, O_RDONLY | O_CLOEXEC); /* locked, it tells the usher beside us that the volume is not empty any more */
     is_done = lock >= 0 && flock(lock, LOCK_EX) == 0 &&
               (is_there(places.done) || make_data(plan, program, &places, stop_signal, out_is_final)) && move_into_place(plan, &places);

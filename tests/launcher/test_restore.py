@@ -94,6 +94,14 @@ def test_older_tools(volume, tool, version):
     assert call.startswith(f"{volume}/{tool} {'3 ' if tool == 'etcdctl' else ' '}snapshot") and "bump" not in call and "compacted" not in call
 
 
+def test_a_slow_version_query_does_not_lower_the_revisions(volume):
+    etcd = (volume / "etcd").read_text()
+    (volume / "etcd").write_text("#!/bin/sh\nexec sleep 60\n")
+    assert run(volume, "etcd").returncode == 1 and not (volume / "calls").exists()
+    (volume / "etcd").write_text(etcd)
+    assert run(volume, "etcd").returncode == 0 and "--bump-revision=1000" in (volume / "calls").read_text()
+
+
 def test_revisions_stay_where_that_is_said(volume):
     plan(volume, restore_bump=0)
     assert run(volume, "etcd").returncode == 0 and "compacted" not in (volume / "calls").read_text()
