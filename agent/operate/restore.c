@@ -130,7 +130,8 @@ static bool settle(struct restore_run *run, struct restore_decision *out, struct
         if (out->step != STEP_STAGE && out->step != STEP_WAIT)
             return true;
         if (out->step == STEP_WAIT && !has_said)
-            order_say(run->order, "waiting up to %d s for all members to report their volumes", PATIENCE_MS / 1000);
+            order_say(run->order, "waiting up to %d s for %s", PATIENCE_MS / 1000,
+                      out->reason == REASON_RECORD_NOT_READABLE ? "the set record" : "all members to report their volumes");
         has_said |= out->step == STEP_WAIT;
         if (out->step == STEP_WAIT)
             (void)world->wait(world->self, deadline_in_ms(AGAIN_MS));

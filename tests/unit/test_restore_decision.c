@@ -162,6 +162,7 @@ static const struct row {
     {"a rollback", {healthy, newer_backup}, PASSES},
     {"staged first", {unstaged}, STEP_STAGE, REASON_SNAPSHOT_COMES},
     {"no record", {unreadable_record}, STEP_REFUSE, REASON_RECORD_NOT_READABLE},
+    {"no record yet", {unreadable_record, impatient}, STEP_WAIT, REASON_RECORD_NOT_READABLE},
     {"no cluster", {empty_record}, STEP_REFUSE, REASON_RESTORE_NO_CLUSTER},
     {"the source of a finished migration", {moved_away}, STEP_REFUSE, REASON_MOVED_AWAY},
     {"the quota, before the members", {small_quota, third_is_silent}, STEP_REFUSE, REASON_RESTORE_UNUSABLE},

@@ -208,8 +208,10 @@ struct restore_decision restore_decide(const struct restore_facts *facts)
     struct restore_decision decision;
     const char *name;
 
-    if (record == NULL || record->state == RECORD_UNKNOWN || record->state == RECORD_UNREADABLE || facts->mode == RESTORE_MODE_UNKNOWN)
+    if (record == NULL || record->state == RECORD_UNKNOWN || facts->mode == RESTORE_MODE_UNKNOWN)
         return refuse(REASON_RECORD_NOT_READABLE);
+    if (record->state == RECORD_UNREADABLE) /* one slow answer of the API server is enough for that */
+        return step(facts->is_patience_over ? STEP_REFUSE : STEP_WAIT, REASON_RECORD_NOT_READABLE, NULL);
     if (!cluster_id_is_known(restore_target_cluster(record)))
         return refuse(REASON_RESTORE_NO_CLUSTER);
     if (record->has_moved_away)
