@@ -189,6 +189,10 @@ static void take_reply(void *self, struct http_batch *batch, void *tag, const st
         case REFUSAL_AUTH_FAILED:
             login->next = login->address_count; /* one cluster, one set of users */
             break;
+        case REFUSAL_TIMED_OUT:
+        case REFUSAL_NO_LEADER:
+            login->began_ms += monotonic_ms() - login->asked_at_ms; /* etcd waited for a quorum, which is no work to pause for */
+            break;
         default:
             break;
         }

@@ -24,6 +24,7 @@ struct fake_etcd {
     bool has_auth, lists_to_all, is_learner;                    /* lists_to_all: as 3.4 tells the list and the status to everybody */
     const char *refuses_token_with, *roles, *members, *metrics; /* NULL: itself alone; none */
     int login_takes_ms;
+    bool has_no_quorum;
     atomic_int logins, good_token, writes;
 };
 
@@ -44,6 +45,8 @@ static bool log_in(struct fake_etcd *etcd, struct fake_server *server, int conne
     atomic_fetch_add(&etcd->logins, 1);
     if (etcd->login_takes_ms > 0 && !fake_sleep(server, etcd->login_takes_ms))
         return false;
+    if (etcd->has_no_quorum)
+        return fake_reply(connection, 503, REFUSAL("request timed out"));
     if (etcd->roles == NULL)
         return fake_reply(connection, 400, REFUSAL("authentication failed, invalid user ID or password"));
     snprintf(body, sizeof body, "{" HEADER ",\"token\":\"t%d\"}", atomic_fetch_add(&etcd->good_token, 1) + 1);
@@ -318,6 +321,19 @@ static void what_keeps_us_out(void **state)
     }
 }
 
+static void waiting_for_a_quorum_does_not_lengthen_the_pause(void **state)
+{
+    struct bench *bench = *state;
+    const char *address = bench->etcd.server.url;
+
+    bench->etcd.has_no_quorum = true;
+    bench->etcd.login_takes_ms = 900; /* ten times as much is more than the shortest pause */
+    bench->client.login.is_wanted = true;
+    assert_false(etcd_client_authenticate(&bench->client, &address, 1, LONG_MS));
+    assert_int_equal(atomic_load(&bench->etcd.logins), 1);
+    assert_in_range(bench->client.login.again_at_ms, 1, monotonic_ms() + 5000);
+}
+
 /* etcd's time is spared: who was refused does not ask again at once, and without authentication nobody asks twice. */
 static void logins_are_rare(void **state)
 {
@@ -413,6 +429,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_learner_that_takes_no_token_is_heard, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_slow_login_succeeds_and_delays_nobody, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_keeps_us_out, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(waiting_for_a_quorum_does_not_lengthen_the_pause, set_up, tear_down),
         cmocka_unit_test_setup_teardown(logins_are_rare, set_up, tear_down),
         cmocka_unit_test_setup_teardown(ports_that_speak_something_else, set_up, tear_down),
         cmocka_unit_test_setup_teardown(who_was_silent_is_not_waited_for_again, set_up, tear_down),
