@@ -93,10 +93,11 @@ def test_several_in_one_second(bed, s3, megabytes):
 def tool(bed, s3):
     """What a restore calls, and what the order does, without an etcd. A file of 3 MB goes in."""
     (bed.folder / "new.db").write_bytes(snapshot(3_000_000))
+    program = built_tool("store_tool")
 
     def run(*words, key=KEY, server=s3, **env):
         with open(bed.folder / "new.db", "rb") as file:
-            told = subprocess.run([built_tool("store_tool"), *map(str, words)], stdin=file, env={**server.env(key), **env}, capture_output=True, text=True, timeout=60)
+            told = subprocess.run([program, *map(str, words)], stdin=file, env={**server.env(key), **env}, capture_output=True, text=True, timeout=60)
         assert not told.stdout or told.returncode == 0
         return (told.stdout or told.stderr).strip()
     return run
