@@ -9,7 +9,6 @@
 #include "usher/host/text_parts.h"
 #include "usher/join/apply.h"
 #include "usher/sidecar/duty.h"
-#include "usher/store/place.h"
 
 /* One that takes longer than the schedule is a backup all the same; who keeps silent is given up long before (store.h, maintenance.h). */
 enum { ASK_MS = 500, WRITE_AGAIN_MS = 60 * 1000, LIMIT_LEAST_MS = 60 * 60 * 1000, FAILURE_BYTES = 512 /* as much as a warning */ };
@@ -32,14 +31,7 @@ struct memory {
 /* --- what is known of the last one --------------------------------------------------------------------------------------------------------- */
 static bool is_at_our_destination(const struct turn *turn, const struct taken_snapshot *snapshot)
 {
-    char folder[STORE_TEXT_BYTES];
-    struct store_place place;
-    struct usher_error err;
-
-    if (!store_place_parse(turn->usher->settings->snapshot_to, &place, &err))
-        return false;
-    store_place_write(&place, folder);
-    return schedule_is_stored_in(snapshot, folder);
+    return schedule_is_stored_in(snapshot, turn->usher->settings->snapshot_to);
 }
 
 static void learn(struct memory *memory, const struct turn *turn, const struct taken_snapshot *told)

@@ -142,9 +142,10 @@ static void each_destination_has_its_own_schedule(void **state)
     static const struct {
         const char *to, *folder;
         unsigned begun;
-    } rows[] = {{"file:/snapshots/", "file:/snapshots", 0}, {"s3://backups", "s3://backups", 0},
-                {"file:/snapshots", "file:/snapshots2", 1}, {"s3://backups", "s3://backups/east", 1},
-                {"s3://east/etcd", "s3://west/etcd", 1},    {"file:/", "file:", 0}};
+    } rows[] = {{"file:/snapshots/", "file:/snapshots", 0},  {"s3://backups", "s3://backups", 0},
+                {"file:/snapshots", "file:/snapshots2", 1},  {"s3://backups", "s3://backups/east", 1},
+                {"s3://east/etcd", "s3://west/etcd", 1},     {"file:/", "file:", 0},
+                {"FILE:///snapshots", "file:/snapshots", 0}, {"s3://snapshots", "file:/snapshots", 1}};
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

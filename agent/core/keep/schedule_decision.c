@@ -23,14 +23,25 @@ bool schedule_is_news(const struct taken_snapshot *told, const struct taken_snap
            (!is_credible(known, every_ms, now_s) || told->at_s > known->at_s);
 }
 
+/* What follows "s3://", "file:/" or "file:///", in either case. */
+static const char *after_scheme(const char *location)
+{
+    const char *colon = strchr(location, ':');
+
+    return colon == NULL ? location : colon + 1 + strspn(colon + 1, "/");
+}
+
+static bool is_directory(const char *location) { return location[0] == 'f' || location[0] == 'F'; }
+
 bool schedule_is_stored_in(const struct taken_snapshot *snapshot, const char *folder)
 {
-    const char *slash = strrchr(snapshot->place, '/');
-    size_t length = strlen(folder);
+    const char *path = after_scheme(snapshot->place), *slash = strrchr(path, '/'), *wanted = after_scheme(folder);
+    size_t length = strlen(wanted);
 
-    if (length > 0 && folder[length - 1] == '/')
+    if (length > 0 && wanted[length - 1] == '/')
         length--;
-    return slash != NULL && (size_t)(slash - snapshot->place) == length && strncmp(snapshot->place, folder, length) == 0;
+    return is_directory(snapshot->place) == is_directory(folder) && (slash == NULL ? 0 : (size_t)(slash - path)) == length &&
+           strncmp(path, wanted, length) == 0;
 }
 
 bool schedule_is_of_our_set(const struct set_record *record_or_null, struct member_id ours, struct member_id id)
