@@ -208,8 +208,9 @@ static void finish_head(struct bolt_stream *stream)
         return;
     }
     if (meta->page_count <= PAGES_MAX) { /* both take memory only where they are written */
+        uint64_t words = meta->page_count * (RECORD_HEADER_WORDS + meta->page_bytes / ELEMENT_BYTES);
         stream->marks = calloc((size_t)meta->page_count, 1);
-        stream->pending = calloc(PENDING_WORDS_MAX, sizeof *stream->pending);
+        stream->pending = calloc(words < PENDING_WORDS_MAX ? (size_t)words : PENDING_WORDS_MAX, sizeof *stream->pending);
     }
     stream->stage = stream->marks != NULL && stream->pending != NULL ? STAGE_PAGES : STAGE_OVER_LIMIT;
     stream->sweep_at_words = PENDING_WORDS_MIN;
