@@ -14,7 +14,7 @@ def swallow(address, port):
             connection.sendall(b"HTTP/1.1 100 Continue\r\n\r\n" if left else b"")
             while left > 0 and (taken := connection.recv_into(room)):
                 left -= taken
-            connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
+            connection.sendall(b'HTTP/1.1 200 OK\r\nETag: "0"\r\nContent-Length: 0\r\n\r\n')
 
 
 if __name__ == "__main__":
