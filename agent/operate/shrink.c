@@ -122,7 +122,7 @@ static bool compact(struct order *order)
     return true;
 }
 
-/* Each member notes what was written within a tenth of a second. */
+/* Each member commits a write within a tenth of a second. It takes two commits if a reader still held the freed pages during the first. */
 static bool recount(struct order *order)
 {
     const char *address = usher_address_of(&order->usher, order->facts.leader);
@@ -130,7 +130,7 @@ static bool recount(struct order *order)
 
     if (address == NULL)
         return false;
-    if (!order->settings->is_dry_run) {
+    for (int i = 0; i < 2 && !order->settings->is_dry_run; i++) {
         order->world->recount(order->world->self, address, deadline_in_ms(RECOUNT_MS), &answer);
         if (!order_took(order, &answer))
             return false;

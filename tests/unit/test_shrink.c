@@ -381,7 +381,7 @@ static void the_leader_comes_last_as_a_follower(void **state)
 {
     (void)state;
     expect(USHER_EXIT_DONE, "D2 D3 M2 D1", "--keep=");
-    expect(USHER_EXIT_DONE, "R0", "left alone"); /* once more: there is nothing left to do */
+    expect(USHER_EXIT_DONE, "R0 R0", "left alone"); /* once more: there is nothing left to do */
 }
 
 static void nobody_is_left_alone_for_what_was_counted_long_ago(void **state)
@@ -389,7 +389,7 @@ static void nobody_is_left_alone_for_what_was_counted_long_ago(void **state)
     (void)state;
     fake->view.endpoints[1].db_in_use_bytes = fake->view.endpoints[1].db_size_bytes;
     was.is_stale = true;
-    expect(USHER_EXIT_DONE, "R0 D2 D3 M2 D1", "shrinking etcd-1 (2, http://1): 900.0 MB, 450.0 MB in use");
+    expect(USHER_EXIT_DONE, "R0 R0 D2 D3 M2 D1", "shrinking etcd-1 (2, http://1): 900.0 MB, 450.0 MB in use");
 }
 
 /* All of them have freed the room inside their files before the first one is written anew, and a refusal means just that. */
@@ -400,7 +400,7 @@ static void the_history_goes_first_everywhere(void **state)
     fake->settings.keep_revisions = 200;
     expect(USHER_EXIT_DONE, "C1 C2 C3 D2 D3 M2 D1", "before revision 500");
     was.refusal = REFUSAL_CORRUPT;
-    expect(USHER_EXIT_DONE, "C1 C1 C2 C3 R0", "not yet"); /* another refusal is none */
+    expect(USHER_EXIT_DONE, "C1 C1 C2 C3 R0 R0", "not yet"); /* another refusal is none */
 }
 
 static void nobody_begins_before_the_last_one_is_known_to_be_done(void **state)
@@ -408,7 +408,7 @@ static void nobody_begins_before_the_last_one_is_known_to_be_done(void **state)
     (void)state;
     was.fails = 1;
     was.works_on = true;
-    expect(USHER_EXIT_DONE, "D2 R0 D3 M2 D1", "may still be writing its file anew");
+    expect(USHER_EXIT_DONE, "D2 R0 R0 D3 M2 D1", "may still be writing its file anew");
 }
 
 static void once_more_where_it_was_in_vain(void **state)
@@ -470,11 +470,11 @@ static void free_space_is_checked_before_the_first_step(void **state)
 {
     (void)state;
     was.free_bytes[0] = (int64_t)567 * MB; /* the leader, which comes last */
-    expect(USHER_EXIT_REFUSED, "R0", "567.0 MB are free, and 567.1 MB are needed");
+    expect(USHER_EXIT_REFUSED, "R0 R0", "567.0 MB are free, and 567.1 MB are needed");
     was.free_bytes[0] = (int64_t)568 * MB;
     was.free_bytes[1] = 1;
     put(1, LEAN);
-    expect(USHER_EXIT_DONE, "R0 D3 M2 D1", "450.0 MB in use\n  warning: its free space was not checked (no agent");
+    expect(USHER_EXIT_DONE, "R0 R0 D3 M2 D1", "450.0 MB in use\n  warning: its free space was not checked (no agent");
 }
 
 static void the_lease_of_another_run_is_respected(void **state)
