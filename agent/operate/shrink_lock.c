@@ -30,7 +30,7 @@ static json_t *call(const struct shrink_lock *lock, const struct order *order, c
 
     order->world->ask(order->world->self, lock->address, path, body, deadline_in_ms(CALL_MS), &answer);
     response = json_loads(bounded_text_c(&answer.text), 0, NULL);
-    if (answer.status != 200 || !json_is_object(json_object_get(response, "header"))) {
+    if (answer.status != 200 || !json_is_object(response)) { /* old versions of etcd answer auth requests without a header */
         error = json_string_value(json_object_get(response, json_object_get(response, "message") != NULL ? "message" : "error"));
         snprintf(out->message, sizeof out->message, "%s: %.120s", path, error != NULL ? error : bounded_text_c(&answer.text));
         json_decref(response);
