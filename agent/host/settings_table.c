@@ -515,7 +515,7 @@ const struct setting settings_table[] = {
      set_output,
      NULL,
      "FORMAT",
-     FOR_STATUS | FOR_PREFLIGHT | FOR_SNAPSHOT | FOR_SHRINK | FOR_VERIFY | FOR_ARCHIVES | FOR_RESTORE,
+     FOR_STATUS | FOR_PREFLIGHT | FOR_SNAPSHOT | FOR_SHRINK | FOR_VERIFY | FOR_ARCHIVES | FOR_RESTORE | FOR_RESCUE | FOR_MOVE,
      "table | json (default: table; for status without a terminal, json)"},
     {"snapshot-every",
      {NULL},

@@ -1,11 +1,13 @@
 /* `etcd-usher move ...`: the next step of a move, or with --dry-run all of them, for the kubectl plugin. It changes nothing. */
 #include "usher/operate/move.h"
 
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "usher/core/order/move_decision.h"
+#include "usher/host/foreign_text.h"
 #include "usher/join/observe.h"
 
 enum { PLAN_STEPS_MAX = 80, SIDE_MAX = 99 };
@@ -82,6 +84,19 @@ static void describe(const struct order *order, const struct move_facts *facts, 
         snprintf(out, bytes, "%s", reason_sentence(decision->reason));
 }
 
+static void print_json(const struct order *order, const struct move_decision *decision, const char *member, const char *text)
+{
+    json_t *step =
+        json_pack("{s:s, s:I, s:s?, s:s, s:o}", "step", move_step_name(decision->step), "number", (json_int_t)decision->number, "member",
+                  member[0] != '-' ? member : NULL, "reason", reason_name(decision->reason), "message", foreign_text(text));
+    char *line = json_dumps(step, JSON_COMPACT);
+
+    if (line != NULL)
+        order->say(order->say_self, line);
+    free(line);
+    json_decref(step);
+}
+
 static void print(const struct order *order, const struct move_facts *facts, const struct move_decision *decision)
 {
     char text[2 * ORDER_TEXT_BYTES], member[ID_TEXT_BYTES] = "-";
@@ -89,8 +104,11 @@ static void print(const struct order *order, const struct move_facts *facts, con
     describe(order, facts, decision, text, sizeof text);
     if (names_member(order, decision->member))
         id_to_hex(decision->member.value, member);
-    order_say(order, "%s %lld %s %s %s", move_step_name(decision->step), (long long)decision->number, member, reason_name(decision->reason),
-              text);
+    if (order->settings->output == STATUS_OUTPUT_JSON)
+        print_json(order, decision, member, text);
+    else
+        order_say(order, "%s %lld %s %s %s", move_step_name(decision->step), (long long)decision->number, member,
+                  reason_name(decision->reason), text);
 }
 
 /* Silence is never death: this pod alone may not reach them. */

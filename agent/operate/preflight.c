@@ -1,5 +1,6 @@
 #include "usher/operate/preflight.h"
 
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -124,6 +125,23 @@ static size_t started_members(const struct preflight *preflight)
     return count;
 }
 
+/* The plugin has the other side connect when it reads this line. */
+static void announce_port(const struct preflight *preflight)
+{
+    const struct settings *settings = preflight->order.settings;
+    json_t *event = settings->output == STATUS_OUTPUT_JSON ? json_pack("{s:s}", "reach", settings->join.peer_urls.url[0]) : NULL;
+    char *line = json_dumps(event, JSON_COMPACT);
+
+    if (line != NULL)
+        order_say(&preflight->order, "%s", line);
+    else
+        order_say(&preflight->order,
+                  "Our peer port is open for %lld s. On the other side, in each member's pod: etcd-usher preflight --reach=%s",
+                  (long long)(settings->listen_for_ms / 1000), settings->join.peer_urls.url[0]);
+    free(line);
+    json_decref(event);
+}
+
 /* Until each member's machine may have come, the time is over, a person ends it, or etcd wants the port. */
 static void wait_for_callers(struct preflight *preflight, struct deadline end)
 {
@@ -135,9 +153,7 @@ static void wait_for_callers(struct preflight *preflight, struct deadline end)
     if (settings->listen_for_ms == 0 || preflight->greeting[0] == '\0' || preflight->facts.own_port == OWN_PORT_TAKEN)
         return;
     preflight->facts.waits_for_callers = true;
-    order_say(&preflight->order,
-              "Our peer port is open for %lld s. On the other side, in each member's pod: etcd-usher preflight --reach=%s",
-              (long long)(settings->listen_for_ms / 1000), settings->join.peer_urls.url[0]);
+    announce_port(preflight);
     while ((wanted == 0 || *count < wanted) && *count < CALLERS_MAX && !deadline_is_over(by) && !world->is_stopping(world->self) &&
            !is_planned(settings)) {
         char found[CALLERS_MAX][PLACE_BYTES];

@@ -1,46 +1,25 @@
 /* `etcd-usher rescue`: a quorum is lost for good. Whose volume has the newest data that is left, and may it be taken? Nothing is changed:
- * `etcd-usher snapshot --from-volume` copies it, and a restore makes a cluster of it (`kubectl usher rescue` does all three). */
+ * `etcd-usher restore --from-volume` makes a cluster of it. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "result_line.h"
 #include "usher/core/order/rescue_decision.h"
+#include "usher/host/foreign_text.h"
 #include "usher/host/terminal_text.h"
 #include "usher/host/text_parts.h"
 #include "usher/join/observe.h"
-#include "usher/operate/order.h"
+#include "usher/join/restore.h"
 
 /* An etcd-usher tells of its volume after 10 s without a quorum, at its next turn. */
-enum {
-    ASKED_MAX = ENDPOINTS_MAX + REMEMBERED_MAX,
-    ASK_MS = 2000,
-    PATIENCE_MS = LAST_DATA_AFTER_MS + 8000,
-    AGAIN_MS = 1000,
-    CELL_BYTES = 24
-};
+enum { PATIENCE_MS = LAST_DATA_AFTER_MS + 8000, AGAIN_MS = 1000, CELL_BYTES = 24 };
 
 struct rescue {
     struct rescue_facts facts;
-    struct told_volume volumes[ASKED_MAX];
-    const char *urls[ASKED_MAX];
+    struct asked_volumes asked;
     struct usher_error *err; /* of --gone */
 };
-
-static void ask_volumes(const struct order *order, struct rescue *rescue)
-{
-    const struct cluster_view *view = &order->usher.view;
-    const struct set_record *record = &order->usher.record;
-    size_t count = 0;
-
-    for (size_t i = 0; i < view->endpoint_count; i++)
-        rescue->urls[count++] = view->endpoints[i].address;
-    for (size_t i = 0; i < record->endpoint_count; i++)
-        rescue->urls[count++] = record->endpoints[i];
-    memset(rescue->volumes, 0, sizeof rescue->volumes);
-    if (order->world->told_volumes != NULL && count > 0)
-        order->world->told_volumes(order->world->self, rescue->urls, count, deadline_in_ms(ASK_MS), rescue->volumes);
-    rescue_gather(rescue->volumes, count, record, &rescue->facts);
-}
 
 static bool give_up(struct rescue *rescue, const char *word)
 {
@@ -62,7 +41,8 @@ static struct order_decision decide(struct order *order, struct rescue *rescue)
 {
     order_look(order);
     observe_record(&order->usher);
-    ask_volumes(order, rescue);
+    observe_volumes(&order->usher, &rescue->asked);
+    rescue_gather(rescue->asked.volumes, rescue->asked.count, &order->usher.record, &rescue->facts);
     rescue->facts.live = order->usher.view.live;
     if (rescue->facts.live != LIVE_REACHABLE)
         order->usher.view.list = rescue->facts.list; /* whom all words of an order are about */
@@ -153,6 +133,8 @@ static enum usher_exit run(struct order *order, struct usher_error *err)
 {
     struct rescue *rescue = calloc(1, sizeof *rescue);
     enum usher_exit result = USHER_EXIT_REFUSED;
+    struct result_line line = result_line_begin(order, false);
+    const struct member *listed;
     struct order_decision decision;
     char whom[ORDER_TEXT_BYTES];
 
@@ -175,6 +157,10 @@ static enum usher_exit run(struct order *order, struct usher_error *err)
     } else {
         (void)order_explain(order, &decision, USHER_EXIT_REFUSED, err);
     }
+    listed = member_list_find(&rescue->facts.list, decision.target);
+    result_line_print(
+        &line, result, decision.reason, err,
+        json_pack("{so so}", "member", result_line_id(decision.target.value), "pod", foreign_text(listed != NULL ? listed->name : "")));
     free(rescue);
     return result;
 }

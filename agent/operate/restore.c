@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "restore_parts.h"
+#include "result_line.h"
 #include "usher/core/cluster/record_restore.h"
 #include "usher/host/snapshot_file.h"
 #include "usher/host/text_parts.h"
@@ -18,12 +19,6 @@
 
 /* An agent reports its volume after LAST_DATA_AFTER_MS without a quorum, in its next iteration. */
 enum { PATIENCE_MS = LAST_DATA_AFTER_MS + 8000, AGAIN_MS = 500, WRITE_TRIES = 5 };
-
-static void say_on_stderr(void *self, const char *line)
-{
-    (void)self;
-    fprintf(stderr, "%s\n", line);
-}
 
 static enum usher_exit end_with(const struct restore_run *run, struct restore_decision decision, enum usher_exit exit,
                                 struct usher_error *err)
@@ -288,10 +283,7 @@ static enum usher_exit run_restore(struct order *order, struct usher_error *err)
         return USHER_EXIT_FAILED;
     }
     run->order = order;
-    if (settings->output == STATUS_OUTPUT_JSON) {
-        run->print = order->say;
-        order->say = say_on_stderr;
-    }
+    run->print = result_line_begin(order, false).print;
     run->facts.allows_older = settings->restore.allows_older;
     run->facts.is_again = settings->restore.is_again;
     run->facts.mode = settings->word_count > 0  ? RESTORE_FROM_SNAPSHOT
