@@ -3,7 +3,7 @@
 ARG BASE=debian:bookworm-slim
 FROM ${BASE} AS build
 RUN apt-get update && apt-get install -y --no-install-recommends gcc make pkg-config dpkg-dev libc6-dev musl-tools libnghttp2-dev libjansson-dev \
-    libssl-dev zlib1g-dev libprotobuf-c-dev protobuf-c-compiler ca-certificates && rm -rf /var/lib/apt/lists/*
+    libssl-dev zlib1g-dev libcrypt-dev libprotobuf-c-dev protobuf-c-compiler ca-certificates && rm -rf /var/lib/apt/lists/*
 # The libraries first: they take longer than our own code, and change less often.
 COPY Makefile /src/
 COPY tests/tools/static-libraries tests/tools/deps /src/tests/tools/

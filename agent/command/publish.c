@@ -152,6 +152,7 @@ static void fill_restore(const struct sidecar *sidecar, struct snapshot *out)
     const char *advice = sidecar->report.restore_advice;
 
     out->restore.phase = set_record_restore_phase(record);
+    out->restore.bootstraps = set_record_is_restoring(record) && !restore_request_joins(&record->restore);
     out->restore.is_stopped = out->restore.phase == RESTORE_PHASE_STOPPING && ours != NULL && ours->has_stopped;
     out->restore.replaced_count = record->replaced_count;
     memcpy(out->restore.replaced, record->replaced, sizeof out->restore.replaced);

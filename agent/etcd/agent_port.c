@@ -330,6 +330,7 @@ static void take_restore(const json_t *restore, struct told_volume *out)
     size_t i;
 
     out->takes_requests = json_is_object(restore);
+    out->bootstraps = json_is_true(json_object_get(restore, "bootstraps"));
     out->is_stopped = json_is_true(json_object_get(restore, "is_stopped"));
     json_array_foreach(json_object_get(restore, "replaced_clusters"), i, id)
     {
@@ -356,6 +357,7 @@ static void take_volume(void *self, struct http_batch *batch, void *tag, const s
     take_last_data(json_object_get(status, "last_data"), &told.data);
     if (json_is_number(quorum_age) && json_number_value(quorum_age) >= 0 && json_number_value(quorum_age) < INT32_MAX)
         told.quorum_at_s = time(NULL) - (int64_t)json_number_value(quorum_age);
+    told.free_bytes = json_integer_value(json_object_get(status, "volume_free_bytes"));
     told.has_agent = json_is_string(json_object_get(status, "version"));
     take_restore(json_object_get(status, "restore"), &told);
     json_decref(status);

@@ -10,37 +10,16 @@
 #include "usher/etcd/etcd_client.h"
 #include "usher/etcd/etcd_wire.h"
 #include "usher/host/base64.h"
-#include "usher/host/text_file.h"
+#include "usher/host/password.h"
 
 enum { LOGIN_MS = 30 * 1000, LOGIN_EVERY_MS = 5000, ROLES_EVERY_MS = 30 * 1000, LOGIN_SHARE = 10, KNOCK_MS = 1000 };
-
-static bool read_password(const struct tls_settings *settings, char out[NAME_BYTES])
-{
-    struct bounded_text text;
-    bool is_read;
-
-    if (settings->password_file[0] == '\0') {
-        memcpy(out, settings->password, NAME_BYTES);
-        return out[0] != '\0';
-    }
-    bounded_text_init(&text, NAME_BYTES - 1);
-    is_read = text_file_read(settings->password_file, NAME_BYTES - 1, &text, NULL) == TEXT_FILE_READ;
-    if (is_read) {
-        size_t length = strcspn(bounded_text_c(&text), "\r\n");
-        memcpy(out, bounded_text_c(&text), length);
-        out[length] = '\0';
-        OPENSSL_cleanse(text.data, text.length_bytes);
-    }
-    bounded_text_done(&text);
-    return is_read && out[0] != '\0';
-}
 
 static char *authenticate_body(const struct tls_settings *settings)
 {
     char password[NAME_BYTES];
     char *body = NULL;
 
-    if (read_password(settings, password)) {
+    if (password_read(settings, password)) {
         json_t *root = json_pack("{s:s, s:s}", "name", settings->user, "password", password);
         body = root == NULL ? NULL : json_dumps(root, JSON_COMPACT);
         json_decref(root);
@@ -61,7 +40,7 @@ bool etcd_client_basic(const struct etcd_client *client, const char *address, ch
     const struct tls_settings *settings = credentials_for(client, address);
     char password[NAME_BYTES];
     struct bounded_text pair, text;
-    bool is_known = settings->user[0] != '\0' && read_password(settings, password);
+    bool is_known = settings->user[0] != '\0' && password_read(settings, password);
 
     if (!is_known)
         return false;

@@ -369,6 +369,40 @@ uint64_t data_file_key_revision(const char *path)
     return look_into_file(path, take_key_revision, &revision) == TRI_NO ? revision : 0;
 }
 
+struct user_search {
+    const char *name;
+    char *hash;
+    enum tri is_found;
+};
+
+/* The value is the protobuf message authpb.User: field 1 is the name, field 2 the bcrypt hash. */
+static bool take_password_hash(void *self, const struct database *database, const struct bucket *bucket)
+{
+    enum { NAME_TAG = 0x0a, HASH_TAG = 0x12, NAME_MAX_BYTES = 30, HASH_BYTES = PASSWORD_HASH_BYTES - 1 };
+    struct user_search *search = self;
+    size_t length = strlen(search->name);
+    uint8_t value[2 + NAME_MAX_BYTES + 2 + HASH_BYTES];
+
+    if (strcmp(bucket->name, "authUsers") != 0 || length > NAME_MAX_BYTES)
+        return false;
+    search->is_found = read_value(database, bucket, search->name, value, 2 + length + 2 + HASH_BYTES);
+    if (search->is_found != TRI_YES)
+        return true;
+    if (value[0] != NAME_TAG || value[1] != length || value[2 + length] != HASH_TAG || value[3 + length] != HASH_BYTES)
+        search->is_found = TRI_UNKNOWN;
+    memcpy(search->hash, value + 4 + length, HASH_BYTES);
+    search->hash[HASH_BYTES] = '\0';
+    return true;
+}
+
+enum tri data_file_password_hash(const char *path, const char *user, char out[PASSWORD_HASH_BYTES])
+{
+    struct user_search search = {.name = user, .hash = out};
+
+    out[0] = '\0';
+    return look_into_file(path, take_password_hash, &search) == TRI_YES ? search.is_found : TRI_UNKNOWN;
+}
+
 enum tri data_file_has_auth(const char *path)
 {
     enum tri is_enabled = TRI_NO;

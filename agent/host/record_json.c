@@ -329,7 +329,7 @@ static bool put_all(json_t *root, const struct set_record *record)
         is_put &= json_object_set_new(root, "cluster-id", hex(record->cluster.value)) == 0;
     if (record->snapshot.at_s != 0)
         is_put &= json_object_set_new(root, "snapshot", taken_snapshot_new(&record->snapshot)) == 0;
-    if (record->restore.state != REQUEST_NONE)
+    if (record->restore.state != REQUEST_NONE || record->restore.min_revision > 0)
         is_put &= json_object_set_new(root, "restore", restore_request_new(&record->restore)) == 0;
     if (record->permits.count > 0)
         is_put &= json_object_set_new(root, "permit", permits_json(&record->permits)) == 0;

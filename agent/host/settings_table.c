@@ -93,7 +93,7 @@ WORD_SETTING(set_allow_older, restore.allows_older, bool, {"true", 1}, {"false",
 WORD_SETTING(set_again, restore.is_again, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_join, restore.joins, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_cancel, restore.cancels, bool, {"true", 1}, {"false", 0})
-TEXT_SETTING(set_expect_sha256, restore.sha256)
+TEXT_SETTING(set_expect_plan, restore.expected)
 WORD_SETTING(set_from_volume, from_volume, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_check, only_checks, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_writers_moved, writers_moved, bool, {"true", 1}, {"false", 0})
@@ -491,7 +491,7 @@ const struct setting settings_table[] = {
     {"again", {NULL}, set_again, "false", NULL, FOR_RESTORE, "restore even if this cluster was restored from the same source"},
     {"join", {NULL}, set_join, "false", NULL, FOR_RESTORE, "stop this site, and join the cluster that another site restores"},
     {"cancel", {NULL}, set_cancel, "false", NULL, FOR_RESTORE, "withdraw a restore whose members are still stopping"},
-    {"expect-sha256", {NULL}, set_expect_sha256, NULL, "HEX", FOR_RESTORE, "refuse a snapshot with another checksum"},
+    {"expect-plan", {NULL}, set_expect_plan, NULL, "ID", FOR_RESTORE, "refuse unless the JSON field `plan` is still ID"},
     {"keep", {NULL}, set_keep_revisions, NULL, "N", FOR_SHRINK, "drop old revisions of keys, except the last N (default: keep all)"},
     {"prefix", {NULL}, set_prefix, NULL, "KEY", FOR_IMPORT, "copy only keys that begin with KEY (default: all)"},
     {"dest-prefix", {NULL}, set_dest_prefix, NULL, "KEY", FOR_IMPORT, "write KEY in the place of --prefix (default: keep the names)"},

@@ -102,8 +102,8 @@ static void add_seen_record(struct bounded_text *text, const struct join_facts *
     if (record->state == RECORD_UNREADABLE)
         bounded_text_printf(text, "; the set record cannot be read (%s)", details->record_problem != NULL ? details->record_problem : "?");
     else if (record->state == RECORD_CLAIMED)
-        bounded_text_printf(text, "; the set record is claimed by slot \"%s\" (nonce %s, %s)", record->claim.slot, record->claim.nonce,
-                            record->claim.time);
+        bounded_text_printf(text, "; the set record is claimed by slot \"%s\" (nonce %s%s%s)", record->claim.slot, record->claim.nonce,
+                            record->claim.time[0] != '\0' ? ", " : "", record->claim.time);
     else if (record->state == RECORD_CLUSTER)
         message_add_hex(text, "; the set record names cluster ", record->cluster.value);
     else

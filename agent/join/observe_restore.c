@@ -7,6 +7,7 @@
 #include "usher/core/cluster/record_restore.h"
 #include "usher/core/join/restore_objection.h"
 #include "usher/core/join/trial_words.h"
+#include "usher/host/password.h"
 #include "usher/host/snapshot_file.h"
 #include "usher/host/text_file.h"
 #include "usher/join/last_words.h"
@@ -52,12 +53,20 @@ static void observe_limits(struct usher *usher)
                           : strcmp(report, "etcdctl") == 0 ? RESTORE_TOOL_ETCDCTL
                           : strcmp(report, "none") == 0    ? RESTORE_TOOL_NONE
                                                            : RESTORE_TOOL_UNKNOWN;
-    facts->has_credentials = usher->settings->tls.user[0] != '\0' || usher->settings->tls.cert[0] != '\0' ? TRI_YES : TRI_NO;
+}
+
+/* With a client certificate alone, etcd takes its common name as the user: that is not checked. */
+static enum tri has_credentials(const struct tls_settings *tls, const char *path)
+{
+    if (tls->user[0] != '\0')
+        return password_fits_snapshot(tls, path);
+    return tls->cert[0] != '\0' ? TRI_UNKNOWN : TRI_NO;
 }
 
 void observe_snapshot_file(struct usher *usher, const char *path)
 {
     snapshot_file_read(path, &usher->facts.snapshot);
+    usher->facts.has_credentials = usher->facts.snapshot.has_auth == TRI_YES ? has_credentials(&usher->settings->tls, path) : TRI_UNKNOWN;
     observe_limits(usher);
 }
 
@@ -89,41 +98,32 @@ void observe_prompt_agents(const struct usher *usher)
     free(asked);
 }
 
-static bool has_replaced(const struct told_volume *volume, struct cluster_id restored, struct cluster_id old)
+static bool another_cluster_answers(const struct usher *usher, struct cluster_id ours)
 {
-    for (size_t i = 0; i < volume->replaced_count; i++)
-        if (cluster_id_equals(volume->replaced[i], old))
-            return cluster_id_equals(volume->cluster, restored);
+    for (size_t i = 0; i < usher->view.endpoint_count; i++)
+        if (cluster_id_differs(usher->view.endpoints[i].cluster, ours))
+            return true;
     return false;
 }
 
-/* A remembered address may belong to an unrelated etcd by now. It counts only if the agent there confirms that it replaced our cluster. */
-static bool is_successor(const struct usher *usher, const struct endpoint_view *endpoint)
-{
-    const struct world *world = usher->world;
-    const char *address = endpoint->address;
-    struct told_volume volume = {0};
-
-    if (endpoint->state != ENDPOINT_SERVING || !cluster_id_differs(endpoint->cluster, usher->record.cluster) ||
-        set_record_forgot(&usher->record, endpoint->cluster))
-        return false;
-    if (endpoint->is_remembered && world->told_volumes != NULL)
-        world->told_volumes(world->self, &address, 1, deadline_in_ms(ASK_VOLUMES_MS), &volume);
-    return !endpoint->is_remembered || has_replaced(&volume, endpoint->cluster, usher->record.cluster);
-}
-
+/* An address may belong to an unrelated etcd by now: only an agent can say that its cluster has replaced ours. */
 void observe_restored_cluster(struct usher *usher)
 {
     struct join_facts *facts = &usher->facts;
+    bool is_joining = set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING && restore_request_joins(&usher->record.restore);
+    bool is_in_doubt = usher->record.state == RECORD_UNREADABLE && another_cluster_answers(usher, facts->wal.cluster);
+    struct asked_volumes *asked = is_joining || is_in_doubt ? calloc(1, sizeof *asked) : NULL;
 
     facts->restored.cluster = (struct cluster_id){0};
-    if (set_record_restore_phase(&usher->record) != RESTORE_PHASE_STOPPING || !restore_request_joins(&usher->record.restore))
+    if (asked == NULL)
         return;
-    for (size_t i = 0; i < usher->view.endpoint_count && !cluster_id_is_known(facts->restored.cluster); i++)
-        if (is_successor(usher, &usher->view.endpoints[i])) {
-            facts->restored.cluster = usher->view.endpoints[i].cluster;
-            memcpy(facts->restored.address, usher->view.endpoints[i].address, URL_BYTES);
+    observe_volumes(usher, asked);
+    for (size_t i = 0; i < asked->count; i++)
+        if (told_volume_succeeds(&asked->volumes[i], is_joining ? usher->record.cluster : facts->wal.cluster)) {
+            facts->restored.cluster = asked->volumes[i].cluster;
+            snprintf(facts->restored.address, sizeof facts->restored.address, "%s", asked->urls[i]);
         }
+    free(asked);
 }
 
 /* The launcher's last error is reported, and decides nothing. */

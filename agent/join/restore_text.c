@@ -15,7 +15,7 @@ static const char *describe_volume(const struct join_facts *facts)
         return "permission denied on the data directory: run etcd-usher as the user that owns it";
     if (facts->volume.is_readable != TRI_YES)
         return "usher.json in the data directory cannot be read";
-    return "this volume holds the data of another cluster or pod: run the restore in another pod";
+    return "this volume holds the data of another cluster or pod: restore on another member (the plugin skips a pod named by --gone)";
 }
 
 void restore_describe_objection(const struct join_facts *facts, char *out, size_t out_bytes)
@@ -32,7 +32,9 @@ void restore_describe_objection(const struct join_facts *facts, char *out, size_
                  facts->snapshot.bytes / MB, facts->quota_bytes / MB);
         return;
     case OBJECTION_SPACE:
-        snprintf(out, out_bytes, "to restore it takes %" PRId64 " MB on the data volume, and %" PRId64 " MB are free: enlarge the volume",
+        snprintf(out, out_bytes,
+                 "to restore it takes %" PRId64 " MB on the data volume, and %" PRId64
+                 " MB are free: enlarge the volume, or delete old data (`etcd-usher archives`)",
                  restore_needed_bytes(facts) / MB, facts->free_bytes / MB);
         return;
     case OBJECTION_NO_SNAPSHOT:
@@ -42,8 +44,8 @@ void restore_describe_objection(const struct join_facts *facts, char *out, size_
         text = "etcd's image has no etcdutl beside etcd (up to etcd 3.5, etcdctl also works): use an image that has it";
         break;
     case OBJECTION_CREDENTIALS:
-        text = "authentication is enabled in the snapshot, and etcd-usher has no credentials: set --user and --password-file (chart: "
-               "auth.enabled) to the root password of the snapshot";
+        text = "authentication is enabled in the snapshot, and it does not accept etcd-usher's credentials: set --user and --password-file "
+               "(chart: auth.*) to the root password that was valid when the snapshot was taken";
         break;
     case OBJECTION_VOLUME:
         text = describe_volume(facts);

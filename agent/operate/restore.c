@@ -47,14 +47,9 @@ static bool is_interrupted(const struct restore_run *run, struct usher_error *er
 /* --- the request ------------------------------------------------------------------------------------------------------------------------- */
 static bool edit_record(struct restore_run *run, const struct restore_request *request)
 {
-    struct usher *usher = &run->order->usher;
-    struct set_record *record = apply_record_edit(usher);
-    bool has_bootstrapped =
-        usher->facts.wal.state == WAL_IDS && record->claim.nonce[0] != '\0' && strcmp(usher->notes.nonce, record->claim.nonce) == 0;
+    struct set_record *record = apply_record_edit(&run->order->usher);
 
-    return record->state == RECORD_CLUSTER
-               ? set_record_request_restore(record, request)
-               : set_record_supersede_restore(record, request, has_bootstrapped ? usher->facts.wal.cluster : (struct cluster_id){0});
+    return record->state == RECORD_CLUSTER ? set_record_request_restore(record, request) : set_record_supersede_restore(record, request);
 }
 
 /* False: read everything again. The write may have gone through all the same, and then the next decision is to follow it. */
@@ -83,8 +78,9 @@ static bool is_confirmed(const struct restore_run *run)
 {
     const struct order *order = run->order;
 
-    return !order->settings->is_dry_run && (order->settings->restore.is_confirmed || (order->ask != NULL && run->print == NULL &&
-                                                                                      order->ask(order->say_self, "Restore now? (yes) ")));
+    return !order->settings->is_dry_run &&
+           (order->settings->restore.is_confirmed ||
+            (order->ask != NULL && run->print == NULL && order->ask(order->say_self, "Type \"yes\" to restore now: ")));
 }
 
 static enum usher_exit end_unconfirmed(const struct restore_run *run, const struct restore_decision *decision, struct usher_error *err)
@@ -97,15 +93,19 @@ static enum usher_exit end_unconfirmed(const struct restore_run *run, const stru
 }
 
 /* --- the checks -------------------------------------------------------------------------------------------------------------------------- */
-static bool is_expected_snapshot(const struct restore_run *run, struct usher_error *err)
+/* The plugin asks the user between two runs. The second one must not request something else than the first has shown. */
+static bool is_as_expected(const struct restore_run *run, struct usher_error *err)
 {
-    const char *expected = run->order->settings->restore.sha256, *actual = run->order->usher.facts.snapshot.sha256;
+    const char *expected = run->order->settings->restore.expected;
+    char actual[RESTORE_PLAN_ID_BYTES];
 
-    return expected[0] == '\0' || !run->facts.is_staged || strcasecmp(expected, actual) == 0 ||
-           usher_error_set(err,
-                           "%.1000s is not the snapshot that was confirmed" TEXT_SEEN "its SHA-256 is %s, not %.64s" TEXT_NEXT
-                           "run the command again, or name one snapshot instead of its folder",
-                           run->facts.chosen.name, actual, expected);
+    restore_plan_id(run, actual);
+    if (expected[0] == '\0' || strcmp(expected, actual) == 0)
+        return true;
+    return usher_error_set(err,
+                           "the snapshot, the cluster or its quorum has changed since the restore was confirmed" TEXT_SEEN
+                           "confirmed was %.100s, and now it would be %s" TEXT_NEXT "run the command again",
+                           expected, actual);
 }
 
 /* Observes, waits and stages until a decision needs neither. False: err says what went wrong. */
@@ -117,7 +117,7 @@ static bool settle(struct restore_run *run, struct restore_decision *out, struct
 
     for (;;) {
         run->facts.is_patience_over |= deadline_is_over(patience);
-        if (!restore_observe(run, err) || !is_expected_snapshot(run, err) || is_interrupted(run, err))
+        if (!restore_observe(run, err) || is_interrupted(run, err))
             return false;
         *out = restore_decide(&run->facts);
         if (out->step == STEP_STAGE && !restore_stage(run, err))
@@ -161,6 +161,10 @@ static bool request(struct restore_run *run, struct usher_error *err)
             return true;
         if (decision.step != STEP_REQUEST) {
             (void)end_refused(run, decision, err);
+            return false;
+        }
+        if (!is_as_expected(run, err)) {
+            (void)end_with_error(run, REASON_RESTORE_CHANGED, err);
             return false;
         }
         /* A quorum that has returned since would widen the consent to all its new writes. */
@@ -250,26 +254,22 @@ static enum usher_exit restore(struct restore_run *run, struct usher_error *err)
 static enum usher_exit cancel(struct restore_run *run, struct usher_error *err)
 {
     struct usher *usher = &run->order->usher;
-    struct restore_decision decision = {STEP_DONE, REASON_RESTORE_WITHDRAWN, NULL};
 
     for (unsigned tries = 0; tries < WRITE_TRIES; tries++) {
-        observe_record(usher);
-        if (!set_record_withdraw_restore(apply_record_edit(usher), "it was cancelled by the user"))
-            break;
+        struct restore_decision decision;
+        if (!restore_observe(run, err))
+            return end_with_error(run, REASON_RESTORE_UNREACHABLE, err);
+        decision = restore_decide_cancel(&run->facts);
+        if (decision.step == STEP_REFUSE)
+            return end_with(run, decision, USHER_EXIT_REFUSED, err);
         if (usher->settings->is_dry_run)
-            return restore_finish(run, &decision, "the restore can still be cancelled. This was a dry run", USHER_EXIT_DONE, err);
-        if (apply_record_swap(usher, deadline_never(), &usher->record_problem))
-            break;
+            return restore_finish(run, &decision, "the restore can be cancelled. This was a dry run", USHER_EXIT_DONE, err);
+        if (!set_record_withdraw_restore(apply_record_edit(usher), "it was cancelled by the user") ||
+            apply_record_swap(usher, deadline_never(), err))
+            return restore_finish(run, &decision, reason_sentence(decision.reason), USHER_EXIT_DONE, err);
     }
-    if (set_record_restore_phase(&usher->record) == RESTORE_PHASE_WITHDRAWN)
-        return restore_finish(run, &decision, reason_sentence(decision.reason), USHER_EXIT_DONE, err);
-    if (usher->record.state == RECORD_UNREADABLE || set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING)
-        return end_with(run, (struct restore_decision){STEP_FAIL, REASON_RECORD_NOT_READABLE, NULL}, USHER_EXIT_FAILED, err);
-    usher_error_set(err, set_record_restore_phase(&usher->record) == RESTORE_PHASE_NONE
-                             ? "there is no restore to cancel"
-                             : "it is too late to cancel: the old cluster has been replaced. Its data is archived on each volume");
-    return end_with_error(
-        run, set_record_restore_phase(&usher->record) == RESTORE_PHASE_NONE ? REASON_RESTORE_NOT_REQUESTED : REASON_RESTORE_BEGINS, err);
+    usher_error_wrap(err, "the restore was not cancelled, and the members stay stopped");
+    return restore_finish(run, &(struct restore_decision){STEP_FAIL, REASON_RECORD_NOT_READABLE, NULL}, err->text, USHER_EXIT_FAILED, err);
 }
 
 static enum usher_exit run_restore(struct order *order, struct usher_error *err)

@@ -73,7 +73,8 @@ static bool mark_gone(struct restore_run *run, const char *word, struct usher_er
 
     if (order_find_member(&members->list, word, &id) != 1) {
         /* After a restore the lost members are in no list, and the same command must still be accepted. */
-        if (members->list.count == 0 || set_record_restore_phase(record) >= RESTORE_PHASE_BOOTSTRAPPING)
+        if (members->list.count == 0 || set_record_is_restoring(record) ||
+            (set_record_restore_phase(record) != RESTORE_PHASE_NONE && run->facts.live_revision > 0))
             return true;
         usher_error_set(err, "--gone: \"%.100s\" matches no member of this cluster, or more than one. Use a pod name, a URL or an ID",
                         word);
@@ -115,7 +116,7 @@ bool restore_observe(struct restore_run *run, struct usher_error *err)
     observe_volumes(usher, &run->asked);
     add_own_answer(run);
     answers.count = run->asked.count;
-    facts->live_revision = restore_live_revision(&usher->view, usher->record.cluster);
+    facts->live_revision = cluster_view_revision(&usher->view, usher->record.cluster);
     facts->volumes.live = facts->live_revision > 0 ? LIVE_REACHABLE : LIVE_NO_QUORUM;
     rescue_gather(answers.volumes, answers.count, &usher->record, &facts->volumes);
     restore_members_gather(&usher->record, &usher->view, &facts->volumes, &answers, &facts->members);

@@ -46,6 +46,9 @@ enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err);
 void restore_report_sources(const struct restore_run *run);
 /* What the restore will do, and its warnings. */
 void restore_report_plan(const struct restore_run *run);
+enum { RESTORE_PLAN_ID_BYTES = 48 };
+/* Identifies what a confirmation is about: the cluster, the snapshot, and whether the cluster has a quorum. */
+void restore_plan_id(const struct restore_run *run, char out[RESTORE_PLAN_ID_BYTES]);
 /* The message for a decision: what happened, the evidence, and what to do. */
 void restore_explain(const struct restore_run *run, const struct restore_decision *decision, char out[ERROR_TEXT_BYTES]);
 /* Ends the run: prints the JSON line if that was asked for, and returns `exit`. `text` is printed for exit 0, and else copied to err. */

@@ -12,7 +12,7 @@
 #include "usher/host/foreign_text.h"
 #include "usher/host/text_parts.h"
 
-enum { SOURCE_TEXT_BYTES = 400, USUAL_RESTORE_S = 45 };
+enum { SOURCE_TEXT_BYTES = 400, USUAL_RESTORE_S = 45, MB = 1000 * 1000 };
 
 static void report_row(const struct restore_run *run, bool is_chosen, const char *kind, uint64_t revision, int64_t at_s, const char *name)
 {
@@ -65,6 +65,11 @@ static void report_warnings(const struct restore_run *run)
         restore_describe_source(newer, source, sizeof source);
         order_say(run->order, "warning: %s is newer than the chosen source", source);
     }
+    if (cluster_id_differs(run->facts.chosen.cluster, restore_target_cluster(local->record)))
+        order_say(run->order, "warning: this snapshot is of cluster %" PRIx64 ", %s", run->facts.chosen.cluster.value,
+                  set_record_forgot(local->record, run->facts.chosen.cluster) ? "which ran here before" : "which never ran here");
+    if (local->snapshot.has_auth == TRI_YES && local->has_credentials == TRI_UNKNOWN)
+        order_say(run->order, "warning: not checked whether the users in this snapshot include etcd-usher's");
     if (local->snapshot.has_auth == TRI_NO && settings->tls.user[0] != '\0')
         order_say(run->order, "warning: authentication is disabled in this snapshot: the restored cluster accepts anonymous clients until "
                               "you run `etcdctl auth enable`");
@@ -88,7 +93,7 @@ void restore_report_plan(const struct restore_run *run)
         report_warnings(run);
         order_say(run->order,
                   "All members stop, and %s replaces cluster %s with the data at revision %" PRIu64
-                  ". Later writes are given up, and clients are not served until then.",
+                  ". All later writes are given up. Clients are not served until the new cluster is up.",
                   settings->join.slot_name, cluster, run->facts.chosen.revision);
     }
     order_say(run->order, "The old data stays on each volume, in usher-archive-*-replaced-*.");
@@ -173,7 +178,7 @@ static void add_result(struct bounded_text *text, const struct restore_run *run)
     id_to_hex(request->replaces.value, old);
     bounded_text_printf(text,
                         ": cluster %s has replaced %s, is at revision %" PRIu64 ", has %zu voter%s and accepts writes. Requested %s ago",
-                        cluster, old, restore_live_revision(&usher->view, usher->record.cluster), voters, voters == 1 ? "" : "s",
+                        cluster, old, cluster_view_revision(&usher->view, usher->record.cluster), voters, voters == 1 ? "" : "s",
                         restore_age_text(request->at_s, age));
     if (!restore_request_joins(request))
         bounded_text_printf(text, ", from %s (revision %" PRIu64 ")", request->location, request->revision);
@@ -193,7 +198,7 @@ static void add_progress(struct bounded_text *text, const struct restore_run *ru
     if (decision->reason == REASON_RESTORE_STOPPING && set_record_restore_awaited(&usher->record) != NULL) {
         bounded_text_printf(text, TEXT_SEEN "%s has not confirmed that its etcd has stopped", decision->slot);
     } else if (decision->reason != REASON_RESTORE_JOINING) {
-        bounded_text_printf(text, TEXT_SEEN "%s is to bootstrap the new cluster", decision->slot);
+        bounded_text_printf(text, TEXT_SEEN "%s has the snapshot, and has not bootstrapped the new cluster yet", decision->slot);
     } else if (decision->slot != NULL) {
         bounded_text_printf(text, TEXT_SEEN "%s is not a healthy voter yet", decision->slot);
     } else if (run->write_problem[0] != '\0') {
@@ -220,6 +225,13 @@ static void add_evidence(struct bounded_text *text, const struct restore_run *ru
         bounded_text_add_c(text, TEXT_SEEN);
         add_members(text, &run->facts, restore_member_runs_elsewhere, ", ");
         break;
+    case REASON_RESTORE_NO_SPACE:
+        bounded_text_printf(text, TEXT_SEEN "%s needs %" PRId64 " MB beside its old data", decision->slot,
+                            restore_needed_bytes(&usher->facts) / MB);
+        break;
+    case REASON_CLUSTERS_DISAGREE:
+        bounded_text_printf(text, TEXT_SEEN "%s answers as another cluster, so no member could join the restored one", decision->slot);
+        break;
     case REASON_RESTORE_OLDER:
     case REASON_RESCUE_NOTHING_LEFT:
         add_newest_source(text, run);
@@ -232,13 +244,13 @@ static void add_evidence(struct bounded_text *text, const struct restore_run *ru
     case REASON_RESTORE_IN_PROGRESS:
     case REASON_RESTORE_REPEATED:
         bounded_text_printf(text, TEXT_SEEN "requested %s ago, from %s", restore_age_text(request->at_s, age),
-                            request->location[0] != '\0' ? request->location : "another site or by a permit");
+                            request->location[0] != '\0' ? request->location : "the cluster of another site");
         if (decision->slot != NULL)
             bounded_text_printf(text, "; %s bootstraps it. If its volume is lost, add --gone=%s", decision->slot, decision->slot);
         break;
     case REASON_RESTORE_REVISION_LOW:
         bounded_text_printf(text, TEXT_SEEN "it is %" PRIu64 ", and %" PRIu64 " was expected",
-                            restore_live_revision(&usher->view, usher->record.cluster), request->min_revision);
+                            cluster_view_revision(&usher->view, usher->record.cluster), request->min_revision);
         break;
     case REASON_RESTORE_WITHDRAWN:
         bounded_text_printf(text, TEXT_SEEN "%s", request->why);
@@ -251,7 +263,7 @@ static void add_evidence(struct bounded_text *text, const struct restore_run *ru
         break;
     default:
         if (decision->slot != NULL && decision->slot[0] != '\0')
-            bounded_text_printf(text, TEXT_SEEN "this is about %s", decision->slot);
+            bounded_text_printf(text, TEXT_SEEN "member %s", decision->slot);
     }
 }
 
@@ -275,6 +287,11 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
         add_evidence(&text, run, decision);
     if (decision->step == STEP_ELSEWHERE)
         bounded_text_printf(&text, TEXT_NEXT "run the same command on %s", decision->slot);
+    else if (reason == REASON_RESTORE_AWAITED && !is_ordinary_wait(run, decision))
+        bounded_text_printf(&text, TEXT_NEXT "read the log of %s. If its node is lost, run the same restore command with --gone=%s",
+                            decision->slot, decision->slot);
+    else if (reason == REASON_CLUSTERS_DISAGREE)
+        bounded_text_add_c(&text, TEXT_NEXT "remove that address from --endpoints (chart: join.endpoints) on all members first");
     else if (reason != REASON_RESTORE_UNREACHABLE && !is_ordinary_wait(run, decision) &&
              strncmp(reason_remedy(reason), "nothing", strlen("nothing")) != 0)
         bounded_text_printf(&text, TEXT_NEXT "%s", reason_remedy(reason));
@@ -283,6 +300,14 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
 }
 
 /* --- the result -------------------------------------------------------------------------------------------------------------------------- */
+void restore_plan_id(const struct restore_run *run, char out[RESTORE_PLAN_ID_BYTES])
+{
+    const struct usher *usher = &run->order->usher;
+
+    snprintf(out, RESTORE_PLAN_ID_BYTES, "%" PRIx64 "-%.16s-%s", restore_target_cluster(&usher->record).value, usher->facts.snapshot.sha256,
+             run->facts.live_revision > 0 ? "quorum" : "outage");
+}
+
 static const char *step_name(enum restore_step step)
 {
     static const char *const names[] = {[STEP_REFUSE] = "refuse",   [STEP_WAIT] = "wait",   [STEP_ELSEWHERE] = "elsewhere",
@@ -296,16 +321,17 @@ static void print_json(const struct restore_run *run, const struct restore_decis
 {
     const struct usher *usher = &run->order->usher;
     bool has_request = set_record_restore_phase(&usher->record) != RESTORE_PHASE_NONE;
-    char cluster[ID_TEXT_BYTES], *line;
+    char cluster[ID_TEXT_BYTES], plan[RESTORE_PLAN_ID_BYTES], *line;
     json_t *result;
 
     id_to_hex(usher->record.cluster.value, cluster);
-    result = json_pack("{s:s, s:s, s:o, s:s, s:s, s:b, s:s, s:I, s:o}", "step", step_name(decision->step), "reason",
+    restore_plan_id(run, plan);
+    result = json_pack("{s:s, s:s, s:o, s:s, s:s, s:s, s:b, s:s, s:I, s:o}", "step", step_name(decision->step), "reason",
                        reason_name(decision->reason), "pod", foreign_text(decision->slot != NULL ? decision->slot : ""), "request",
-                       has_request ? usher->record.restore.id : "", "sha256", usher->facts.snapshot.sha256, "snapshot_ok",
+                       has_request ? usher->record.restore.id : "", "plan", plan, "sha256", usher->facts.snapshot.sha256, "snapshot_ok",
                        (int)(run->facts.is_staged && restore_object(&usher->facts) == OBJECTION_NONE), "cluster_id",
                        cluster_id_is_known(usher->record.cluster) ? cluster : "", "revision",
-                       (json_int_t)restore_live_revision(&usher->view, usher->record.cluster), "message", foreign_text(text));
+                       (json_int_t)cluster_view_revision(&usher->view, usher->record.cluster), "message", foreign_text(text));
     line = json_dumps(result, JSON_COMPACT);
     if (line != NULL)
         run->print(run->order->say_self, line);

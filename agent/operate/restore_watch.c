@@ -29,17 +29,27 @@ static void find_unwanted(struct restore_run *run)
     }
 }
 
-/* --gone also applies to a request that was made without it. */
+static bool agent_answers(struct restore_run *run, const char *slot)
+{
+    observe_volumes(&run->order->usher, &run->asked);
+    for (size_t i = 0; i < run->asked.count; i++)
+        if (run->asked.volumes[i].has_agent && strcmp(run->asked.volumes[i].slot, slot) == 0)
+            return true;
+    return false;
+}
+
+/* --gone also applies to a request that was made without it, but never to a member whose agent answers. */
 static void note_lost(struct restore_run *run)
 {
     struct usher *usher = &run->order->usher;
-    struct set_record *record = apply_record_edit(usher);
-    bool is_edited = false;
 
-    for (size_t i = 0; i < usher->settings->gone_count && !usher->settings->is_dry_run; i++)
-        is_edited |= set_record_note_lost(record, usher->settings->gone[i]);
-    if (is_edited && !apply_record_swap(usher, deadline_never(), NULL))
-        observe_record(usher);
+    for (size_t i = 0; i < usher->settings->gone_count && !usher->settings->is_dry_run; i++) {
+        if (!set_record_note_lost(apply_record_edit(usher), usher->settings->gone[i]))
+            continue;
+        restore_observe_cluster(run); /* its endpoints say whom to ask */
+        if (!agent_answers(run, usher->settings->gone[i]) && apply_record_swap(usher, deadline_never(), NULL))
+            observe_record(usher);
+    }
 }
 
 /* A lease without keys goes through Raft, is refused under NOSPACE and CORRUPT like any write, and expires without a trace. */

@@ -359,6 +359,7 @@ static void put_restore(struct document *document, json_t *root, const struct sn
     for (size_t i = 0; i < snapshot->restore.replaced_count; i++)
         append(document, replaced, id_or_null(snapshot->restore.replaced[i].value));
     put(document, restore, "phase", json_string(restore_phase_name(snapshot->restore.phase)));
+    put(document, restore, "bootstraps", json_boolean(snapshot->restore.bootstraps));
     put(document, restore, "is_stopped", json_boolean(snapshot->restore.is_stopped));
     put(document, restore, "replaced_clusters", replaced);
     put(document, root, "restore", restore);

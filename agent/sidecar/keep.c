@@ -293,7 +293,8 @@ static void take_turn(void *own, const struct turn *turn)
         turn_to_removed(turn);
     settle_removal(memory, turn, is_fresh);
     is_given_up = end_replaced(memory, turn);
-    if (!turn_is_listed(turn) || set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING)
+    if (!turn_is_listed(turn) || set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING ||
+        set_record_has_superseded(&usher->record, usher->settings->join.slot_name, usher->notes.nonce, turn->cluster))
         return;
     if (!turn->standing.start_is_settled && !is_given_up && !(turn->standing.other_cluster_is_recorded && is_fresh_founder(turn)))
         settle_start(turn);

@@ -113,13 +113,16 @@ static void take_turn(void *own, const struct turn *turn)
     struct memory *memory = own;
     const struct set_record *record = &turn->usher->record;
     int64_t now_ms = turn->usher->world->now_ms(turn->usher->world->self);
-    bool is_stopping;
+    bool is_stopping, is_superseded;
 
     if (turn->usher->record_store.read == NULL)
         return;
     refresh_record(memory, turn, now_ms);
     is_stopping = set_record_restore_phase(record) == RESTORE_PHASE_STOPPING;
-    if (is_stopping || (set_record_replaced(record, turn->cluster) && turn->usher->facts.wal.state == WAL_IDS))
+    is_superseded = set_record_has_superseded(record, turn->usher->settings->join.slot_name, turn->usher->notes.nonce, turn->cluster);
+    if (is_superseded && turn->plan == PLAN_START)
+        hold_etcd(turn);
+    if (is_stopping || is_superseded || (set_record_replaced(record, turn->cluster) && turn->usher->facts.wal.state == WAL_IDS))
         stop_etcd(memory, turn, now_ms);
     if (is_stopping)
         follow_request(memory, turn, now_ms);

@@ -40,6 +40,9 @@ static void recorded(void)
     (void)set_record_adopt(&bench->record, (struct cluster_id){BENCH_OTHER_CLUSTER}, "pod-1", (struct member_id){7}, NULL);
 }
 
+static void earlier_nonce(void) { bench_set(bench->facts.volume.nonce, NONCE_BYTES, "ee"); }
+static void third_cluster(void) { bench->facts.wal.cluster.value = 0xc3; }
+
 static void old_member_answers(void)
 {
     bench->view.live = LIVE_NO_QUORUM;
@@ -61,6 +64,13 @@ static const struct row {
     enum reason reason;
 } rows[] = {
     {"R0 a stopped member stays down without the record", {noted_stop, unreadable_record}, JOIN_WAIT, REASON_RECORD_NOT_READABLE},
+    {"R0 so does one whose cluster another agent has replaced",
+     {other_site_serves, unreadable_record},
+     JOIN_WAIT,
+     REASON_RECORD_NOT_READABLE},
+    {"data of a superseded restore", {begun, third_cluster, earlier_nonce}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
+    {"the same, later", {begun_by_another, recorded, third_cluster, earlier_nonce}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
+    {"foreign data", {begun_by_another, recorded, third_cluster}, JOIN_REFUSE, REASON_FOREIGN_CLUSTER},
     {"any other member starts without it", {unreadable_record}, JOIN_START, REASON_START_UNSEEN},
     {"a withdrawn request starts the old data", {requested, noted_stop, withdrawn}, JOIN_START, REASON_START_UNSEEN},
     {"no stop is confirmed while etcd runs", {requested, etcd_runs}, JOIN_WAIT, REASON_ETCD_LIVES_UNPLANNED},

@@ -95,8 +95,11 @@ static void the_minimum_revision_never_decreases(void **state)
     assert_string_equal(restore_phase_name(set_record_restore_phase(record)), "withdrawn");
     assert_int_equal(record->restore.min_revision, SCENE_REVISION + SCENE_BUMP);
     assert_int_equal(record->restore.old_endpoint_count, 3);
+    assert_false(set_record_note_revision(record, SCENE_REVISION + SCENE_BUMP * 3 / 2, SCENE_BUMP) ||
+                 set_record_note_revision(record, 9999, 0));
+    assert_true(set_record_note_revision(record, 9000, SCENE_BUMP) && record->restore.min_revision == 9000);
     assert_true(set_record_begin_permitted_restore(record, 3, SCENE_BUMP));
-    assert_int_equal(record->restore.min_revision, SCENE_REVISION + 2 * SCENE_BUMP);
+    assert_int_equal(record->restore.min_revision, 9000 + SCENE_BUMP);
     assert_true(set_record_awaits_restore(record) && set_record_restore_phase(record) == RESTORE_PHASE_NONE);
 }
 
@@ -106,12 +109,17 @@ static void an_unfinished_restore_is_superseded(void **state)
     const struct cluster_id unrecorded = {0xc3};
 
     (void)state;
-    assert_false(set_record_supersede_restore(record, &next, unrecorded));
+    assert_false(set_record_supersede_restore(record, &next));
+    assert_non_null(restore_request_add(&next, "pod-0"));
     scene_begin(bench, "pod-0");
-    assert_true(set_record_supersede_restore(record, &next, unrecorded));
+    assert_true(set_record_supersede_restore(record, &next));
     assert_int_equal(set_record_restore_phase(record), RESTORE_PHASE_BOOTSTRAPPING);
     assert_string_equal(record->claim.slot, "pod-2");
-    assert_true(set_record_replaced(record, unrecorded) && set_record_replaced(record, next.replaces));
+    assert_true(set_record_has_superseded(record, "pod-0", SCENE_ID, unrecorded));
+    assert_false(set_record_has_superseded(record, "pod-0", "ff", unrecorded) ||
+                 set_record_has_superseded(record, "pod-0", "", unrecorded));
+    assert_false(set_record_has_superseded(record, "pod-0", SCENE_ID, next.replaces) ||
+                 set_record_has_superseded(record, "pod-9", SCENE_ID, unrecorded));
 }
 
 static void a_site_joins_the_restored_cluster(void **state)

@@ -54,7 +54,7 @@ static struct restore_decision decide(void)
 {
     const struct agent_answers answers = {AGENTS, urls, told};
 
-    facts.live_revision = restore_live_revision(&bench->view, bench->record.cluster);
+    facts.live_revision = cluster_view_revision(&bench->view, bench->record.cluster);
     facts.volumes.live = bench->view.live;
     rescue_gather(told, AGENTS, &bench->record, &facts.volumes);
     restore_members_gather(&bench->record, &bench->view, &facts.volumes, &answers, &facts.members);
@@ -138,6 +138,12 @@ static void request_file_lost(void) { facts.has_request_file = false; }
 static void verified(void) { (void)set_record_note_verified(&bench->record); }
 static void second_disaster(void) { bench_unreachable(bench), lose(0), lose(1), lose(2); }
 
+static void foreign_snapshot(void) { facts.chosen.cluster.value = 0xc9, facts.chosen.revision = 999; }
+static void foreign_endpoint(void) { bench_endpoint(bench, 9, 0xc9, ENDPOINT_SERVING); }
+static void third_is_full(void) { told[2].free_bytes = SCENE_BYTES; }
+static void third_has_not_joined(void) { bench->record.slot_count = 2; }
+static void replaced_elsewhere(void) { told[EAST] = (struct told_volume){.replaced_count = 1, .replaced = {bench->record.cluster}}; }
+
 static void restored(void)
 {
     scene_restored(bench, 3);
@@ -192,7 +198,12 @@ static const struct row {
     {"another site, and no member list is left", {east_is_only_recorded}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
     {"the same, gone", {east_is_only_recorded, east_is_gone}, PASSES},
     {"--join ignores other sites and sources", {join, east_is_listed, east_runs, newer_backup}, PASSES},
-    {"--join needs our own members", {join, third_is_silent}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
+    {"--join without another site", {join}, STEP_REFUSE, REASON_RESTORE_NO_SITE},
+    {"--join ends a split brain", {join, healthy, replaced_elsewhere}, PASSES},
+    {"a foreign snapshot is older", {foreign_snapshot}, STEP_REFUSE, REASON_RESTORE_OLDER},
+    {"a stale endpoint", {healthy, foreign_endpoint}, STEP_REFUSE, REASON_CLUSTERS_DISAGREE},
+    {"a full volume elsewhere", {healthy, third_is_full}, STEP_REFUSE, REASON_RESTORE_NO_SPACE},
+    {"--join needs our own members", {join, east_is_listed, third_is_silent}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
     {"rescue", {rescue}, PASSES},
     {"rescue stages our volume", {rescue, unstaged}, STEP_STAGE, REASON_RESCUE_NEWEST},
     {"rescue in another pod", {rescue, only_third_has_data}, STEP_ELSEWHERE, REASON_RESCUE_NEWEST},
@@ -204,7 +215,8 @@ static const struct row {
     {"pending: not known yet", {pending, unstaged}, STEP_STAGE, REASON_RESTORE_IN_PROGRESS},
     {"pending: another", {pending, other_snapshot}, STEP_REFUSE, REASON_RESTORE_IN_PROGRESS},
     {"pending: a rescue is another", {pending, rescue}, STEP_REFUSE, REASON_RESTORE_IN_PROGRESS},
-    {"pending: its pod is gone", {pending, third_is_gone}, STEP_REFUSE, REASON_RESTORE_IN_PROGRESS},
+    {"pending: its pod is gone", {pending, third_is_silent, third_is_gone}, PASSES},
+    {"pending: its pod answers all the same", {pending, third_is_gone}, FOLLOWS},
     {"bootstrapping: the same", {begun}, FOLLOWS},
     {"bootstrapping: superseded by another", {begun, other_snapshot}, PASSES},
     {"bootstrapping: its snapshot is lost", {begun, request_file_lost}, PASSES},
@@ -214,7 +226,8 @@ static const struct row {
     {"restored: the same", {restored, verified}, FOLLOWS},
     {"restored: --again", {restored, again}, PASSES},
     {"restored: another", {restored, other_snapshot, similar_folder}, PASSES},
-    {"restored: the same folder, interrupted", {restored, folder, other_snapshot, unstaged}, FOLLOWS},
+    {"restored: the same folder, interrupted", {restored, folder, other_snapshot, third_has_not_joined}, FOLLOWS},
+    {"restored: finished unobserved", {restored, folder, other_snapshot}, STEP_REFUSE, REASON_RESTORE_REPEATED},
     {"restored: the same folder, reported", {restored, verified, folder}, FOLLOWS},
     {"restored: a newer snapshot there", {restored, verified, folder, other_snapshot}, STEP_REFUSE, REASON_RESTORE_REPEATED},
     {"restored: the next disaster", {restored, verified, second_disaster}, PASSES},
@@ -263,6 +276,33 @@ static void the_request_holds_what_was_decided(void **state)
     bench->record.restore.min_revision = 7000;
     restore_request_of(&facts, SCENE_BUMP, &request);
     assert_int_equal(request.min_revision, 7000 + SCENE_BUMP);
+    free(bench);
+}
+
+static enum reason cancel(void)
+{
+    (void)decide();
+    facts.mode = RESTORE_MODE_UNKNOWN;
+    return restore_decide_cancel(&facts).reason;
+}
+
+static void a_site_cancels_only_while_no_other_relies_on_it(void **state)
+{
+    (void)state;
+    set_scene();
+    assert_int_equal(cancel(), REASON_RESTORE_NOT_REQUESTED);
+    east_is_listed();
+    scene_request(bench, "");
+    assert_int_equal(cancel(), REASON_RESTORE_UNREACHABLE);
+    east_runs();
+    assert_int_equal(cancel(), REASON_RESTORE_WITHDRAWN);
+    told[EAST].bootstraps = true;
+    assert_int_equal(cancel(), REASON_RESTORE_TOO_LATE);
+    replaced_elsewhere();
+    assert_int_equal(cancel(), REASON_RESTORE_TOO_LATE);
+    assert_true(set_record_withdraw_restore(&bench->record, "cancelled"));
+    scene_begin(bench, "pod-0");
+    assert_int_equal(cancel(), REASON_RESTORE_TOO_LATE);
     free(bench);
 }
 
@@ -322,11 +362,12 @@ static void success_is_verified(void **state)
 
 int main(void)
 {
-    enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 3 };
+    enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 4 };
     struct CMUnitTest tests[OTHERS + ROWS] = {
         cmocka_unit_test(the_request_holds_what_was_decided),
         cmocka_unit_test(a_request_is_followed),
         cmocka_unit_test(success_is_verified),
+        cmocka_unit_test(a_site_cancels_only_while_no_other_relies_on_it),
     };
 
     for (size_t i = 0; i < ROWS; i++)

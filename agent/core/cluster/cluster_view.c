@@ -66,3 +66,15 @@ const struct endpoint_view *cluster_view_leader(const struct cluster_view *view)
     }
     return leader;
 }
+
+uint64_t cluster_view_revision(const struct cluster_view *view, struct cluster_id cluster)
+{
+    uint64_t highest = 0;
+
+    if (view->live != LIVE_REACHABLE || !cluster_id_equals(view->cluster, cluster))
+        return 0;
+    for (size_t i = 0; i < view->endpoint_count; i++)
+        if (cluster_id_equals(view->endpoints[i].cluster, cluster) && view->endpoints[i].revision > highest)
+            highest = view->endpoints[i].revision;
+    return highest;
+}

@@ -78,6 +78,15 @@ const char *set_record_restore_awaited(const struct set_record *record)
     return NULL;
 }
 
+bool set_record_has_superseded(const struct set_record *record, const char *slot, const char *nonce, struct cluster_id cluster)
+{
+    enum restore_phase phase = set_record_restore_phase(record);
+
+    return (phase == RESTORE_PHASE_BOOTSTRAPPING || phase == RESTORE_PHASE_JOINING || phase == RESTORE_PHASE_COMPLETE) &&
+           nonce[0] != '\0' && strcmp(nonce, record->restore.id) != 0 && restore_request_find(&record->restore, slot) != NULL &&
+           !cluster_id_equals(cluster, record->cluster) && !set_record_forgot(record, cluster);
+}
+
 struct cluster_id set_record_successor(const struct set_record *record, struct cluster_id expected)
 {
     return record->state >= RECORD_EMPTY && set_record_replaced(record, expected) ? record->cluster : expected;
@@ -97,8 +106,10 @@ static void store(struct set_record *record, const struct restore_request *reque
 
 bool set_record_request_restore(struct set_record *record, const struct restore_request *request)
 {
+    const struct restore_member *requester = restore_request_find(request, record->restore.slot);
+
     if (record->state != RECORD_CLUSTER || !cluster_id_equals(record->cluster, request->replaces) || request->id[0] == '\0' ||
-        set_record_is_restoring(record))
+        (set_record_is_restoring(record) && (requester == NULL || !requester->is_lost)))
         return false;
     store(record, request, REQUEST_PENDING);
     return true;
@@ -115,15 +126,10 @@ static void claim(struct set_record *record)
     set_record_settle(record);
 }
 
-bool set_record_supersede_restore(struct set_record *record, const struct restore_request *request, struct cluster_id unrecorded)
+bool set_record_supersede_restore(struct set_record *record, const struct restore_request *request)
 {
     if (!set_record_awaits_restore(record) || request->id[0] == '\0' || restore_request_joins(request))
         return false;
-    if (cluster_id_is_known(unrecorded)) {
-        record->cluster = unrecorded;
-        set_record_settle(record);
-        (void)set_record_replace(record);
-    }
     store(record, request, REQUEST_STARTED);
     claim(record);
     return true;
@@ -206,6 +212,14 @@ bool set_record_begin_permitted_restore(struct set_record *record, uint64_t high
         return false;
     record->restore = (struct restore_request){.state = REQUEST_STARTED, .replaces = record->cluster, .min_revision = highest + bump};
     return give_up(record);
+}
+
+bool set_record_note_revision(struct set_record *record, uint64_t revision, uint64_t bump)
+{
+    if (record->state != RECORD_CLUSTER || bump == 0 || revision <= record->restore.min_revision + bump / 2)
+        return false;
+    record->restore.min_revision = revision;
+    return true;
 }
 
 bool set_record_note_verified(struct set_record *record)

@@ -92,14 +92,19 @@ bool join_follows_restore(const struct join_facts *facts, struct join_decision *
 {
     enum restore_phase phase = set_record_restore_phase(facts->record);
 
-    /* The others rely on our confirmation, so this data stays down until the record says how the restore ended. */
-    if (facts->volume.is_stopped_for_restore && (facts->record == NULL || facts->record->state < RECORD_EMPTY) &&
-        facts->settings.has_set_record) {
+    /* We have confirmed a stop, or another agent has replaced our cluster: two such members would revive the old one. */
+    if ((facts->volume.is_stopped_for_restore || cluster_id_is_known(facts->restored.cluster)) &&
+        (facts->record == NULL || facts->record->state < RECORD_EMPTY) && facts->settings.has_set_record) {
         *out = join_wait(REASON_RECORD_NOT_READABLE, RESTORE_AGAIN_MS);
         return true;
     }
     if (phase == RESTORE_PHASE_STOPPING) {
         *out = while_stopping(facts);
+        return true;
+    }
+    if (facts->wal.state == WAL_IDS && facts->volume.is_another_slots == TRI_NO &&
+        set_record_has_superseded(facts->record, facts->settings.slot_name, facts->volume.nonce, facts->wal.cluster)) {
+        *out = join_about(join_act(JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED), facts->wal.member, (struct cluster_id){0});
         return true;
     }
     return phase == RESTORE_PHASE_BOOTSTRAPPING && while_bootstrapping(facts, out);

@@ -4,6 +4,20 @@
 
 #include "usher/core/remove/quorum.h"
 
+bool told_volume_replaced(const struct told_volume *volume, struct cluster_id old)
+{
+    for (size_t i = 0; i < volume->replaced_count; i++)
+        if (cluster_id_equals(volume->replaced[i], old))
+            return true;
+    return false;
+}
+
+bool told_volume_succeeds(const struct told_volume *volume, struct cluster_id old)
+{
+    return told_volume_replaced(volume, old) && volume->has_quorum && !volume->bootstraps && cluster_id_is_known(volume->cluster) &&
+           !told_volume_replaced(volume, volume->cluster);
+}
+
 static bool is_of(const struct told_volume *volume, struct cluster_id wanted)
 {
     return member_id_is_known(volume->member) && (!cluster_id_is_known(wanted) || cluster_id_equals(volume->cluster, wanted));

@@ -27,6 +27,13 @@ static bool is_gone(const struct restore_facts *facts, const char *slot)
     return at < facts->members.list.count && facts->members.of[at].is_gone;
 }
 
+static bool answers(const struct member_facts *member) { return member->presence >= PRESENCE_NO_REQUESTS; }
+
+static bool is_silent_and_gone(const struct restore_facts *facts, const char *slot)
+{
+    return is_gone(facts, slot) && !answers(&facts->members.of[restore_members_find(&facts->members, slot)]);
+}
+
 /* --- a request that was made before ------------------------------------------------------------------------------------------------------ */
 static bool came_from_folder(const struct restore_facts *facts)
 {
@@ -70,31 +77,44 @@ static struct restore_decision with_claim(const struct restore_facts *facts)
     return step(is_same == TRI_YES ? STEP_FOLLOW : STEP_STAGE, REASON_RESTORE_IN_PROGRESS, NULL);
 }
 
+static bool all_have_joined(const struct set_record *record)
+{
+    for (size_t i = 0; i < record->restore.member_count; i++)
+        if (!record->restore.members[i].is_lost && !member_id_is_known(set_record_slot(record, record->restore.members[i].slot)))
+            return false;
+    return true;
+}
+
+/* A folder with a newer snapshot, or --join, may mean a second restore as well as the first. Exit 0 would claim that it had been done. */
+static bool is_ambiguous(const struct restore_facts *facts)
+{
+    const struct set_record *record = facts->local->record;
+
+    return (facts->mode == RESTORE_BY_JOINING || (came_from_folder(facts) && strcmp(facts->chosen.name, record->restore.location) != 0)) &&
+           (record->restore.state == REQUEST_VERIFIED || all_have_joined(record));
+}
+
 /* STEP_UNKNOWN: this is a new restore. */
 static struct restore_decision with_earlier_request(const struct restore_facts *facts)
 {
-    const struct restore_request *request = &facts->local->record->restore;
     enum restore_phase phase = set_record_restore_phase(facts->local->record);
-    bool is_restored = (phase == RESTORE_PHASE_JOINING || phase == RESTORE_PHASE_COMPLETE) && has_quorum(facts) && !facts->is_again;
+    bool is_pending = phase == RESTORE_PHASE_STOPPING && !is_silent_and_gone(facts, facts->local->record->restore.slot);
+    bool is_restored = (phase == RESTORE_PHASE_JOINING || phase == RESTORE_PHASE_COMPLETE) && has_quorum(facts) && !facts->is_again &&
+                       !facts->members.is_replaced_elsewhere;
     enum tri is_same = is_same_restore(facts);
 
     if (is_given_up(facts))
         return with_claim(facts);
-    if (phase != RESTORE_PHASE_STOPPING && (!is_restored || is_same == TRI_NO))
+    if (!is_pending && (!is_restored || is_same == TRI_NO))
         return step(STEP_UNKNOWN, REASON_UNKNOWN, NULL);
     if (is_same == TRI_UNKNOWN)
         return step(STEP_STAGE, REASON_RESTORE_IN_PROGRESS, NULL);
-    if (phase == RESTORE_PHASE_STOPPING && (is_same == TRI_NO || is_gone(facts, request->slot)))
+    if (is_same == TRI_NO)
         return refuse(REASON_RESTORE_IN_PROGRESS);
-    /* Its success was reported before, so this may be a wish for the newer snapshot: exit 0 would claim that it had been granted. */
-    if (phase == RESTORE_PHASE_COMPLETE && came_from_folder(facts) && strcmp(facts->chosen.name, request->location) != 0)
-        return refuse(REASON_RESTORE_REPEATED);
-    return step(STEP_FOLLOW, REASON_RESTORE_IN_PROGRESS, NULL);
+    return is_restored && is_ambiguous(facts) ? refuse(REASON_RESTORE_REPEATED) : step(STEP_FOLLOW, REASON_RESTORE_IN_PROGRESS, NULL);
 }
 
 /* --- the members ------------------------------------------------------------------------------------------------------------------------- */
-static bool answers(const struct member_facts *member) { return member->presence >= PRESENCE_NO_REQUESTS; }
-
 /* A pod that does not exist runs no etcd, so only its data is in question. */
 static bool is_lost(const struct restore_facts *facts, const struct member_facts *member)
 {
@@ -138,6 +158,29 @@ static bool has_not_reported(const struct restore_facts *facts, size_t index)
 static bool may_hide_newer_data(const struct restore_facts *facts, size_t index)
 {
     return has_not_reported(facts, index) && !facts->members.of[index].is_gone && !facts->allows_older && !is_given_up(facts);
+}
+
+/* Its old data stays, so the new data needs space of its own. */
+static bool lacks_space(const struct restore_facts *facts, size_t index)
+{
+    const struct member_facts *member = &facts->members.of[index];
+
+    return member->is_ours && !member->is_gone && member->free_bytes > 0 && member->free_bytes < restore_needed_bytes(facts->local);
+}
+
+static bool is_at_another_site(const struct restore_facts *facts, size_t index) { return !facts->members.of[index].is_ours; }
+
+/* A member with an empty volume refuses to join while a configured endpoint answers as a foreign cluster (G5). */
+static const char *find_foreign_endpoint(const struct restore_facts *facts)
+{
+    const struct cluster_view *view = facts->local->view;
+    const struct set_record *record = facts->local->record;
+
+    for (size_t i = 0; view != NULL && i < view->endpoint_count; i++)
+        if (!view->endpoints[i].is_remembered && cluster_id_differs(view->endpoints[i].cluster, record->cluster) &&
+            !set_record_replaced(record, view->endpoints[i].cluster))
+            return view->endpoints[i].address;
+    return NULL;
 }
 
 /* The name of the first member for which `is_so` holds; NULL if there is none. */
@@ -191,6 +234,13 @@ static struct restore_decision check(const struct restore_facts *facts)
 
     if (objection != OBJECTION_NONE)
         return refuse(objection == OBJECTION_TOO_NEW ? REASON_SNAPSHOT_TOO_NEW : REASON_RESTORE_UNUSABLE);
+    if (!bootstraps && !facts->members.is_replaced_elsewhere && find(facts, is_at_another_site) == NULL &&
+        !facts->local->record->has_others)
+        return refuse(REASON_RESTORE_NO_SITE);
+    if (bootstraps && (name = find_foreign_endpoint(facts)) != NULL)
+        return step(STEP_REFUSE, REASON_CLUSTERS_DISAGREE, name);
+    if (bootstraps && (name = find(facts, lacks_space)) != NULL)
+        return step(STEP_REFUSE, REASON_RESTORE_NO_SPACE, name);
     if ((name = find(facts, restore_member_runs_elsewhere)) != NULL)
         return step(STEP_REFUSE, REASON_RESTORE_SITE_RUNS, name);
     if ((name = find(facts, restore_member_is_unknown)) != NULL || facts->members.is_incomplete)
@@ -227,6 +277,32 @@ struct restore_decision restore_decide(const struct restore_facts *facts)
         return step(STEP_WAIT, REASON_RESTORE_UNREACHABLE, name);
     decision = facts->mode == RESTORE_FROM_VOLUME ? choose_volume(facts) : step(STEP_STAGE, REASON_SNAPSHOT_COMES, NULL);
     return decision.step == STEP_STAGE && (facts->is_staged || facts->mode == RESTORE_BY_JOINING) ? check(facts) : decision;
+}
+
+static bool is_silent_elsewhere(const struct restore_facts *facts, size_t index)
+{
+    return is_at_another_site(facts, index) && restore_member_is_unknown(facts, index);
+}
+
+/* Another site may rely on our stop: starting the old data again would make a split brain. */
+struct restore_decision restore_decide_cancel(const struct restore_facts *facts)
+{
+    const struct set_record *record = facts->local->record;
+    enum restore_phase phase = set_record_restore_phase(record);
+
+    if (record->state == RECORD_UNREADABLE)
+        return refuse(REASON_RECORD_NOT_READABLE);
+    if (phase == RESTORE_PHASE_NONE)
+        return refuse(REASON_RESTORE_NOT_REQUESTED);
+    if (phase != RESTORE_PHASE_STOPPING && phase != RESTORE_PHASE_WITHDRAWN)
+        return refuse(REASON_RESTORE_TOO_LATE);
+    if (phase == RESTORE_PHASE_STOPPING && restore_request_joins(&record->restore)) {
+        if (facts->members.is_replaced_elsewhere)
+            return refuse(REASON_RESTORE_TOO_LATE);
+        if (find(facts, is_silent_elsewhere) != NULL)
+            return refuse(REASON_RESTORE_UNREACHABLE);
+    }
+    return step(STEP_DONE, REASON_RESTORE_WITHDRAWN, NULL);
 }
 
 /* The last restore's minimum counts too: every trace of the cluster that it created may be lost. */

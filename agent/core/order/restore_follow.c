@@ -8,18 +8,6 @@ static struct restore_decision step(enum restore_step next, enum reason reason, 
     return (struct restore_decision){.step = next, .reason = reason, .slot = slot};
 }
 
-uint64_t restore_live_revision(const struct cluster_view *view, struct cluster_id cluster)
-{
-    uint64_t highest = 0;
-
-    if (view->live != LIVE_REACHABLE || !cluster_id_equals(view->cluster, cluster))
-        return 0;
-    for (size_t i = 0; i < view->endpoint_count; i++)
-        if (cluster_id_equals(view->endpoints[i].cluster, cluster) && view->endpoints[i].revision > highest)
-            highest = view->endpoints[i].revision;
-    return highest;
-}
-
 /* Only the member that ran the restore tool tells whether revisions could be raised. */
 static uint64_t expected_revision(const struct restore_progress *progress)
 {
@@ -53,7 +41,7 @@ static const char *find_missing_voter(const struct restore_progress *progress)
 /* Once verified, a restore stays complete whatever happens to the members later. */
 static struct restore_decision verify(const struct restore_progress *progress, bool was_verified)
 {
-    uint64_t revision = restore_live_revision(progress->view, progress->record->cluster);
+    uint64_t revision = cluster_view_revision(progress->view, progress->record->cluster);
     const char *missing;
 
     if (revision == 0)

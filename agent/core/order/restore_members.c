@@ -32,6 +32,7 @@ static void take_answer(const struct told_volume *volume, struct member_facts *o
 {
     out->presence = !volume->takes_requests ? PRESENCE_NO_REQUESTS : volume->is_stopped ? PRESENCE_STOPPED : PRESENCE_AGENT;
     out->is_empty = volume->is_empty;
+    out->free_bytes = volume->free_bytes;
     out->applied_index = volume->data.applied_index;
 }
 
@@ -129,7 +130,12 @@ void restore_members_gather(const struct set_record *record, const struct cluste
     size_t listed = is_live ? list->count : volumes->listed_count;
 
     out->list.count = 0;
-    out->is_incomplete = false;
+    out->is_incomplete = out->is_replaced_elsewhere = false;
+    for (size_t i = 0; i < answers->count; i++) {
+        const struct told_volume *volume = &answers->volumes[i];
+        out->is_replaced_elsewhere |=
+            told_volume_replaced(volume, record->cluster) || (volume->bootstraps && !set_record_has_id(record, volume->member));
+    }
     if (record->state != RECORD_CLUSTER) {
         add_given_up(record, view, answers, out);
         return;

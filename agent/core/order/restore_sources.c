@@ -43,16 +43,16 @@ void restore_sources_gather(const struct rescue_facts *volumes, const struct set
     restore_sources_add(out, &source);
 }
 
-static bool is_of_earlier_cluster(const struct set_record *record, const struct restore_source *source)
+static bool is_of_another_cluster(const struct set_record *record, const struct restore_source *source)
 {
-    return set_record_forgot(record, source->cluster) && !cluster_id_equals(source->cluster, restore_target_cluster(record));
+    return cluster_id_differs(source->cluster, restore_target_cluster(record));
 }
 
-/* Revisions alone do not order two clusters: etcd before 3.5.10 cannot raise them in a restore. */
+/* Revisions do not order two clusters: they may be unrelated, and etcd before 3.5.10 cannot raise them in a restore. */
 bool restore_source_is_newer(const struct set_record *record, const struct restore_source *source, const struct restore_source *chosen)
 {
-    if (is_of_earlier_cluster(record, source) != is_of_earlier_cluster(record, chosen))
-        return is_of_earlier_cluster(record, chosen);
+    if (is_of_another_cluster(record, source) != is_of_another_cluster(record, chosen))
+        return is_of_another_cluster(record, chosen);
     return source->revision > chosen->revision;
 }
 

@@ -29,6 +29,11 @@ void data_read_past(const char *data_dir, struct database_facts *out);
  * finished and scheduled compaction revisions. 1 for a database without keys; 0 if it cannot be read. */
 uint64_t data_file_revision(const char *path);
 
+enum { PASSWORD_HASH_BYTES = 61 };
+
+/* The bcrypt hash of this user's password in that database. TRI_NO: there is no such user. TRI_UNKNOWN: it has none, or it cannot be read. */
+enum tri data_file_password_hash(const char *path, const char *user, char out[PASSWORD_HASH_BYTES]);
+
 /* The revision of the newest key alone; 0 if there is none, or it cannot be read. */
 uint64_t data_file_key_revision(const char *path);
 

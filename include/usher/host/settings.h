@@ -41,7 +41,7 @@ struct s3_settings {
 /* Of `etcd-usher restore`. */
 struct restore_settings {
     bool is_confirmed, allows_older, is_again, joins, cancels; /* --yes, --allow-older, --again, --join, --cancel */
-    char sha256[SHA256_TEXT_BYTES];                            /* --expect-sha256; "" = any */
+    char expected[NAME_BYTES];                                 /* --expect-plan; "" = any */
 };
 
 struct settings {

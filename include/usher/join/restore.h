@@ -22,7 +22,8 @@ void observe_snapshot_file(struct usher *usher, const char *path);
 void observe_volumes(const struct usher *usher, struct asked_volumes *out);
 /* The same, only to have the other agents read the set record. */
 void observe_prompt_agents(const struct usher *usher);
-/* Fills facts.restored while this set waits for another site. Call it before answers of other clusters are dropped from the view. */
+/* Fills facts.restored while this set waits for another site, or while the record cannot be read and another cluster answers.
+ * Call it before answers of other clusters are dropped from the view. */
 void observe_restored_cluster(struct usher *usher);
 
 /* -- apply_restore.c: JOIN_CONFIRM_STOP, JOIN_WITHDRAW_RESTORE and JOIN_BEGIN_RESTORE. False: try again after a new observation. -- */

@@ -166,6 +166,7 @@ struct snapshot {
 
     struct { /* from the set record, as last read */
         enum restore_phase phase;
+        bool bootstraps; /* a member of this set is to bootstrap the restored cluster, which is not recorded yet */
         bool is_stopped; /* this member has confirmed the stop of its etcd to a pending request */
         size_t replaced_count;
         struct cluster_id replaced[FORGOTTEN_MAX];

@@ -88,6 +88,9 @@ bool cluster_view_is_older(const struct cluster_view *view, uint64_t applied_ind
 /* Did anything answer, or take a connection? Not known and not asked is neither yes nor no: LIVE_NO_QUORUM may stand for that alone. */
 bool cluster_view_anybody_lives(const struct cluster_view *view);
 
+/* The highest revision that a member of `cluster` reports; 0 without a quorum. */
+uint64_t cluster_view_revision(const struct cluster_view *view, struct cluster_id cluster);
+
 /* Is there no such name in a given endpoint, by the word of a name server? */
 bool cluster_view_lacks_name(const struct cluster_view *view);
 

@@ -68,8 +68,8 @@
       "restore= out of the set record")                                                                                                    \
     X(230, RESTORE_UNSAID, "restore-unsaid", "B1", "this set is to be restored, and nothing says from what",                               \
       "give --restore-from a snapshot")                                                                                                    \
-    X(231, ARCHIVE_REPLACED, "archive-replaced", "B1", "the cluster of this data was given up for a restored one: it is moved aside",      \
-      "nothing")                                                                                                                           \
+    X(231, ARCHIVE_REPLACED, "archive-replaced", "B1",                                                                                     \
+      "a restore has replaced the cluster of this data: etcd stops, and the data is archived", "nothing")                                  \
     X(232, FOUNDERS_DISAGREE, "founders-disagree", "J16", "another machine would create a cluster, too: neither of them does",             \
       "each of them stands first in its own --endpoints. Give all machines the same list, in the same order and with their own URLs; or "  \
       "give each a --name of its own, and name "                                                                                           \

@@ -43,7 +43,8 @@
       "ask again after the next write: a compaction in between does that")                                                                 \
     X(970, RESCUE_NEWEST, "rescue-newest", "Orders", "its volume has the newest data that is left",                                        \
       "`kubectl usher rescue` makes a cluster of it; without Kubernetes as in docs/without-kubernetes.md, Restore")                        \
-    X(971, RESCUE_NOT_NEEDED, "rescue-not-needed", "Orders", "no quorum is lost: one answers, or its volumes are there",                   \
+    X(971, RESCUE_NOT_NEEDED, "rescue-not-needed", "Orders",                                                                               \
+      "no rescue is needed: a quorum answers, or the volumes of a quorum still exist",                                                     \
       "start what does not run: `etcd-usher status` beside each etcd, and its log, say what keeps it from serving. If an etcd will never " \
       "serve again, add --gone=MEMBER: what its volume holds still counts")                                                                \
     X(972, RESCUE_MAY_RETURN, "rescue-may-return", "Orders", "nobody tells what its volume holds, and that may be newer",                  \

@@ -1,4 +1,4 @@
-/* 240 to 259: a restore by request. Columns as in reason.h. */
+/* 240 to 269: a restore by request. Columns as in reason.h. */
 #ifndef USHER_CORE_REASON_RESTORE_H
 #define USHER_CORE_REASON_RESTORE_H
 
@@ -17,8 +17,8 @@
       "a member runs an etcd-usher release that does not support restore requests",                                                        \
       "use `kubectl usher restore`, which can restore such pods, or upgrade etcd-usher on every member")                                   \
     X(245, RESTORE_SITE_RUNS, "restore-other-site-runs", "Restore", "members at another site are still running the old cluster",           \
-      "run `kubectl usher restore --join` at each other site first: its members stop, and later join the restored cluster. Then run "      \
-      "this command again. Stop members that have no etcd-usher yourself, and name them with --gone")                                      \
+      "run `kubectl usher restore --join --again` at each other site first: its members stop, and later join the restored cluster. Then "  \
+      "run this command again. Stop members that have no etcd-usher yourself, and name them with --gone")                                  \
     X(246, RESTORE_IN_PROGRESS, "restore-in-progress", "Restore", "another restore is in progress",                                        \
       "follow it with `kubectl usher restore --wait`. While the members are still stopping, `kubectl usher restore --cancel` withdraws "   \
       "it")                                                                                                                                \
@@ -27,8 +27,9 @@
     X(248, RESTORE_JOINING, "restore-joining", "Restore", "the new cluster exists: waiting for all members to join and accept a write",    \
       "if this takes long, read the log of the member that is named. If its node is lost, run the same command with --gone=POD")           \
     X(249, RESTORE_COMPLETE, "restore-complete", "Restore", "the restore is complete", "nothing")                                          \
-    X(250, RESTORE_REPEATED, "restore-repeated", "Restore", "this cluster was already restored from that backup location",                 \
-      "to restore its newest snapshot now, and give up all writes since, run the same command with --again")                               \
+    X(250, RESTORE_REPEATED, "restore-repeated", "Restore", "this cluster was already restored from that source",                          \
+      "`kubectl usher restore --wait` verifies that restore. To restore once more, from what the source holds now, run the same command "  \
+      "with --again")                                                                                                                      \
     X(251, RESTORE_AWAITS_SITE, "restore-awaits-site", "Restore",                                                                          \
       "all members of this site have stopped, and wait for the restored cluster",                                                          \
       "run the restore at the site that has the snapshot; then `kubectl usher restore --wait` here verifies that the members have "        \
@@ -43,6 +44,16 @@
     X(256, RESTORE_REVISION_LOW, "restore-revision-low", "Restore", "the restored cluster serves, but at a lower revision than expected",  \
       "restart all clients that watch keys. Check that the etcdutl in etcd's image is 3.5.10 or later, and that the data is the one you "  \
       "chose")                                                                                                                             \
+    X(257, RESTORE_NO_SPACE, "restore-no-space", "Restore", "a member has too little free space to join the restored cluster",             \
+      "enlarge its volume, or delete old archives there (`etcd-usher archives`). To restore all the same, name it with --gone")            \
+    X(258, RESTORE_NO_SITE, "restore-no-other-site", "Restore", "this cluster has no other site, and none has restored it",                \
+      "--join is for the other sites of a cluster that spans several. Here, restore a snapshot with --from")                               \
+    X(259, RESTORE_CHANGED, "restore-changed", "Restore", "the snapshot, the cluster or its quorum has changed since the confirmation",    \
+      "run the command again")                                                                                                             \
+    X(260, RESTORE_TOO_LATE, "restore-too-late-to-cancel", "Restore",                                                                      \
+      "the restore cannot be cancelled: the cluster is being replaced, or has been",                                                       \
+      "follow it with `kubectl usher restore --wait`. If another site requested it and is still stopping, cancel it there first. The old " \
+      "data stays on each volume")                                                                                                         \
     X(255, RESTORE_ADVICE, "restore-advice", "Restore", "the cluster has no quorum, and may need a restore",                               \
       "bring the missing members back if you can: that loses nothing. Otherwise run the command that the message names")
 

@@ -22,14 +22,17 @@ const char *restore_phase_name(enum restore_phase phase);
 bool set_record_is_restoring(const struct set_record *record);
 /* STOPPING: the name of a slot that may hold data, was not declared lost, and has not confirmed its stop. NULL if there is none. */
 const char *set_record_restore_awaited(const struct set_record *record);
+/* True if this slot bootstraps, or has bootstrapped, `cluster` (0 = not known yet) under the nonce of a restore that was superseded. Such a
+ * cluster was never recorded, so it was never ready. */
+bool set_record_has_superseded(const struct set_record *record, const char *slot, const char *nonce, struct cluster_id cluster);
 /* The cluster that --expect-cluster-id means. After a restore has replaced `expected`, that is the recorded one (0 until there is one). */
 struct cluster_id set_record_successor(const struct set_record *record, struct cluster_id expected);
 
-/* Stores `request` as pending. Fails unless it replaces the recorded cluster and no other request is pending. */
+/* Stores `request` as pending. Fails unless it replaces the recorded cluster. A pending request gives way only to one that
+ * declares its bootstrap member lost. */
 bool set_record_request_restore(struct set_record *record, const struct restore_request *request);
-/* Stores `request` as started, in a record that gave up its cluster and has no new one: it supersedes a restore that could not finish.
- * `unrecorded` is a cluster that the earlier attempt bootstrapped (0 = none); its data is archived too. */
-bool set_record_supersede_restore(struct set_record *record, const struct restore_request *request, struct cluster_id unrecorded);
+/* Stores `request` as started, in a record that gave up its cluster and has no new one: it supersedes a restore that could not finish. */
+bool set_record_supersede_restore(struct set_record *record, const struct restore_request *request);
 /* STOPPING: this slot's etcd has exited, and its volume holds `revision`. */
 bool set_record_note_stopped(struct set_record *record, const char *slot, uint64_t revision);
 /* Until the request is verified: nothing waits for this slot any more. Not for the one that bootstraps, nor for one that has just stopped. */
@@ -43,6 +46,9 @@ bool set_record_begin_restore(struct set_record *record, uint64_t bump);
 bool set_record_join_restored(struct set_record *record, struct cluster_id restored, const char *address);
 /* For the permit restore=: as set_record_replace(), and raises min_revision to `bump` above `highest_revision` and all that is recorded. */
 bool set_record_begin_permitted_restore(struct set_record *record, uint64_t highest_revision, uint64_t bump);
+/* Keeps min_revision within `bump` / 2 of the running cluster's revision, which takes few writes. So a later restore exceeds it even if
+ * every volume is lost, however this cluster came by its revisions. */
+bool set_record_note_revision(struct set_record *record, uint64_t revision, uint64_t bump);
 /* JOINING only. */
 bool set_record_note_verified(struct set_record *record);
 

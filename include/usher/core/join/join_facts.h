@@ -155,8 +155,8 @@ struct join_facts {
     enum restore_state restore;
     struct snapshot_file snapshot; /* to bootstrap from; this and the next two are read only where this member would */
     enum restore_tool restore_tool;
-    enum tri has_credentials; /* the agent has a user or a client certificate for etcd */
-    struct {                  /* the cluster that another site restored, while a request waits to join it; 0 = none serves */
+    enum tri has_credentials; /* the agent could log in to a cluster restored from it */
+    struct {                  /* the cluster that has replaced ours, according to its agents; 0 = none, or not asked */
         struct cluster_id cluster;
         char address[URL_BYTES];
     } restored;

@@ -20,6 +20,8 @@ struct told_volume {
     bool has_agent;      /* an agent answered, with or without a member */
     bool takes_requests; /* that agent supports restore requests */
     bool is_stopped;     /* it has confirmed the stop of its etcd to a pending request */
+    bool bootstraps;     /* its set is about to bootstrap a restored cluster, and has not recorded it yet */
+    int64_t free_bytes;  /* on its volume; 0 = not reported */
     size_t replaced_count;
     struct cluster_id replaced[FORGOTTEN_MAX]; /* the clusters that restores of its set have replaced */
     struct last_data data;
@@ -44,6 +46,11 @@ struct rescue_facts {
     uint64_t applied[MEMBERS_MAX], revisions[MEMBERS_MAX];
     int64_t quorum_at_s[MEMBERS_MAX];
 };
+
+/* True if a restore of that agent's set has replaced the cluster `old`. */
+bool told_volume_replaced(const struct told_volume *volume, struct cluster_id old);
+/* True if, besides, the restored cluster is recorded and has a quorum. */
+bool told_volume_succeeds(const struct told_volume *volume, struct cluster_id old);
 
 /* Fills all but `live` and `is_given_up`. Data of another cluster than the record's does not count. */
 void rescue_gather(const struct told_volume *volumes, size_t count, const struct set_record *record, struct rescue_facts *out);

@@ -8,8 +8,8 @@
 #include "usher/core/order/restore_sources.h"
 #include "usher/core/remove/quorum.h"
 
-#define RESTORE_STDIN "stdin"    /* the location of a snapshot that was uploaded */
-#define RESTORE_VOLUME "volume:" /* followed by the slot, the location of a rescue */
+#define RESTORE_STDIN "an uploaded file" /* the location of a snapshot that was uploaded */
+#define RESTORE_VOLUME "volume:"         /* followed by the slot, the location of a rescue */
 
 enum restore_mode {
     RESTORE_MODE_UNKNOWN = 0,
@@ -35,7 +35,7 @@ enum restore_step {
 struct restore_decision {
     enum restore_step step;
     enum reason reason;
-    const char *slot; /* the pod that the step is about, or NULL; points into the facts */
+    const char *slot; /* the pod (or address) that the step is about, or NULL; points into the facts */
 };
 
 struct restore_facts {
@@ -58,6 +58,9 @@ struct restore_facts {
 
 struct restore_decision restore_decide(const struct restore_facts *facts);
 
+/* --cancel: STEP_DONE if the pending request may be withdrawn, or has been; else STEP_REFUSE. */
+struct restore_decision restore_decide_cancel(const struct restore_facts *facts);
+
 /* True if the restore cannot go on until this member answers or is named by --gone. */
 bool restore_member_is_unknown(const struct restore_facts *facts, size_t index);
 /* True if this member of another site has to be stopped first. */
@@ -77,8 +80,5 @@ struct restore_progress {
 };
 
 struct restore_decision restore_follow(const struct restore_progress *progress);
-
-/* The highest revision that a member of the view's cluster reports; 0 without a quorum. */
-uint64_t restore_live_revision(const struct cluster_view *view, struct cluster_id cluster);
 
 #endif

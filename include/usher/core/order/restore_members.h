@@ -18,13 +18,15 @@ struct member_facts {
     enum member_presence presence;
     bool is_gone;           /* named by --gone */
     bool is_empty;          /* its volume is known to hold no data */
+    int64_t free_bytes;     /* on its volume; 0 = not reported */
     uint64_t applied_index; /* of its volume; 0 = not reported, as is the case while there is a quorum */
 };
 
 struct restore_members {
     struct member_list list; /* a member known only by its slot or URL has a made-up ID */
     struct member_facts of[MEMBERS_MAX];
-    bool is_incomplete; /* there are more than MEMBERS_MAX */
+    bool is_replaced_elsewhere; /* an agent of another set has replaced the cluster, or is about to */
+    bool is_incomplete;         /* there are more than MEMBERS_MAX */
 };
 
 /* What the agent at a client URL answered. */

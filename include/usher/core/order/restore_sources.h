@@ -27,7 +27,7 @@ void restore_sources_add(struct restore_sources *sources, const struct restore_s
 /* Starts the list with the volumes in `volumes` and the snapshot in `record`. */
 void restore_sources_gather(const struct rescue_facts *volumes, const struct set_record *record, struct restore_sources *out);
 
-/* True if `source` has writes of the target cluster that `chosen` lacks. Data of an earlier cluster never has: it was given up before. */
+/* True if `source` has writes of the target cluster that `chosen` lacks. Data of any other cluster never has. */
 bool restore_source_is_newer(const struct set_record *record, const struct restore_source *source, const struct restore_source *chosen);
 /* The source that no other is newer than; of equal ones a volume. NULL if the list is empty. */
 const struct restore_source *restore_sources_newest(const struct restore_sources *sources, const struct set_record *record);
