@@ -1,0 +1,197 @@
+/* The sidecar's part in a restore, and the steps that it takes on real files: stop, confirm, begin, bootstrap. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "fake_world.h"
+#include "scratch.h"
+#include "usher/core/cluster/record_restore.h"
+#include "usher/core/join/trial_words.h"
+#include "usher/host/snapshot_file.h"
+#include "usher/join/join_loop.h"
+#include "usher/join/plan.h"
+
+#define ID "0123456789abcdef0123456789abcdef"
+
+static const uint64_t OLD = 0xbeb09e27c6e55810, OLD_MEMBER = 0x50ac13cdac01f4c9; /* of scratch_lay_member() */
+
+static struct fake_world fake;
+static struct sidecar sidecar;
+static char staged[STAGED_PATH_BYTES];
+
+static int set_up(void **state)
+{
+    if (scratch_make(state) != 0)
+        return -1;
+    memset(&fake, 0, sizeof fake);
+    memset(&sidecar, 0, sizeof sidecar);
+    fake_world_init(&fake, *state, 1);
+    fake.record.cluster.value = fake.view.cluster.value = OLD;
+    fake.record.slots[0].id.value = OLD_MEMBER;
+    fake.settings.restore_bump = 1000;
+    scratch_lay_member(fake.settings.data_dir);
+    fake_world_sidecar(&fake, &sidecar);
+    sidecar.turn.cluster.value = OLD;
+    sidecar.turn.plan = PLAN_START;
+    snapshot_file_staged_path(fake.settings.data_dir, ID, staged);
+    return 0;
+}
+
+/* The file is too short to end in a checksum, so the request names none. */
+static void request_restore(void)
+{
+    static struct restore_request request = {.id = ID, .slot = "etcd-0", .min_revision = 5000, .accepts_newer_data = true};
+
+    request.replaces.value = OLD;
+    assert_true(set_record_request_restore(&fake.record, &request));
+    scratch_write(staged, "x", 1);
+}
+
+/* Stands for an etcd that the launcher has started. */
+static int open_stop_socket(void)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0);
+
+    assert_true(fd >= 0);
+    snprintf(address.sun_path, sizeof address.sun_path, "%.90s/" ETCD_STOP_SOCKET, fake.settings.plan_dir);
+    assert_int_equal(bind(fd, (const struct sockaddr *)&address, sizeof address), 0);
+    return fd;
+}
+
+static enum plan_state plan_state(void)
+{
+    enum plan_state state = PLAN_UNKNOWN;
+    bool is_new = false;
+
+    return plan_read(&fake.settings, &state, &is_new) == PLAN_FILE_READ ? state : PLAN_UNKNOWN;
+}
+
+static enum join_action join(void)
+{
+    struct usher_error err = {0};
+    struct join_turn turn = {0};
+
+    fake.view.live = LIVE_UNREACHABLE;
+    fake.view.endpoint_count = fake.view.list.count = 0;
+    sidecar.usher.record_read_at_ms = -1;
+    if (!join_turn(&sidecar.usher, &turn, &err))
+        fail_msg("%s", err.text);
+    return turn.decision.action;
+}
+
+static void etcd_is_stopped_only_once_it_is_held_back(void **state)
+{
+    int etcd = open_stop_socket();
+    char datagram;
+
+    (void)state;
+    request_restore();
+    fake.jumped_ms += 60 * 1000;
+    fake.record_reads = 0;
+    fake_world_take(&sidecar, &duty_restore);
+    assert_int_equal(fake.record_reads, 0); /* a healthy member costs the API nothing */
+    sidecar.turn.is_prompted = true;
+    fake_world_take(&sidecar, &duty_restore);
+    assert_true(fake.record_reads == 1 && plan_state() == PLAN_HOLD && recv(etcd, &datagram, 1, 0) < 0);
+    sidecar.turn.plan = PLAN_HOLD;
+    fake_world_take(&sidecar, &duty_restore);
+    assert_true(fake.record_reads == 1 && recv(etcd, &datagram, 1, 0) == 1);
+    fake_world_take(&sidecar, &duty_restore);
+    assert_true(recv(etcd, &datagram, 1, 0) < 0 && scratch_exists(staged));
+    close(etcd);
+}
+
+static void a_stop_is_confirmed_only_when_no_etcd_can_start(void **state)
+{
+    int launcher = open_stop_socket();
+
+    (void)state;
+    request_restore();
+    assert_int_equal(join(), JOIN_CONFIRM_STOP);
+    assert_non_null(set_record_restore_awaited(&fake.record));
+    close(launcher);
+    assert_int_equal(join(), JOIN_CONFIRM_STOP);
+    assert_true(set_record_restore_awaited(&fake.record) == NULL && plan_state() == PLAN_HOLD);
+    fake.record_is_unreadable = true;
+    assert_int_equal(join(), JOIN_WAIT);
+    fake.record_is_unreadable = false;
+    assert_true(set_record_withdraw_restore(&fake.record, "cancelled"));
+    assert_int_equal(join(), JOIN_START);
+    fake.record_is_unreadable = true;
+    assert_int_equal(join(), JOIN_START);
+    fake.record_is_unreadable = false;
+    sidecar.turn.is_prompted = true;
+    fake.jumped_ms += 60 * 1000;
+    fake_world_take(&sidecar, &duty_restore);
+    assert_false(scratch_exists(staged));
+}
+
+static void the_staged_snapshot_is_handed_to_the_launcher(void **state)
+{
+    (void)state;
+    request_restore();
+    assert_int_equal(join(), JOIN_CONFIRM_STOP);
+    assert_int_equal(join(), JOIN_BEGIN_RESTORE);
+    assert_int_equal(join(), JOIN_ARCHIVE);
+    scratch_write(scratch_path("%s/" RESTORE_DONE, fake.settings.data_dir), "of an earlier request", 1);
+    assert_int_equal(join(), JOIN_FOUND);
+    assert_true(plan_restores(&fake.settings) && scratch_exists(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir)));
+    assert_false(scratch_exists(scratch_path("%s/" RESTORE_DONE, fake.settings.data_dir)));
+    assert_string_equal(sidecar.usher.notes.nonce, ID);
+    assert_int_equal(join(), JOIN_FOUND); /* until the launcher takes it up */
+}
+
+static void another_file_withdraws_the_request(void **state)
+{
+    (void)state;
+    request_restore();
+    snprintf(fake.record.restore.sha256, sizeof fake.record.restore.sha256, "5ca1ab1e");
+    assert_int_equal(join(), JOIN_CONFIRM_STOP);
+    assert_int_equal(join(), JOIN_WITHDRAW_RESTORE);
+    assert_true(set_record_restore_phase(&fake.record) == RESTORE_PHASE_WITHDRAWN && fake.record.restore.why[0] != '\0');
+    assert_int_equal(join(), JOIN_START);
+}
+
+static void a_long_outage_names_the_command(void **state)
+{
+    (void)state;
+    snprintf(fake.settings.set_record, sizeof fake.settings.set_record, "configmap:etcd-usher");
+    snprintf(fake.settings.pod_namespace, sizeof fake.settings.pod_namespace, "shop");
+    fake.record.snapshot = (struct taken_snapshot){.at_s = 1, .revision = 7, .place = "file:/it's here/one.db"};
+    sidecar.turn.own.has_quorum = false;
+    sidecar.usher.view.live = LIVE_NO_QUORUM;
+    sidecar.turn.quorum_read_at_ms = fake.world.now_ms(fake.world.self);
+    fake.jumped_ms += 20 * 1000;
+    fake_world_take(&sidecar, &duty_restore);
+    assert_string_equal(sidecar.report.restore_advice, "");
+    fake.jumped_ms += 20 * 1000;
+    fake_world_take(&sidecar, &duty_restore);
+    assert_non_null(
+        strstr(sidecar.report.restore_advice, "`kubectl usher restore --from 'file:/it'\\''s here/one.db' -n shop --set etcd`"));
+    sidecar.turn.own.has_quorum = true;
+    fake_world_take(&sidecar, &duty_restore);
+    assert_string_equal(sidecar.report.restore_advice, "");
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
+    const struct CMUnitTest tests[] = {
+        TEST(etcd_is_stopped_only_once_it_is_held_back),
+        TEST(a_stop_is_confirmed_only_when_no_etcd_can_start),
+        TEST(the_staged_snapshot_is_handed_to_the_launcher),
+        TEST(another_file_withdraws_the_request),
+        TEST(a_long_outage_names_the_command),
+    };
+
+    return cmocka_run_group_tests_name("sidecar_restore", tests, NULL, NULL);
+}
