@@ -225,13 +225,16 @@ static void read_and_write_record(struct memory *memory, const struct turn *turn
     turn_keep_record_at(turn, now_ms + RECORD_RECHECK_MS + (int64_t)(usher->world->random(usher->world->self) % RECORD_RECHECK_MS) / 4);
 }
 
-/* Whoever asks us to leave waits for an answer: the record does not, and gives way to one who asks in the middle of it. */
+/* Whoever asks us to leave waits for an answer: the record does not, and gives way to one who asks in the middle of it. The exception is a
+ * restored cluster, which only its bootstrap member may record. */
 static void keep_record(struct memory *memory, const struct turn *turn)
 {
     const struct world *world = turn->usher->world;
     int64_t now_ms = world->now_ms(world->self);
 
-    if (turn->usher->record_store.read == NULL || now_ms < turn->record_again_at_ms || turn->leaving_since_ms >= 0)
+    if (turn->usher->record_store.read == NULL || now_ms < turn->record_again_at_ms ||
+        (turn->leaving_since_ms >= 0 &&
+         !(is_fresh_founder(turn) && !turn->standing.is_recorded && set_record_is_restoring(&turn->usher->record))))
         return;
     if (world->api_gives_way != NULL)
         world->api_gives_way(world->self, true);
