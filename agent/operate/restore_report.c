@@ -287,6 +287,10 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
         add_evidence(&text, run, decision);
     if (decision->step == STEP_ELSEWHERE)
         bounded_text_printf(&text, TEXT_NEXT "run the same command on %s", decision->slot);
+    else if (reason == REASON_RESCUE_UNREAD) /* not --gone: it may be the only pod left to run the command in */
+        bounded_text_add_c(
+            &text, TEXT_NEXT
+            "`etcd-usher status` there says what is wrong with it. To give up whatever it holds, run the same command with --allow-older");
     else if (reason == REASON_RESTORE_AWAITED && !is_ordinary_wait(run, decision))
         bounded_text_printf(&text, TEXT_NEXT "read the log of %s. If its node is lost, run the same restore command with --gone=%s",
                             decision->slot, decision->slot);
