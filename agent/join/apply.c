@@ -346,7 +346,7 @@ enum apply_result apply_join(struct usher *usher, const struct join_decision *de
         return apply_start(usher, decision, err) ? APPLY_DONE : failed(out_again_in_ms);
     case JOIN_WAIT:
         if ((decision->reason == REASON_RECORD_HAS_CLUSTER || decision->reason == REASON_NO_QUORUM_WAIT ||
-             decision->reason == REASON_QUORUM_LOST) &&
+             decision->reason == REASON_QUORUM_LOST || decision->reason == REASON_WAIT_FOR_CLUSTER) &&
             !apply_record_empty(usher, err))
             log_warn("the set record does not hear that this volume is empty: %s", err->text);
         return apply_plan(usher, decision, err) ? APPLY_DONE : failed(out_again_in_ms);
