@@ -173,9 +173,20 @@ static enum usher_exit stopped(struct usher *usher, struct usher_error *err)
     return USHER_EXIT_FAILED;
 }
 
+/* If every pod waits in its init container, no sidecar runs that could give this advice. */
+static void advise(struct usher *usher, int64_t *quorum_at_ms, int64_t *line_at_ms)
+{
+    int64_t now_ms = usher->world->now_ms(usher->world->self);
+
+    if (usher->view.live == LIVE_REACHABLE || usher->view.access != REASON_UNKNOWN)
+        *quorum_at_ms = now_ms;
+    (void)restore_advise_in_outage(usher, now_ms - *quorum_at_ms, line_at_ms);
+}
+
 enum usher_exit join_run(struct usher *usher, struct deadline deadline, struct usher_error *err)
 {
     const struct world *world = usher->world;
+    int64_t quorum_at_ms = world->now_ms(world->self), advice_line_at_ms = 0;
 
     for (;;) {
         struct join_turn turn = {0};
@@ -193,6 +204,7 @@ enum usher_exit join_run(struct usher *usher, struct deadline deadline, struct u
             usher_error_set(err, "timed out waiting: %s", usher->message);
             return USHER_EXIT_TIMEOUT;
         }
+        advise(usher, &quorum_at_ms, &advice_line_at_ms);
         if (turn.again_in_ms > 0)
             world->wait(world->self, deadline_earlier(deadline, deadline_in_ms(turn.again_in_ms)));
         if (world->is_stopping(world->self))

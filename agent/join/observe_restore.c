@@ -107,23 +107,31 @@ static bool another_cluster_answers(const struct usher *usher, struct cluster_id
 }
 
 /* An address may belong to an unrelated etcd by now: only an agent can say that its cluster has replaced ours. */
-void observe_restored_cluster(struct usher *usher)
+static void find_successor(struct usher *usher, struct cluster_id ours)
 {
     struct join_facts *facts = &usher->facts;
-    bool is_joining = set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING && restore_request_joins(&usher->record.restore);
-    bool is_in_doubt = usher->record.state == RECORD_UNREADABLE && another_cluster_answers(usher, facts->wal.cluster);
-    struct asked_volumes *asked = is_joining || is_in_doubt ? calloc(1, sizeof *asked) : NULL;
+    struct asked_volumes *asked = calloc(1, sizeof *asked);
 
-    facts->restored.cluster = (struct cluster_id){0};
     if (asked == NULL)
         return;
     observe_volumes(usher, asked);
     for (size_t i = 0; i < asked->count; i++)
-        if (told_volume_succeeds(&asked->volumes[i], is_joining ? usher->record.cluster : facts->wal.cluster)) {
+        if (told_volume_succeeds(&asked->volumes[i], ours)) {
             facts->restored.cluster = asked->volumes[i].cluster;
             snprintf(facts->restored.address, sizeof facts->restored.address, "%s", asked->urls[i]);
         }
     free(asked);
+}
+
+void observe_restored_cluster(struct usher *usher)
+{
+    struct join_facts *facts = &usher->facts;
+
+    facts->restored.cluster = (struct cluster_id){0};
+    if (set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING && restore_request_joins(&usher->record.restore))
+        find_successor(usher, usher->record.cluster);
+    else if (usher->record.state == RECORD_UNREADABLE && another_cluster_answers(usher, facts->wal.cluster))
+        find_successor(usher, facts->wal.cluster);
 }
 
 /* The launcher's last error is reported, and decides nothing. */
@@ -202,4 +210,6 @@ void observe_restore(struct usher *usher)
         facts->plan_restores = facts->has_plan && plan_restores(usher->settings);
     else if (join_decide(facts).reason == REASON_SNAPSHOT_COMES)
         observe_configured(usher);
+    else if (usher->record.state == RECORD_CLUSTER && join_decide(facts).reason == REASON_CLUSTERS_DISAGREE)
+        find_successor(usher, usher->record.cluster);
 }

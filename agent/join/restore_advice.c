@@ -3,10 +3,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "usher/core/cluster/record_restore.h"
 #include "usher/core/remove/seat.h"
+#include "usher/host/log.h"
+#include "usher/host/text_parts.h"
 #include "usher/join/restore.h"
 
 enum { ASK_EVERY_MS = 10 * 1000, SOURCE_TEXT_BYTES = 400 };
+/* A restart or an election is over by then, and every agent reports its volume. */
+enum { ADVISE_AFTER_MS = 3 * LAST_DATA_AFTER_MS, ADVICE_LINE_EVERY_MS = 60 * 1000 };
 
 struct survey {
     struct asked_volumes asked;
@@ -25,10 +30,19 @@ static void add_quoted(struct bounded_text *text, const char *word)
     bounded_text_add_c(text, is_plain ? "" : "'");
 }
 
+static bool uses_plugin(const struct settings *settings) { return strncmp(settings->set_record, "configmap:", 10) == 0; }
+
+static void end_command(struct bounded_text *text, const struct settings *settings)
+{
+    if (uses_plugin(settings))
+        bounded_text_printf(text, " -n %s --set %s", settings->pod_namespace, stateful_set_named(settings->join.slot_name).name);
+    bounded_text_add_c(text, "`");
+}
+
 /* Without --gone: the command itself names the members that it has to be told about, and what that means. */
 void restore_add_command(struct bounded_text *text, const struct settings *settings, const struct restore_source *source)
 {
-    bool has_plugin = strncmp(settings->set_record, "configmap:", 10) == 0;
+    bool has_plugin = uses_plugin(settings);
 
     if (source->is_volume) {
         bounded_text_add_c(text, has_plugin ? "`kubectl usher rescue" : "`etcd-usher restore --from-volume");
@@ -36,9 +50,7 @@ void restore_add_command(struct bounded_text *text, const struct settings *setti
         bounded_text_add_c(text, has_plugin ? "`kubectl usher restore --from " : "`etcd-usher restore ");
         add_quoted(text, source->name);
     }
-    if (has_plugin)
-        bounded_text_printf(text, " -n %s --set %s", settings->pod_namespace, stateful_set_named(settings->join.slot_name).name);
-    bounded_text_add_c(text, "`");
+    end_command(text, settings);
 }
 
 static size_t count_unknown(const struct rescue_facts *volumes)
@@ -71,6 +83,26 @@ static void write_advice(struct usher *usher, const struct survey *survey)
     bounded_text_done(&text);
 }
 
+/* Another restore at this site would create a second successor, and with it a split brain. */
+static bool write_advice_to_join(struct usher *usher, const struct asked_volumes *asked)
+{
+    struct bounded_text text;
+    size_t at = 0;
+
+    while (at < asked->count && !told_volume_replaced(&asked->volumes[at], usher->record.cluster))
+        at++;
+    if (at == asked->count)
+        return false;
+    bounded_text_init(&text, sizeof usher->advice - 1);
+    bounded_text_printf(&text,
+                        "a restore at another site (%s) has replaced this cluster. To archive the data here and join the new one, run %s",
+                        asked->urls[at], uses_plugin(usher->settings) ? "`kubectl usher restore --join" : "`etcd-usher restore --join");
+    end_command(&text, usher->settings);
+    snprintf(usher->advice, sizeof usher->advice, "%s", text.overflowed ? "" : bounded_text_c(&text));
+    bounded_text_done(&text);
+    return true;
+}
+
 const char *restore_advice(struct usher *usher)
 {
     int64_t now_ms = usher->world->now_ms(usher->world->self);
@@ -87,8 +119,21 @@ const char *restore_advice(struct usher *usher)
         observe_volumes(usher, &survey->asked);
         rescue_gather(survey->asked.volumes, survey->asked.count, &usher->record, &survey->volumes);
         restore_sources_gather(&survey->volumes, &usher->record, &survey->sources);
-        write_advice(usher, survey);
+        if (!write_advice_to_join(usher, &survey->asked))
+            write_advice(usher, survey);
     }
     free(survey);
     return usher->advice;
+}
+
+const char *restore_advise_in_outage(struct usher *usher, int64_t outage_ms, int64_t *line_at_ms)
+{
+    int64_t now_ms = usher->world->now_ms(usher->world->self);
+    const char *advice = outage_ms < ADVISE_AFTER_MS || set_record_is_restoring(&usher->record) ? "" : restore_advice(usher);
+
+    if (advice[0] != '\0' && now_ms >= *line_at_ms) {
+        *line_at_ms = now_ms + ADVICE_LINE_EVERY_MS;
+        log_line(LOG_LEVEL_WARN, reason_name(REASON_RESTORE_ADVICE), "%s" TEXT_NEXT "%s", reason_sentence(REASON_RESTORE_ADVICE), advice);
+    }
+    return advice;
 }

@@ -9,14 +9,11 @@
 #include "usher/host/log.h"
 #include "usher/host/snapshot_file.h"
 #include "usher/host/text_file.h"
-#include "usher/host/text_parts.h"
 #include "usher/join/apply_parts.h"
 #include "usher/join/etcd_stop.h"
 #include "usher/sidecar/duty.h"
 
 enum { READ_PROMPTED_MS = 900, READ_IN_OUTAGE_MS = 5000, SIGNAL_AGAIN_MS = 5000, PROMPT_AGAIN_MS = 5000, STOPPING_TURN_MS = 100 };
-/* A restart or an election is over by then, and every agent reports its volume. */
-enum { ADVISE_AFTER_MS = 3 * LAST_DATA_AFTER_MS, ADVICE_LINE_EVERY_MS = 60 * 1000 };
 
 struct memory {
     bool is_prompted; /* another agent or the restore command asked us to read the record */
@@ -27,7 +24,10 @@ struct memory {
 
 static int64_t outage_ms(const struct turn *turn, int64_t now_ms)
 {
-    return turn->own.has_quorum || turn->usher->view.live == LIVE_REACHABLE
+    const struct usher *usher = turn->usher;
+
+    /* A member with an empty volume takes the answer of any cluster. */
+    return turn->own.has_quorum || (usher->view.live == LIVE_REACHABLE && !cluster_id_differs(usher->view.cluster, usher->record.cluster))
                ? 0
                : now_ms - (turn->quorum_read_at_ms < 0 ? turn->started_at_ms : turn->quorum_read_at_ms);
 }
@@ -97,15 +97,9 @@ static void delete_staged(struct memory *memory, const struct turn *turn)
 static void advise(struct memory *memory, const struct turn *turn, int64_t now_ms)
 {
     memory->advice[0] = '\0';
-    if (outage_ms(turn, now_ms) < ADVISE_AFTER_MS || turn->asked != LEAVE_NOT_ASKED || set_record_is_restoring(&turn->usher->record) ||
-        turn->access != REASON_UNKNOWN)
-        return;
-    snprintf(memory->advice, sizeof memory->advice, "%s", restore_advice(turn->usher));
-    if (memory->advice[0] == '\0' || now_ms < memory->advice_line_at_ms)
-        return;
-    memory->advice_line_at_ms = now_ms + ADVICE_LINE_EVERY_MS;
-    log_line(LOG_LEVEL_WARN, reason_name(REASON_RESTORE_ADVICE), "%s" TEXT_NEXT "%s", reason_sentence(REASON_RESTORE_ADVICE),
-             memory->advice);
+    if (turn->asked == LEAVE_NOT_ASKED && turn->access == REASON_UNKNOWN)
+        snprintf(memory->advice, sizeof memory->advice, "%s",
+                 restore_advise_in_outage(turn->usher, outage_ms(turn, now_ms), &memory->advice_line_at_ms));
 }
 
 static void take_turn(void *own, const struct turn *turn)

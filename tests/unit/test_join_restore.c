@@ -57,6 +57,8 @@ static void old_quorum_answers(void)
     bench_endpoint(bench, 0xe0, BENCH_CLUSTER, ENDPOINT_SERVING);
 }
 
+static void given_endpoint_is_foreign(void) { bench_endpoint(bench, 0xe0, BENCH_OTHER_CLUSTER, ENDPOINT_SERVING); }
+
 static const struct row {
     const char *name;
     void (*changes[4])(void);
@@ -74,6 +76,11 @@ static const struct row {
     {"any other member starts without it", {unreadable_record}, JOIN_START, REASON_START_UNSEEN},
     {"a withdrawn request starts the old data", {requested, noted_stop, withdrawn}, JOIN_START, REASON_START_UNSEEN},
     {"no stop is confirmed while etcd runs", {requested, etcd_runs}, JOIN_WAIT, REASON_ETCD_LIVES_UNPLANNED},
+    {"G5 a foreign cluster", {empty_volume, given_endpoint_is_foreign}, JOIN_REFUSE, REASON_CLUSTERS_DISAGREE},
+    {"G5 our successor: wait for --join",
+     {empty_volume, given_endpoint_is_foreign, other_site_serves},
+     JOIN_WAIT,
+     REASON_CLUSTERS_DISAGREE},
     {"R1", {requested_by_another}, JOIN_CONFIRM_STOP, REASON_RESTORE_STOPPING},
     {"R1 beside a live quorum", {requested_by_another, old_quorum_answers}, JOIN_CONFIRM_STOP, REASON_RESTORE_STOPPING},
     {"R2 our own site first", {requested_to_join, we_stopped, other_site_serves}, JOIN_WAIT, REASON_RESTORE_STOPPING},

@@ -148,6 +148,11 @@ static bool guard_clusters(const struct join_facts *facts, struct join_decision 
         refuses = endpoints_disagree(view);
     if (!refuses)
         return false;
+    /* The cure is `restore --join`, which needs a container that keeps running. */
+    if (reason == REASON_CLUSTERS_DISAGREE && cluster_id_is_known(facts->restored.cluster)) {
+        *out = join_about(join_wait(reason, JOIN_AGAIN_MS), facts->wal.member, facts->restored.cluster);
+        return true;
+    }
     *out = join_refuse(reason);
     if (facts->record != NULL && join_may_forget(facts) &&
         set_record_is_orphaned(facts->record, facts->settings.slot_name, &facts->file_permits))

@@ -113,5 +113,6 @@ bool join_follows_restore(const struct join_facts *facts, struct join_decision *
 bool join_needs_restore(const struct join_facts *facts, const struct join_decision *decision)
 {
     return decision->reason == REASON_QUORUM_LOST ||
+           (decision->reason == REASON_CLUSTERS_DISAGREE && cluster_id_is_known(facts->restored.cluster)) ||
            (decision->reason == REASON_RECORD_HAS_CLUSTER && decision->would_help.kind == PERMIT_UNKNOWN && join_may_forget(facts));
 }

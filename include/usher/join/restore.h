@@ -42,8 +42,12 @@ const char *restore_age_text(int64_t at_s, char out[24]);
 /* -- restore_advice.c -- */
 /* Appends, in backticks, the command that restores this source: the plugin's in Kubernetes, the agent's elsewhere. */
 void restore_add_command(struct bounded_text *text, const struct settings *settings, const struct restore_source *source);
-/* During an outage: names the newest source, and the one command that restores it. Asks the other agents at most every 10 s. The text
+/* During an outage: names the newest source and the one command that restores it, or --join if another site was restored.
+ * Asks the other agents at most every 10 s. The text
  * belongs to `usher`, and is "" if no source is known. */
 const char *restore_advice(struct usher *usher);
+/* The same, and logs it once a minute; `line_at_ms` starts at 0, and is kept between calls. "" during a restore, and while the outage is
+ * short enough to be a restart or an election. */
+const char *restore_advise_in_outage(struct usher *usher, int64_t outage_ms, int64_t *line_at_ms);
 
 #endif
