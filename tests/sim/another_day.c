@@ -52,7 +52,8 @@ static void keep_volume(int slot)
     char path[PATH_BYTES];
     struct wal_facts wal = {0};
 
-    if (sim_etcd.count < 2 || !pod_reads_wal(slot, &wal) || wal.state != WAL_IDS) /* of the days when its member was alone: not simulated */
+    if (first_cluster->count < 2 || !pod_reads_wal(slot, &wal) ||
+        wal.state != WAL_IDS) /* of the days when its member was alone: not simulated */
         return;
     backup_path(slot, path);
     pod_empty_folder(path);
@@ -68,13 +69,13 @@ static bool can_forget(int slot)
 {
     size_t voters = 0, whole = 0;
 
-    for (size_t i = 0; i < sim_etcd.count; i++) {
-        const struct sim_member *member = &sim_etcd.members[i];
+    for (size_t i = 0; i < first_cluster->count; i++) {
+        const struct sim_member *member = &first_cluster->members[i];
         struct wal_facts wal = {0};
         if (member->is_learner)
             continue;
         voters++;
-        whole += member->slot != slot && *etcd_logged(member->id) >= sim_etcd.commit && pod_reads_wal(member->slot, &wal) &&
+        whole += member->slot != slot && *etcd_logged(member->id) >= first_cluster->commit && pod_reads_wal(member->slot, &wal) &&
                  member_id_equals(wal.member, member->id);
     }
     return whole > voters / 2;
@@ -120,7 +121,8 @@ static void leave_permit(struct sim_set *set)
 {
     static const char *const kinds[] = {"start", "replace"};
     char text[64];
-    const struct sim_member *member = sim_etcd.count == 0 ? NULL : &sim_etcd.members[chance_between(0, (int64_t)sim_etcd.count - 1)];
+    const struct sim_member *member =
+        first_cluster->count == 0 ? NULL : &first_cluster->members[chance_between(0, (int64_t)first_cluster->count - 1)];
 
     if (member == NULL || pod_set(member->slot) != set || !sim_is_whole())
         return;

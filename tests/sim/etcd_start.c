@@ -6,9 +6,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "sim.h"
+#include "restore.h"
 #include "usher/host/text_file.h"
 #include "usher/join/plan.h"
+
+enum { PLAN_BYTES = 64 * 1024, RESTORED_INDEX = 5 };
 
 static uint32_t crc32c(const uint8_t *bytes, size_t length)
 {
@@ -67,11 +69,11 @@ static bool write_file(const char *path, const uint8_t *bytes, size_t length)
     return is_written;
 }
 
-static bool make_data(const char *data_dir, struct cluster_id cluster, struct member_id id)
+static bool make_data(const char *data_dir, struct sim_cluster *cluster, struct member_id id)
 {
     static const char *const folders[] = {"", "/member", "/member/snap", "/member/wal"};
     char path[PATH_BYTES + 64];
-    uint8_t metadata[24], wal[256];
+    uint8_t metadata[24], wal[256], database[DATABASE_BYTES] = "db";
     size_t length = 0, wal_bytes;
 
     for (size_t i = 0; i < sizeof folders / sizeof folders[0]; i++) {
@@ -81,38 +83,46 @@ static bool make_data(const char *data_dir, struct cluster_id cluster, struct me
     metadata[length++] = 0x08;
     length += put_varint(metadata + length, id.value);
     metadata[length++] = 0x10;
-    length += put_varint(metadata + length, cluster.value);
+    length += put_varint(metadata + length, cluster->id.value);
     wal_bytes = put_record(wal, 4, 0, NULL, 0);
     wal_bytes += put_record(wal + wal_bytes, 1, crc32c(metadata, length), metadata, length);
     snprintf(path, sizeof path, "%s/member/snap/db", data_dir);
-    if (!write_file(path, (const uint8_t *)"db", 2))
+    if (sim_has_restores)
+        database_build((struct sim_data){cluster, *etcd_applied(id)}, database);
+    if (!write_file(path, database, sim_has_restores ? sizeof database : 2))
         return false;
     snprintf(path, sizeof path, "%s/member/wal/0000000000000000-0000000000000000.wal", data_dir);
     return write_file(path, wal, wal_bytes);
 }
 
-static bool launch_value(const char *body, const char *key, char *out, size_t out_bytes)
+bool etcd_plan_value(int slot, const char *key, char *out, size_t out_bytes)
 {
-    const char *at = strstr(body, key), *end;
+    char path[PATH_BYTES + 32];
+    struct bounded_text text;
+    const char *at = NULL;
+    size_t length = out_bytes;
 
-    if (at == NULL)
-        return false;
-    at += strlen(key);
-    end = strchr(at, '\n');
-    if (end == NULL || (size_t)(end - at) >= out_bytes)
-        return false;
-    memcpy(out, at, (size_t)(end - at));
-    out[end - at] = '\0';
-    return true;
+    snprintf(path, sizeof path, "%s/launch", sim_pods.of[slot].settings.plan_dir);
+    bounded_text_init(&text, PLAN_BYTES);
+    if (text_file_read(path, PLAN_BYTES, &text, NULL) == TEXT_FILE_READ)
+        at = strstr(bounded_text_c(&text), key);
+    if (at != NULL)
+        length = strcspn(at += strlen(key), "\n");
+    if (length < out_bytes)
+        snprintf(out, out_bytes, "%.*s", (int)length, at);
+    bounded_text_done(&text);
+    return length < out_bytes;
 }
 
-/* Count and URLs of a peer's list must be those of the plan; our own entry must not have been started by another etcd. */
-static bool may_join(int slot, const char *initial_cluster)
+/* Count and URLs of a peer's list must be those of the plan; our own entry must not have been started by another etcd. Returns the cluster of
+ * the first peer that answers, or NULL if etcd would exit. */
+static struct sim_cluster *cluster_to_join(int slot, const char *initial_cluster)
 {
     char text[INITIAL_CLUSTER_BYTES], *rest = text, *item;
     size_t matched = 0, entries = 0;
-    bool reaches_one = false, is_named[SLOTS] = {false};
-    const struct sim_member *own = etcd_member_at(slot);
+    bool is_named[SLOTS] = {false};
+    struct sim_cluster *cluster = NULL;
+    const struct sim_member *own;
 
     snprintf(text, sizeof text, "%s", initial_cluster);
     while ((item = strsep(&rest, ",")) != NULL) {
@@ -123,45 +133,62 @@ static bool may_join(int slot, const char *initial_cluster)
         if (of >= 0)
             is_named[of] = true;
         entries++;
-        matched += of >= 0 && etcd_member_at(of) != NULL ? 1 : 0;
-        reaches_one |= of >= 0 && of != slot && etcd_answers(of) && pods_are_linked(slot, of);
+        if (cluster == NULL && of >= 0 && of != slot && etcd_answers(of) && pods_are_linked(slot, of))
+            cluster = sim_etcd.processes[of].cluster;
     }
-    return reaches_one && matched == entries && entries == sim_etcd.count && own != NULL && !own->is_started;
+    if (cluster == NULL)
+        return NULL;
+    for (int of = 0; of < SLOTS; of++)
+        matched += is_named[of] && etcd_member_at(cluster, of) != NULL ? 1 : 0;
+    own = etcd_member_at(cluster, slot);
+    return matched == entries && entries == cluster->count && own != NULL && !own->is_started ? cluster : NULL;
+}
+
+struct sim_cluster *etcd_create_cluster(int slot, const char *data_dir, struct sim_data origin, uint64_t revision)
+{
+    struct sim_cluster *cluster = &sim_etcd.clusters[sim_etcd.founded];
+    struct member_id id;
+
+    if (++sim_etcd.founded == CLUSTERS_MAX)
+        rules_broken("%d clusters were created", CLUSTERS_MAX);
+    cluster->id.value = chance_next() | 1;
+    id.value = chance_next() | 1;
+    cluster->origin = origin;
+    cluster->count = 1;
+    cluster->members[0] = (struct sim_member){.id = id, .slot = slot, .is_started = true};
+    cluster->voter_slots = 1u << slot;
+    *etcd_logged(id) = *etcd_applied(id) = cluster->commit = revision == 0 ? chance_between(100, 20000) : RESTORED_INDEX;
+    cluster->base_revision = revision == 0 ? 0 : (int64_t)revision - RESTORED_INDEX;
+    if (!make_data(data_dir, cluster, id))
+        rules_broken("the simulator cannot write to %s", data_dir);
+    return cluster;
 }
 
 static bool first_start(int slot, struct sim_process *out)
 {
     const struct settings *settings = &sim_pods.of[slot].settings;
-    char path[PATH_BYTES + 32], cluster[INITIAL_CLUSTER_BYTES], state[32];
-    struct bounded_text text;
-    bool is_read;
+    char peers[INITIAL_CLUSTER_BYTES], state[32];
 
-    snprintf(path, sizeof path, "%s/launch", settings->plan_dir);
-    bounded_text_init(&text, 64 * 1024);
-    is_read = text_file_read(path, 64 * 1024, &text, NULL) == TEXT_FILE_READ &&
-              launch_value(bounded_text_c(&text), "\ninitial-cluster=", cluster, sizeof cluster) &&
-              launch_value(bounded_text_c(&text), "\ninitial-cluster-state=", state, sizeof state);
-    bounded_text_done(&text);
-    if (!is_read)
+    if (!etcd_plan_value(slot, "\ninitial-cluster=", peers, sizeof peers) ||
+        !etcd_plan_value(slot, "\ninitial-cluster-state=", state, sizeof state))
         return false;
     if (strcmp(state, "new") == 0) {
-        sim_etcd.cluster.value = chance_next() | 1;
-        sim_etcd.count = 1;
-        sim_etcd.members[0] = (struct sim_member){.id = {chance_next() | 1}, .slot = slot, .is_started = true};
-        *etcd_logged(sim_etcd.members[0].id) = sim_etcd.commit = chance_between(100, 20000);
+        out->cluster = etcd_create_cluster(slot, settings->data_dir, (struct sim_data){0}, 0);
+        out->id = out->cluster->members[0].id;
         rules_founded(slot);
-    } else if (!may_join(slot, cluster)) {
-        return false;
+        return true;
     }
-    out->cluster = sim_etcd.cluster;
-    out->id = etcd_member_at(slot)->id;
+    out->cluster = cluster_to_join(slot, peers);
+    if (out->cluster == NULL)
+        return false;
+    out->id = etcd_member_at(out->cluster, slot)->id;
     return make_data(settings->data_dir, out->cluster, out->id);
 }
 
 bool etcd_start(int slot)
 {
     struct sim_process *process = &sim_etcd.processes[slot];
-    struct sim_process fresh = {.lock = -1, .minor = sim_pods.of[slot].minor};
+    struct sim_process fresh = {.lock = -1, .stop_socket = -1, .minor = sim_pods.of[slot].minor, .is_mute = sim_pods.starts_mute};
     struct wal_facts wal = {0};
     char path[PATH_BYTES + 64];
 
@@ -172,12 +199,12 @@ bool etcd_start(int slot)
     if (wal.state == WAL_IDS && fresh.minor > sim_pods.of[slot].data_minor + 1)
         return false; /* etcd goes up by one minor at a time */
     if (wal.state == WAL_IDS) {
-        fresh.cluster = wal.cluster;
+        fresh.cluster = etcd_cluster(wal.cluster);
         fresh.id = wal.member;
     } else if (!first_start(slot, &fresh)) {
         return false;
     }
-    rules_started(slot, fresh.id);
+    rules_started(slot, fresh.cluster, fresh.id);
     snprintf(path, sizeof path, "%s/member/snap/db", sim_pods.of[slot].settings.data_dir);
     fresh.lock = open(path, O_RDWR | O_CLOEXEC);
     if (fresh.lock < 0 || flock(fresh.lock, LOCK_EX | LOCK_NB) != 0)
@@ -198,8 +225,12 @@ void etcd_stop(int slot)
 
     if (!process->is_running)
         return;
+    if (sim_has_restores)
+        database_flush(slot);
     if (process->lock >= 0)
         close(process->lock);
-    *process = (struct sim_process){.lock = -1};
+    if (process->stop_socket >= 0)
+        close(process->stop_socket);
+    *process = (struct sim_process){.lock = -1, .stop_socket = -1};
     sim_say("etcd: slot %d has ended", slot);
 }

@@ -1,5 +1,5 @@
 /* What rains on the sets: faults of machines, links and the API. Never more than raft itself could bear: what is lost then was lost by us. */
-#include "sim.h"
+#include "restore.h"
 
 enum { STEP_MS = 50, SECOND_MS = 1000, DATA_EVERY_MS = 5000, LATE_MS = 300 };
 
@@ -8,9 +8,11 @@ void faults_pass_ms(int64_t ms)
     for (int64_t until_ms = sim_now_ms() + ms; sim_now_ms() < until_ms;) {
         pods_tick();
         etcd_tick(STEP_MS);
-        if (sim_now_ms() % SECOND_MS == 0)
+        if (sim_has_restores)
+            restore_scenario_tick();
+        if (!sim_has_restores && sim_now_ms() % SECOND_MS == 0)
             person_acts(sim_is_calm);
-        if (sim_now_ms() % DATA_EVERY_MS == 0)
+        if (!sim_has_restores && sim_now_ms() % DATA_EVERY_MS == 0)
             rules_data();
         task_sleep_until(sim_now_ms() + STEP_MS);
     }
@@ -22,8 +24,8 @@ bool faults_can_lose(int slot)
     size_t voters = 0, others = 0;
     bool is_held = false;
 
-    for (size_t i = 0; i < sim_etcd.count; i++) {
-        const struct sim_member *member = &sim_etcd.members[i];
+    for (size_t i = 0; i < first_cluster->count; i++) {
+        const struct sim_member *member = &first_cluster->members[i];
         struct wal_facts wal = {0};
         if (member->is_learner)
             continue;
@@ -33,7 +35,7 @@ bool faults_can_lose(int slot)
         if (member->slot == slot || !pod_reads_wal(member->slot, &wal) || !member_id_equals(wal.member, member->id))
             continue;
         others++;
-        is_held |= *etcd_logged(member->id) >= sim_etcd.commit;
+        is_held |= *etcd_logged(member->id) >= first_cluster->commit;
     }
     return sim_etcd.founded > 0 && voters > 1 && others > voters / 2 && is_held;
 }
@@ -101,7 +103,7 @@ void faults_heal(bool all)
             if (all || chance_percent(60))
                 sim_pods.cut[slot][other] = sim_pods.cut[other][slot] = false;
     }
-    for (int i = 0; i < SETS; i++) {
+    for (int i = 0; i < MOVE_SETS; i++) {
         if (all)
             sim_pods.sets[i].api_until_ms = 0;
         if (all || chance_percent(40))

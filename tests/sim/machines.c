@@ -77,7 +77,7 @@ void machines_get_their_names(void)
 {
     for (int slot = 0; slot < WEST_SLOTS && sim_pods.are_machines && !sim_pods.have_one_name; slot++) {
         struct settings *settings = &sim_pods.of[slot].settings;
-        const struct sim_member *member = etcd_member_at(slot);
+        const struct sim_member *member = etcd_member_at(first_cluster, slot);
         char name[NAME_BYTES];
         sim_pod_name(slot, name);
         if ((strcmp(settings->join.slot_name, name) == 0 && !is_taken(name, slot)) || (member != NULL && member->is_started))

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "sim.h"
+#include "restore.h"
 #include "usher/host/log.h"
 #include "usher/host/text_file.h"
 
@@ -100,6 +100,10 @@ void person_reads(int slot, const char *text)
     const char *pod = strstr(text, "delete the pod");
     char name[16];
 
+    if (sim_has_restores) {
+        operator_reads(slot, text);
+        return;
+    }
     if (strstr(text, "to return to that cluster, set --bootstrap=never") !=
         NULL) { /* one of two answers: the other one begins a second cluster */
         if (slot < 0 || !pod_set(slot)->is_another)
@@ -182,9 +186,9 @@ static bool remove_member(const struct command *command)
 
     if (id.value == 0)
         rules_broken("a person cannot read this command: etcdctl member remove %s", command->what);
-    if (sim_etcd.leader < 0)
+    if (first_cluster->leader < 0)
         return false;
-    etcd_change(sim_etcd.leader, CHANGE_REMOVE, id, -1, A_PERSON, true);
+    etcd_change(first_cluster->leader, CHANGE_REMOVE, id, -1, A_PERSON, true);
     return true;
 }
 

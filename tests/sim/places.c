@@ -5,7 +5,7 @@
 
 #include "sim.h"
 
-static bool is_east(int slot) { return slot >= WEST_SLOTS; }
+static const char *const domains[SETS] = {"", ".east", ".north"};
 
 const char *sim_set_name(const struct sim_set *set) { return set->shares_record ? "other" : "etcd"; }
 
@@ -13,8 +13,8 @@ void sim_pod_name(int slot, char out[NAME_BYTES]) { snprintf(out, NAME_BYTES, "%
 
 static void write_url(int slot, bool is_peer, bool is_outer, char out[URL_BYTES])
 {
-    snprintf(out, URL_BYTES, "http://etcd-%d%s%s%s:%d", pod_ordinal(slot), is_peer ? ".peers" : "", is_outer ? ".out" : "",
-             is_east(slot) ? ".east" : "", is_peer ? 2380 : 2379);
+    snprintf(out, URL_BYTES, "http://etcd-%d%s%s%s:%d", pod_ordinal(slot), is_peer && !sim_has_restores ? ".peers" : "",
+             is_outer ? ".out" : "", domains[pod_set(slot) - sim_pods.sets], is_peer ? 2380 : 2379);
 }
 
 void sim_slot_url(int slot, bool is_peer, char out[URL_BYTES]) { write_url(slot, is_peer, false, out); }
@@ -35,12 +35,11 @@ void sim_slot_urls(int slot, bool is_peer, struct url_list *out)
 
 int sim_slot_of_url(const char *url)
 {
-    int ordinal = -1, slot;
+    static const char prefix[] = "http://etcd-";
+    const struct sim_set *set = &sim_pods.sets[strstr(url, ".east:") != NULL ? EAST : strstr(url, ".north:") != NULL ? NORTH : WEST];
+    int ordinal = strncmp(url, prefix, strlen(prefix)) == 0 ? url[strlen(prefix)] - '0' : -1;
 
-    if (sscanf(url, "http://etcd-%d", &ordinal) != 1 || ordinal < 0)
-        return -1;
-    slot = strstr(url, ".east:") != NULL ? WEST_SLOTS + ordinal : ordinal;
-    return slot < SLOTS ? slot : -1;
+    return ordinal >= 0 && ordinal < set->seats ? set->first_slot + ordinal : -1;
 }
 
 bool sim_is_inner(const char *url) { return strstr(url, ".out") == NULL; }
@@ -48,7 +47,7 @@ bool sim_is_inner(const char *url) { return strstr(url, ".out") == NULL; }
 enum reach sim_reach(int from, const char *url)
 {
     int to = sim_slot_of_url(url);
-    bool is_outer = !sim_is_inner(url), is_other_side = to >= 0 && is_east(from) != is_east(to);
+    bool is_outer = !sim_is_inner(url), is_other_side = to >= 0 && pod_set(from) != pod_set(to);
 
     if (sim_pods.has_outer_urls && is_outer != is_other_side)
         return REACH_SILENT;

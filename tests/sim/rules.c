@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "sim.h"
+#include "restore.h"
 
 /* A decision rests on a look: what happened since could not be known. */
 enum { FRESH_MS = 6000, LATE_MS = 20000, START_MS = 3500 };
@@ -54,7 +54,7 @@ void rules_founded(int slot)
 {
     sim_counts.founded++;
     sim_say("etcd: slot %d founds a cluster", slot);
-    if (++sim_etcd.founded > 1)
+    if (sim_etcd.founded > 1)
         rules_broken("I1: slot %d founded a second cluster", slot);
 }
 
@@ -68,15 +68,17 @@ static int slot_with_data_of(struct member_id id)
     return -1;
 }
 
-void rules_started(int slot, struct member_id id)
+void rules_started(int slot, const struct sim_cluster *cluster, struct member_id id)
 {
     const struct pod *pod = &sim_pods.of[slot];
     int other = etcd_slot_running(id);
 
+    if (sim_has_restores)
+        restore_rules_started(slot, cluster, id);
     if (other >= 0)
         rules_broken("two etcd of one member run, in slots %d and %d", slot, other);
-    if (etcd_was_removed(id) && sim_etcd.leader >= 0 && pods_are_linked(slot, sim_etcd.leader) &&
-        sim_etcd.leader_since_ms < pod->init_began_ms - FRESH_MS && last_fault_ms < pod->init_began_ms - FRESH_MS &&
+    if (etcd_was_removed(id) && cluster->leader >= 0 && pods_are_linked(slot, cluster->leader) &&
+        cluster->leader_since_ms < pod->init_began_ms - FRESH_MS && last_fault_ms < pod->init_began_ms - FRESH_MS &&
         pod->etcd_again_ms <= pod->init_began_ms + FRESH_MS)
         rules_broken("I4: slot %d starts on the data of a member that was removed", slot);
 }
@@ -104,18 +106,18 @@ void rules_removed(const struct sim_member *removed, int asked_by)
         rules_broken("I2: slot %d was removed, whose seat was not given up and whose data is there", removed->slot);
 }
 
-void rules_changed_voters(const char *what)
+void rules_changed_voters(const struct sim_cluster *cluster, const char *what)
 {
     size_t voters = 0, with_data = 0, linked = 0;
 
-    for (size_t i = 0; i < sim_etcd.count; i++) {
-        const struct sim_member *member = &sim_etcd.members[i];
+    for (size_t i = 0; i < cluster->count; i++) {
+        const struct sim_member *member = &cluster->members[i];
         int slot = etcd_slot_running(member->id);
         if (member->is_learner)
             continue;
         voters++;
         with_data += slot_with_data_of(member->id) >= 0 ? 1 : 0;
-        linked += slot >= 0 && sim_etcd.leader >= 0 && pods_are_linked(slot, sim_etcd.leader) ? 1 : 0;
+        linked += slot >= 0 && cluster->leader >= 0 && pods_are_linked(slot, cluster->leader) ? 1 : 0;
     }
     if (voters == 0)
         rules_broken("I3: the last voter was removed");
@@ -142,9 +144,9 @@ void rules_data(void)
 {
     size_t voters = 0, with_data = 0;
 
-    for (size_t i = 0; i < sim_etcd.count; i++) {
-        voters += sim_etcd.members[i].is_learner ? 0 : 1;
-        with_data += !sim_etcd.members[i].is_learner && slot_with_data_of(sim_etcd.members[i].id) >= 0 ? 1 : 0;
+    for (size_t i = 0; i < first_cluster->count; i++) {
+        voters += first_cluster->members[i].is_learner ? 0 : 1;
+        with_data += !first_cluster->members[i].is_learner && slot_with_data_of(first_cluster->members[i].id) >= 0 ? 1 : 0;
     }
     if (sim_etcd.founded > 0 && !sim_pods.is_ephemeral && with_data <= voters / 2)
         rules_broken("I12: the data of only %zu of %zu voters is in its place: acknowledged writes are lost, or in archives", with_data,
@@ -155,6 +157,7 @@ void rules_init_ended(int slot, struct wal_facts before, bool had_leader)
 {
     int64_t took_ms = sim_now_ms() - sim_pods.of[slot].init_began_ms;
 
-    if (before.state == WAL_IDS && !had_leader && sim_etcd.leader < 0 && !etcd_was_removed(before.member) && took_ms > START_MS)
+    if (!sim_has_restores && before.state == WAL_IDS && !had_leader && first_cluster->leader < 0 && !etcd_was_removed(before.member) &&
+        took_ms > START_MS)
         rules_broken("I10: in an outage slot %d took %lld ms to start on its data", slot, (long long)took_ms);
 }

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "sim.h"
+#include "restore.h"
 #include "usher/host/log.h"
 
 enum { FAILS_PERCENT = 3, CALL_MS = 3000 };
@@ -75,6 +75,8 @@ static void read_pod(void *self, const char *name, struct deadline deadline, str
     snprintf(out->set_name, sizeof out->set_name, "%s", sim_set_name(pod_set(slot)));
     snprintf(out->set_uid, sizeof out->set_uid, "set-%u", pod->set_life);
     out->is_deleted = pod->is_deleted;
+    out->is_ready = sim_now_ms() < pod->ready_until_ms;
+    out->is_unscheduled = pod->is_unscheduled;
     out->ordinal = pod_ordinal(slot);
     out->grace_left_ms = pod->is_deleted ? pod->deleted_at_ms + GRACE_MS - sim_now_ms() : -1;
     out->data_volume = out->wal_volume = sim_pods.is_ephemeral ? VOLUME_GOES_WITH_POD : VOLUME_LASTS;
@@ -152,6 +154,8 @@ static bool record_swap(void *self, const struct set_record *record, struct dead
         return usher_error_set(err, "somebody else wrote it");
     if (side->pod->has_old_usher)
         old_usher_writes(&set->record, &next);
+    if (sim_has_restores)
+        restore_rules_record_written(side, &set->record, &next);
     set->record = next;
     set->record_writes++;
     sim_may_die(side);

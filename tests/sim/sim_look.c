@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "sim.h"
+#include "restore.h"
 
 enum { FAIR_MS = 20 };
 
@@ -22,12 +22,18 @@ static void fill_endpoint(const struct side *side, struct endpoint_view *out)
         return;
     }
     process = &sim_etcd.processes[to];
-    out->cluster = process->cluster;
+    if (process->is_mute) {
+        out->state = ENDPOINT_NO_QUORUM;
+        out->db_size_bytes = -1;
+        return;
+    }
+    out->cluster = process->cluster->id;
     out->member = process->id;
-    out->leader = etcd_has_quorum(to) ? sim_etcd.processes[sim_etcd.leader].id : (struct member_id){0};
+    out->leader = etcd_has_quorum(to) ? sim_etcd.processes[process->cluster->leader].id : (struct member_id){0};
     out->is_learner = etcd_member(process->id) != NULL && etcd_member(process->id)->is_learner;
-    out->raft_term = (uint64_t)sim_etcd.term;
+    out->raft_term = (uint64_t)process->cluster->term;
     out->raft_index = out->raft_applied_index = (uint64_t)*etcd_logged(process->id);
+    out->revision = etcd_revision(etcd_data(to));
     out->db_size_bytes = 4096;
     snprintf(out->version, sizeof out->version, "%s", sim_version(process->minor));
     out->state = out->is_learner ? ENDPOINT_LEARNER : etcd_has_quorum(to) ? ENDPOINT_SERVING : ENDPOINT_NO_QUORUM;
@@ -43,11 +49,11 @@ static int64_t answers_after_ms(const struct side *side, const struct endpoint_v
     return endpoint->reach == REACH_ACCEPTS && at != side->slot ? sim_pods.late_ms[at] : 0;
 }
 
-void sim_list(struct member_list *list)
+void sim_list(const struct sim_cluster *cluster, struct member_list *list)
 {
-    list->count = sim_etcd.count;
-    for (size_t i = 0; i < sim_etcd.count; i++) {
-        const struct sim_member *from = &sim_etcd.members[i];
+    list->count = cluster->count;
+    for (size_t i = 0; i < cluster->count; i++) {
+        const struct sim_member *from = &cluster->members[i];
         struct member *to = &list->members[i];
         *to = (struct member){.id = from->id, .is_learner = from->is_learner};
         sim_slot_urls(from->slot, true, &to->peer_urls);
@@ -96,7 +102,7 @@ static int64_t take_first_list(const struct side *side, const struct look_reques
     view->live = LIVE_REACHABLE;
     view->cluster = first->cluster;
     view->list_from = first->member;
-    sim_list(&view->list);
+    sim_list(etcd_cluster(first->cluster), &view->list);
     if (!request->first_barrier_is_enough)
         return left_ms;
     took_ms = sim_now_ms() - began_ms + first_ms;
@@ -120,6 +126,7 @@ static void wait_for_others(const struct side *side, struct cluster_view *view, 
         endpoint->member = endpoint->leader = (struct member_id){0};
         endpoint->is_learner = false;
         endpoint->raft_term = endpoint->raft_index = endpoint->raft_applied_index = 0;
+        endpoint->revision = 0;
         endpoint->db_size_bytes = -1;
         endpoint->version[0] = '\0';
         snprintf(endpoint->problem, sizeof endpoint->problem, "not waited for");
@@ -148,7 +155,9 @@ bool sim_look(void *self, const struct look_request *request, struct deadline de
     for (size_t i = 0; i < out_view->endpoint_count; i++)
         if (out_view->live == LIVE_UNREACHABLE && out_view->endpoints[i].state != ENDPOINT_UNREACHABLE)
             out_view->live = LIVE_NO_QUORUM;
-    if (out_view->live == LIVE_REACHABLE)
+    if (side->command != NULL)
+        side->command->saw_quorum |= out_view->live == LIVE_REACHABLE;
+    else if (out_view->live == LIVE_REACHABLE)
         side->pod->must_look = false;
     return true;
 }
@@ -166,7 +175,7 @@ void sim_statuses(void *self, const char *const *addresses, size_t count, struct
         int64_t after_ms;
         snprintf(endpoint.address, sizeof endpoint.address, "%s", addresses[i]);
         fill_endpoint(side, &endpoint);
-        if (endpoint.state == ENDPOINT_NO_QUORUM) /* its own word wants none */
+        if (endpoint.state == ENDPOINT_NO_QUORUM && member_id_is_known(endpoint.member)) /* its own word wants none */
             endpoint.state = ENDPOINT_LEARNER;
         after_ms = answers_after_ms(side, &endpoint, left_ms);
         wait_ms = max_ms(wait_ms, after_ms);
@@ -178,6 +187,7 @@ void sim_statuses(void *self, const char *const *addresses, size_t count, struct
                                                .raft_term = endpoint.raft_term,
                                                .raft_index = endpoint.raft_index,
                                                .raft_applied_index = endpoint.raft_applied_index,
+                                               .revision = endpoint.revision,
                                                .db_size_bytes = endpoint.db_size_bytes};
         memcpy(out_statuses[i].version, endpoint.version, sizeof endpoint.version);
     }
@@ -195,10 +205,10 @@ bool sim_own_list(void *self, const char *address, struct deadline deadline, str
     sleep_ms(sim_latency_ms(deadline));
     if (reach == REACH_SILENT)
         sleep_ms(deadline_left_ms(deadline));
-    if (reach != REACH_ACCEPTS || !etcd_answers(at) || etcd_member(sim_etcd.processes[at].id) == NULL)
+    if (reach != REACH_ACCEPTS || !etcd_answers(at) || sim_etcd.processes[at].is_mute || etcd_member(sim_etcd.processes[at].id) == NULL)
         return false;
-    *out_cluster = sim_etcd.processes[at].cluster;
+    *out_cluster = sim_etcd.processes[at].cluster->id;
     *out_from = sim_etcd.processes[at].id;
-    sim_list(out_list);
+    sim_list(sim_etcd.processes[at].cluster, out_list);
     return true;
 }

@@ -1,15 +1,12 @@
-/* Tasks on stacks of their own. The clock is virtual: clock_gettime is this program's, so every deadline in the usher runs on it. */
+/* Tasks on stacks of their own. The clock is virtual (libc.c), so every deadline in the usher runs on it. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/syscall.h>
-#include <time.h>
 #include <ucontext.h>
-#include <unistd.h>
 
 #include "sim.h"
 
-enum { TASKS_MAX = 32, STACK_BYTES = 2 * 1024 * 1024 };
+enum { TASKS_MAX = 48, STACK_BYTES = 2 * 1024 * 1024 };
 
 struct task {
     ucontext_t context;
@@ -23,21 +20,13 @@ struct task {
 };
 
 static struct task tasks[TASKS_MAX];
+static size_t task_count; /* of those that were ever used */
 static struct task *running;
 static ucontext_t scheduler;
 static int64_t now_ms = 1000000;
 static uint64_t orders;
 
 int64_t sim_now_ms(void) { return now_ms; }
-
-int clock_gettime(clockid_t clock, struct timespec *out)
-{
-    if (clock != CLOCK_MONOTONIC)
-        return (int)syscall(SYS_clock_gettime, clock, out);
-    out->tv_sec = now_ms / 1000;
-    out->tv_nsec = now_ms % 1000 * 1000000;
-    return 0;
-}
 
 static void begin(void)
 {
@@ -50,8 +39,10 @@ static void begin(void)
 static struct task *free_task(void)
 {
     for (size_t i = 0; i < TASKS_MAX; i++)
-        if (!tasks[i].is_used && &tasks[i] != running)
+        if (!tasks[i].is_used && &tasks[i] != running) {
+            task_count = i < task_count ? task_count : i + 1;
             return &tasks[i];
+        }
     abort();
 }
 
@@ -79,8 +70,10 @@ struct task *task_start(void (*run)(void *), void *argument, int owner)
 
 void task_kill(struct task **task)
 {
-    if (*task != NULL)
+    if (*task != NULL) {
+        libc_release_locks(*task);
         (*task)->is_used = false;
+    }
     *task = NULL;
 }
 
@@ -91,7 +84,7 @@ static struct task *next_task(void)
 {
     struct task *next = NULL;
 
-    for (size_t i = 0; i < TASKS_MAX; i++) {
+    for (size_t i = 0; i < task_count; i++) {
         struct task *task = &tasks[i];
         if (!task->is_used || task->has_ended)
             continue;
@@ -116,6 +109,8 @@ void task_wake(struct task *task)
     if (task != NULL)
         task->wake_at_ms = now_ms;
 }
+
+struct task *task_running(void) { return running; }
 
 int task_owner(void) { return running == NULL ? -1 : running->owner; }
 

@@ -1,0 +1,197 @@
+/* What makes a restore necessary, and what goes wrong while it runs. Unlike faults.c, nothing here spares the quorum. */
+#include <string.h>
+
+#include "restore.h"
+
+static int some_wanted_slot(void)
+{
+    int slot;
+
+    do
+        slot = (int)chance_between(0, SLOTS - 1);
+    while (!pod_is_wanted(slot));
+    return slot;
+}
+
+static int count_wanted(void)
+{
+    int count = 0;
+
+    for (int slot = 0; slot < SLOTS; slot++)
+        count += pod_is_wanted(slot) ? 1 : 0;
+    return count;
+}
+
+static void replace_node(int slot)
+{
+    sim_say("slot %d loses its volume", slot);
+    sim_pods.of[slot].node_is_down = false;
+    pod_lose_volume(slot);
+}
+
+/* If the node object is deleted, the pod's successor stays Pending: its volume is bound to that node. */
+static void lose_node(int slot)
+{
+    sim_say("the node of slot %d goes down", slot);
+    sim_pods.of[slot].node_is_down = true;
+    pod_die(slot);
+    if (chance_percent(40))
+        pod_gone(slot);
+}
+
+/* A member that falls behind first, so that the volumes differ and a snapshot can be newer than the one that is left. */
+static void lose_majority(void)
+{
+    int survivor = some_wanted_slot(), left = count_wanted() / 2 + 1;
+    unsigned node_percent = (unsigned)chance_between(0, 2) * 50;
+
+    sim_pods.cut_off[survivor] = chance_percent(50);
+    faults_pass_ms(sim_pods.cut_off[survivor] ? chance_between(100, 20000) : 0);
+    rules_fault("disaster: most members are lost");
+    for (int i = 0, first = some_wanted_slot(); i < SLOTS && left > 0; i++) {
+        int slot = (first + i) % SLOTS;
+        if (!pod_is_wanted(slot) || (slot == survivor && count_wanted() > 1))
+            continue;
+        left--;
+        if (slot != survivor && chance_percent(node_percent))
+            lose_node(slot);
+        else
+            replace_node(slot);
+    }
+    sim_pods.cut_off[survivor] = false;
+}
+
+static void lose_all_volumes(void)
+{
+    rules_fault("disaster: all volumes are lost");
+    for (int slot = 0; slot < SLOTS; slot++)
+        if (pod_is_wanted(slot))
+            replace_node(slot);
+}
+
+/* They may be down, or only cut off and still serving: the operator cannot tell. */
+static void lose_other_sites(void)
+{
+    const struct sim_set *survivor = pod_set(some_wanted_slot());
+    bool are_down = chance_percent(50);
+
+    rules_fault(are_down ? "disaster: the other sites are down" : "disaster: the other sites are cut off");
+    for (int slot = 0; slot < SLOTS; slot++) {
+        if (pod_set(slot) == survivor || !pod_is_wanted(slot))
+            continue;
+        pod_set(slot)->is_isolated = true;
+        if (are_down)
+            lose_node(slot);
+    }
+}
+
+void disaster_strike(bool is_complete)
+{
+    int64_t kind = chance_between(0, 9);
+
+    sim_counts.disasters++;
+    if (is_complete && sim_pods.sets[NORTH].exists && chance_percent(35)) {
+        lose_other_sites();
+    } else if (kind < 3) {
+        rules_fault("disaster: a client destroys data");
+        operator_wants_rollback();
+    } else if (kind < 5) {
+        lose_all_volumes();
+    } else {
+        lose_majority();
+    }
+}
+
+void disaster_repair(void)
+{
+    unsigned return_percent = (unsigned)chance_between(0, 2) * 50;
+
+    rules_fault("lost nodes and sites return, or are replaced");
+    for (int slot = 0; slot < SLOTS; slot++) {
+        pod_set(slot)->is_isolated = false;
+        if (!sim_pods.of[slot].node_is_down)
+            continue;
+        sim_pods.of[slot].node_is_down = false;
+        if (chance_percent(return_percent))
+            pod_reboot(slot);
+        else
+            replace_node(slot);
+    }
+}
+
+static void fault_of_pod(int slot)
+{
+    struct pod *pod = &sim_pods.of[slot];
+
+    if (!pod->exists || pod->is_dead)
+        return;
+    sim_say("a fault strikes slot %d", slot);
+    switch (chance_between(0, 6)) {
+    case 0:
+        rules_fault("etcd's container is killed");
+        launcher_kill(slot);
+        etcd_stop(slot);
+        break;
+    case 1:
+        rules_fault("the agent is killed");
+        task_kill(pod->init_is_done ? &pod->sidecar : &pod->init);
+        break;
+    case 2:
+    case 3:
+        rules_fault("a pod is deleted");
+        if (!pod->is_deleted)
+            pod_delete(slot);
+        break;
+    case 4:
+        rules_fault("a node reboots");
+        pod_reboot(slot);
+        break;
+    case 5:
+        rules_fault("a volume is lost");
+        replace_node(slot);
+        break;
+    default:
+        rules_fault("a pod is cut off");
+        sim_pods.cut_off[slot] = true;
+        break;
+    }
+}
+
+void disaster_add_fault(void)
+{
+    int slot = some_wanted_slot(), other = some_wanted_slot();
+    struct sim_set *site = pod_set(slot);
+
+    switch (chance_between(0, 11)) {
+    case 0:
+    case 1:
+        rules_fault("the API has trouble");
+        site->api = (enum api_trouble)chance_between(API_SILENT, API_READ_ONLY);
+        site->api_until_ms = sim_now_ms() + chance_between(100, 20000);
+        break;
+    case 2:
+        rules_fault("a link is cut");
+        sim_pods.cut[slot][other] = sim_pods.cut[other][slot] = slot != other;
+        break;
+    case 3:
+        rules_fault("the pod template changes");
+        site->revision++;
+        break;
+    case 4:
+    case 5:
+        disaster_end_faults();
+        break;
+    default:
+        fault_of_pod(slot);
+        break;
+    }
+}
+
+void disaster_end_faults(void)
+{
+    rules_fault("the network and the API recover");
+    memset(sim_pods.cut, 0, sizeof sim_pods.cut);
+    memset(sim_pods.cut_off, 0, sizeof sim_pods.cut_off);
+    for (int i = 0; i < SETS; i++)
+        sim_pods.sets[i].api_until_ms = 0;
+}

@@ -1,0 +1,380 @@
+/* The operator. Decisions rest on what the product prints (log lines, status, reason names and remedies), on `kubectl get pods`, and on the
+ * memory of which site has been restored. Where a remedy offers a choice, the seed chooses. */
+#include <stdio.h>
+#include <string.h>
+
+#include "restore.h"
+#include "usher/host/text_file.h"
+
+#define RESCUE_COMMAND "`kubectl usher rescue"
+#define JOIN_COMMAND "`kubectl usher restore --join -n "
+#define RESTORE_COMMAND "`kubectl usher restore --from "
+
+enum {
+    ATTEMPTS_MAX = 16,
+    ADVICE_KEPT_MS = 30 * 1000,
+    WAITS_MAX = 3,
+    PATIENCE_MS = 180 * 1000,
+    MANUAL_AFTER_MS = 60 * 1000,
+    BACKUPS_MAX = 64
+};
+
+static struct {
+    int64_t read_at_ms; /* 0 = none */
+    struct plugin_call call;
+    int64_t unadvised_since_ms;
+} advice[SETS];
+static bool wants_rollback, is_busy;
+
+static bool is_reason(const struct plugin_answer *answer, enum reason reason) { return strcmp(answer->reason, reason_name(reason)) == 0; }
+
+static void pause_ms(int64_t low_ms, int64_t high_ms) { task_sleep_until(sim_now_ms() + chance_between(low_ms, high_ms)); }
+
+static bool is_visible(const struct sim_set *site)
+{
+    for (int slot = site->first_slot; slot < site->first_slot + site->seats; slot++)
+        if (pod_is_wanted(slot) && !sim_pods.of[slot].node_is_down)
+            return !site->is_isolated;
+    return false;
+}
+
+static bool is_serving(const struct sim_set *site)
+{
+    for (int slot = site->first_slot; slot < site->first_slot + site->seats; slot++)
+        if (pod_is_ready(slot))
+            return is_visible(site);
+    return false;
+}
+
+/* Another site has replaced the cluster that this one still has. */
+static bool is_outdated(const struct sim_set *site)
+{
+    for (int i = 0; i < SETS; i++)
+        if (set_record_replaced(&sim_pods.sets[i].record, site->record.cluster))
+            return true;
+    return false;
+}
+
+static bool some_site_serves(void)
+{
+    for (int i = 0; i < SETS; i++)
+        if (is_serving(&sim_pods.sets[i]) && !is_outdated(&sim_pods.sets[i]))
+            return true;
+    return false;
+}
+
+/* --- reading ----------------------------------------------------------------------------------------------------------------------------- */
+/* Takes over the command that `text` names. A volume that is named by a URL is at that URL's site. */
+static bool read_command(const char *text, struct plugin_call *call)
+{
+    const char *from = strstr(text, RESTORE_COMMAND), *volume = strstr(text, "the volume of http");
+
+    if (from != NULL) {
+        from += strlen(RESTORE_COMMAND);
+        call->action = ACTION_RESTORE;
+        snprintf(call->from, sizeof call->from, "%.*s", (int)strcspn(from, " `"), from);
+        return true;
+    }
+    if (strstr(text, RESCUE_COMMAND) == NULL)
+        return false;
+    call->action = ACTION_RESCUE;
+    if (volume != NULL) {
+        char url[URL_BYTES];
+        volume += strlen("the volume of ");
+        snprintf(url, sizeof url, "%.*s", (int)strcspn(volume, " "), volume);
+        *call = (struct plugin_call){.site = pod_set(sim_slot_of_url(url)), .action = ACTION_RESCUE};
+    }
+    return true;
+}
+
+void operator_reads(int slot, const char *text)
+{
+    const struct side *side = sim_running_side();
+    struct plugin_call call = {0};
+
+    if (slot < 0 || (side != NULL && side->command != NULL) || strstr(text, "`kubectl usher res") == NULL)
+        return;
+    call.site = pod_set(slot);
+    call.action = ACTION_JOIN;
+    if (read_command(text, &call) || strstr(text, JOIN_COMMAND) != NULL) {
+        advice[pod_set(slot) - sim_pods.sets].call = call;
+        advice[pod_set(slot) - sim_pods.sets].read_at_ms = sim_now_ms();
+    }
+}
+
+/* True if a pod's status reports another cluster. */
+static bool read_status(const struct sim_set *site)
+{
+    bool has_other_cluster = false;
+
+    for (int slot = site->first_slot; slot < site->first_slot + site->seats; slot++) {
+        const struct snapshot *status = sim_pods.of[slot].published;
+        if (task_has_ended(sim_pods.of[slot].sidecar))
+            continue;
+        for (size_t i = 0; i < status->warning_count; i++)
+            operator_reads(slot, status->warnings[i]);
+        has_other_cluster |= cluster_id_is_known(status->other_cluster.id);
+    }
+    return has_other_cluster;
+}
+
+/* The agents can name no source if the set record knows no snapshot, and no volume answers. Then the manual says to try a rescue. */
+static void consult_manual(struct sim_set *site)
+{
+    size_t at = (size_t)(site - sim_pods.sets);
+
+    if (is_serving(site) || site->record.snapshot.at_s != 0)
+        advice[at].unadvised_since_ms = sim_now_ms();
+    if (sim_now_ms() - advice[at].unadvised_since_ms < MANUAL_AFTER_MS)
+        return;
+    advice[at].call = (struct plugin_call){.site = site, .action = ACTION_RESCUE};
+    advice[at].read_at_ms = advice[at].unadvised_since_ms = sim_now_ms();
+}
+
+static void add_gone(struct plugin_call *call, const char *word, size_t length)
+{
+    for (size_t i = 0; i < call->gone_count; i++)
+        if (strlen(call->gone[i]) == length && strncmp(call->gone[i], word, length) == 0)
+            return;
+    if (length > 0 && call->gone_count < SLOTS)
+        snprintf(call->gone[call->gone_count++], NAME_BYTES, "%.*s", (int)length, word);
+}
+
+static void add_printed_gone(struct plugin_call *call, const char *message)
+{
+    const char *at = strstr(message, "--gone=");
+
+    if (at == NULL)
+        return;
+    call->gone_count = 0;
+    for (at += strlen("--gone"); *at == '=' || *at == ','; at += strcspn(at, ", \n")) {
+        at++;
+        add_gone(call, at, strcspn(at, ", \n"));
+    }
+}
+
+/* --- choosing a source ------------------------------------------------------------------------------------------------------------------- */
+static void choose_backup(struct plugin_call *call)
+{
+    const struct backup *backups[BACKUPS_MAX];
+    size_t count = backups_list(call->site, backups, BACKUPS_MAX);
+
+    call->action = ACTION_RESTORE;
+    if (count == 0 || chance_percent(40))
+        snprintf(call->from, sizeof call->from, "%s", backups_location(call->site));
+    else
+        snprintf(call->from, sizeof call->from, "%s/%s", backups[0]->location, backups[chance_between(0, (int64_t)count - 1)]->name);
+}
+
+static void choose_flawed_file(struct plugin_call *call)
+{
+    uint8_t snapshot[SNAPSHOT_BYTES];
+    struct sim_cluster *newest = &sim_etcd.clusters[sim_etcd.founded - 1];
+
+    database_build_snapshot((struct sim_data){newest, newest->commit}, (enum snapshot_flaw)chance_between(FLAW_NONE + 1, FLAWS - 1),
+                            snapshot);
+    call->action = ACTION_RESTORE;
+    snprintf(call->from, sizeof call->from, "file:%s/flawed.db", sim_folder);
+    if (!text_file_write(call->from + strlen("file:"), (const char *)snapshot, sizeof snapshot, 0600, false, NULL))
+        rules_broken("the simulator cannot write %s", call->from);
+}
+
+/* --- one recovery ------------------------------------------------------------------------------------------------------------------------ */
+static int64_t patience_ms(void) { return !sim_is_calm && chance_percent(25) ? chance_between(0, 12000) : PATIENCE_MS; }
+
+static void run_once(struct sim_set *site, enum plugin_action action)
+{
+    struct plugin_call call = {.site = site, .action = action};
+    struct plugin_answer answer;
+
+    plugin_run(&call, patience_ms(), &answer);
+    if (!is_reason(&answer, REASON_RESTORE_UNREACHABLE))
+        return;
+    add_printed_gone(&call, answer.message);
+    plugin_run(&call, patience_ms(), &answer);
+}
+
+/* As `kubectl get pods -o wide` and `kubectl get nodes` show it. */
+static bool node_is_lost(const struct sim_set *site, const char *pod)
+{
+    int slot = plugin_slot_named(site, pod);
+
+    return slot >= 0 && (sim_pods.of[slot].is_dead || sim_pods.cut_off[slot]);
+}
+
+static bool recover(struct plugin_call *call);
+
+static void stop_other_sites(const struct plugin_call *call, const char *message)
+{
+    bool is_named[SETS] = {false};
+    char url[URL_BYTES];
+
+    for (const char *at = message; (at = strstr(at, "http://")) != NULL; at++) {
+        snprintf(url, sizeof url, "%.*s", (int)strcspn(at, ", \n"), at);
+        is_named[pod_set(sim_slot_of_url(url)) - sim_pods.sets] = true;
+    }
+    for (int i = 0; i < SETS; i++)
+        if (is_named[i] && &sim_pods.sets[i] != call->site && is_visible(&sim_pods.sets[i]))
+            (void)recover(&(struct plugin_call){
+                .site = &sim_pods.sets[i], .action = ACTION_JOIN, .is_again = strstr(message, "--join --again") != NULL});
+}
+
+/* The restore has been requested, and does not get on. */
+static void heed_wait(struct plugin_call *call, const struct plugin_answer *answer)
+{
+    bool is_lost = node_is_lost(call->site, answer->pod);
+
+    call->is_again = false;
+    if (is_lost)
+        add_gone(call, answer->pod, strlen(answer->pod));
+    else if (is_reason(answer, REASON_RESTORE_STOPPING) && chance_percent(50))
+        run_once(call->site, ACTION_CANCEL);
+    if (call->action == ACTION_WAIT && (is_lost || !is_reason(answer, REASON_RESTORE_STOPPING)) && !some_site_serves() &&
+        !is_outdated(call->site))
+        call->action = ACTION_RESCUE;
+}
+
+static void heed_source(struct plugin_call *call, const struct plugin_answer *answer)
+{
+    if (is_reason(answer, REASON_RESTORE_OLDER) && (chance_percent(wants_rollback ? 80 : 25) || !read_command(answer->message, call)))
+        call->allows_older = true;
+    else if (!is_reason(answer, REASON_RESTORE_OLDER) && !is_reason(answer, REASON_RESTORE_CHANGED) && !read_command(answer->message, call))
+        choose_backup(call);
+}
+
+/* Changes the call as the answer advises. False: there is no point in repeating it. */
+static bool heed(struct plugin_call *call, const struct plugin_answer *answer)
+{
+    if (strcmp(answer->step, "wait") == 0) {
+        heed_wait(call, answer);
+    } else if (strcmp(answer->step, "elsewhere") == 0) {
+        if (node_is_lost(call->site, answer->pod))
+            add_gone(call, answer->pod, strlen(answer->pod));
+    } else if (is_reason(answer, REASON_RESTORE_UNREACHABLE)) {
+        if (chance_percent(70))
+            add_printed_gone(call, answer->message);
+    } else if (is_reason(answer, REASON_RESCUE_UNREAD)) {
+        call->allows_older |= strstr(answer->message, "--allow-older") != NULL && chance_percent(60);
+    } else if (is_reason(answer, REASON_RESTORE_SITE_RUNS)) {
+        stop_other_sites(call, answer->message);
+    } else if (is_reason(answer, REASON_RESTORE_IN_PROGRESS)) {
+        run_once(call->site, chance_percent(50) ? ACTION_CANCEL : ACTION_WAIT);
+    } else if (is_reason(answer, REASON_RESCUE_NOT_NEEDED) || is_reason(answer, REASON_RESTORE_NOT_REQUESTED) ||
+               is_reason(answer, REASON_RESTORE_TOO_LATE)) {
+        return false;
+    } else if (is_reason(answer, REASON_RESTORE_WITHDRAWN)) {
+        return call->action != ACTION_WAIT;
+    } else if (is_reason(answer, REASON_RESTORE_REPEATED)) {
+        call->is_again = true;
+        return call->action != ACTION_JOIN;
+    } else if (strstr(answer->message, "--gone: ") != NULL) {
+        call->gone_count = 0;
+    } else if (strcmp(answer->step, "refuse") == 0 && !is_reason(answer, REASON_RECORD_NOT_READABLE) && call->action != ACTION_JOIN) {
+        heed_source(call, answer);
+    } else if (answer->step[0] == '\0') {
+        call->is_again = false;
+    }
+    return true;
+}
+
+/* True if the product reported success, or that the site waits for another one. */
+static bool recover(struct plugin_call *call)
+{
+    struct plugin_answer answer;
+
+    for (unsigned attempt = 0, waits = 0; attempt < ATTEMPTS_MAX && waits < WAITS_MAX && is_visible(call->site); attempt++) {
+        if (call->action != ACTION_JOIN && call->action != ACTION_WAIT &&
+            (is_outdated(call->site) || (!wants_rollback && attempt > 0 && some_site_serves() && chance_percent(50))))
+            return false;
+        call->is_dry_run = attempt == 0 && call->action != ACTION_WAIT && chance_percent(10);
+        plugin_run(call, patience_ms(), &answer);
+        if (!call->is_dry_run && (strcmp(answer.step, "done") == 0 || strcmp(answer.step, "pause") == 0))
+            return true;
+        if (!heed(call, &answer))
+            return false;
+        waits += strcmp(answer.step, "wait") == 0 ? 1 : 0;
+        pause_ms(500, 4000);
+    }
+    return false;
+}
+
+/* --- the rounds -------------------------------------------------------------------------------------------------------------------------- */
+static void roll_back(void)
+{
+    struct plugin_call call = {.site = &sim_pods.sets[chance_between(0, SETS - 1)]};
+
+    for (int i = 0; i < SETS && (!is_visible(call.site) || is_outdated(call.site)); i++)
+        call.site = &sim_pods.sets[i];
+    if (chance_percent(25))
+        choose_flawed_file(&call);
+    else
+        choose_backup(&call);
+    if (recover(&call) || set_record_restore_phase(&call.site->record) == RESTORE_PHASE_JOINING)
+        wants_rollback = false;
+}
+
+static bool waits_to_join(const struct sim_set *site)
+{
+    return set_record_restore_phase(&site->record) == RESTORE_PHASE_STOPPING && restore_request_joins(&site->record.restore);
+}
+
+static bool some_site_restores(void)
+{
+    for (int i = 0; i < SETS; i++)
+        if (set_record_is_restoring(&sim_pods.sets[i].record) && !waits_to_join(&sim_pods.sets[i]))
+            return true;
+    return false;
+}
+
+/* False: there is nothing to do at this site. */
+static bool choose_call(struct sim_set *site, struct plugin_call *out)
+{
+    bool has_other_cluster = read_status(site);
+    size_t at = (size_t)(site - sim_pods.sets);
+    bool has_advice = advice[at].read_at_ms > 0 && sim_now_ms() - advice[at].read_at_ms < ADVICE_KEPT_MS && !is_serving(site);
+
+    *out = (struct plugin_call){.site = site, .action = ACTION_WAIT};
+    if (waits_to_join(site) && !is_outdated(site)) {
+        out->action = ACTION_CANCEL;
+        return !some_site_restores();
+    }
+    if (set_record_is_restoring(&site->record))
+        return !waits_to_join(site) || some_site_serves();
+    if (is_outdated(site)) {
+        out->action = ACTION_JOIN;
+        return (has_other_cluster || has_advice) && some_site_serves();
+    }
+    if (!has_advice || some_site_serves() || some_site_restores())
+        return set_record_restore_phase(&site->record) == RESTORE_PHASE_JOINING && is_serving(site) && chance_percent(20);
+    advice[at].read_at_ms = 0;
+    if (advice[at].call.action != ACTION_JOIN && chance_percent(70))
+        *out = advice[at].call;
+    else if (chance_percent(50))
+        out->action = ACTION_RESCUE;
+    else
+        choose_backup(out);
+    return true;
+}
+
+void operator_run(void *argument)
+{
+    struct plugin_call call;
+
+    (void)argument;
+    for (;;) {
+        is_busy = false;
+        pause_ms(500, 4000);
+        is_busy = true;
+        if (wants_rollback)
+            roll_back();
+        for (int i = 0; i < SETS; i++)
+            consult_manual(&sim_pods.sets[i]);
+        for (int64_t i = 0, first = chance_between(0, SETS - 1); i < SETS; i++)
+            if (is_visible(&sim_pods.sets[(first + i) % SETS]) && choose_call(&sim_pods.sets[(first + i) % SETS], &call))
+                (void)recover(&call);
+    }
+}
+
+void operator_wants_rollback(void) { wants_rollback = true; }
+
+bool operator_is_idle(void) { return !wants_rollback && !is_busy && !commands_are_restoring(); }

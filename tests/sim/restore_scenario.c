@@ -1,0 +1,200 @@
+/* The settings and the course of one restore scenario, and R7: once the faults have ended, the operator gets a complete cluster back. */
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "restore.h"
+
+enum { STEP_MS = 500, RECOVERY_LIMIT_MS = 600 * 1000, SETTLED_MS = 1000, STORM_MS = 70 * 1000 };
+enum { NODE_GRACE_MS = 40 * 1000, RESTORE_BUMP = 1000 * 1000 * 1000 };
+
+enum layout {
+    LAYOUT_BOOTSTRAPPED, /* one site, which created its cluster */
+    LAYOUT_MIGRATED,     /* one site, which joined a cluster whose first site is gone */
+    LAYOUT_THREE_SITES,
+};
+
+static void lay_out_site(enum set_name name, int first_slot, int seats, int64_t replicas, unsigned minor)
+{
+    struct sim_set *site = &sim_pods.sets[name];
+
+    *site = (struct sim_set){
+        .first_slot = first_slot, .seats = seats, .exists = replicas > 0, .life = 1, .replicas = replicas, .revision = 1, .minor = minor};
+    site->deletes_scaled_volumes = chance_percent(50);
+    site->updates_on_delete = chance_percent(25);
+    site->partition = chance_percent(25) ? chance_between(1, 2) : 0;
+}
+
+static void lay_out_sites(enum layout layout)
+{
+    static const int64_t sizes[] = {1, 2, 3, 3, 3, 3, 3, 5};
+    unsigned minor = (unsigned)chance_between(4, 7);
+
+    if (layout == LAYOUT_THREE_SITES) {
+        lay_out_site(WEST, 0, 3, chance_percent(60) ? 1 : chance_between(2, 3), minor);
+        lay_out_site(EAST, 3, 3, chance_percent(70) ? 1 : 2, minor);
+        lay_out_site(NORTH, 6, 2, 1, minor);
+        return;
+    }
+    lay_out_site(WEST, 0, WEST_SLOTS, sizes[chance_between(0, sizeof sizes / sizeof sizes[0] - 1)], minor);
+    lay_out_site(EAST, WEST_SLOTS, SLOTS - WEST_SLOTS, layout == LAYOUT_MIGRATED ? 1 : 0, minor);
+    lay_out_site(NORTH, SLOTS, 0, 0, minor);
+}
+
+/* A site knows its own pods, and those of the site that it joins. Anything else comes from its set record. */
+static void configure_pods(const struct sim_set *first_site)
+{
+    bool has_native_sidecars = chance_percent(60), shares_backups = chance_percent(60), knows_all_sites = chance_percent(30);
+    int64_t every_ms = chance_between(10, 30) * 1000;
+    unsigned keep = (unsigned)chance_between(0, 3);
+
+    for (int slot = 0; slot < SLOTS; slot++) {
+        struct settings *settings = &sim_pods.of[slot].settings;
+        settings->endpoint_count = 0;
+        for (int other = 0; other < SLOTS; other++)
+            if (pod_is_wanted(other) && (knows_all_sites || pod_set(other) == pod_set(slot) || pod_set(other) == first_site))
+                sim_slot_url(other, false, settings->endpoints[settings->endpoint_count++]);
+        settings->join.bootstrap = pod_set(slot) == first_site ? BOOTSTRAP_RECORD : BOOTSTRAP_NEVER;
+        settings->in_kubernetes = true;
+        settings->with_init = has_native_sidecars;
+        settings->restore_bump = RESTORE_BUMP;
+        settings->snapshot_every_ms = every_ms;
+        settings->snapshot_keep = keep;
+        snprintf(settings->pod_namespace, NAME_BYTES, "default");
+        snprintf(settings->set_record, PATH_BYTES, "configmap:etcd");
+        snprintf(settings->snapshot_to, PATH_BYTES, "file:%s/backups-%d", sim_folder,
+                 shares_backups ? 0 : (int)(pod_set(slot) - sim_pods.sets));
+        mkdir(settings->snapshot_to + strlen("file:"), 0700);
+    }
+}
+
+/* The kubelet reports readiness; when a node falls silent, the API keeps its last word for a while. */
+void restore_scenario_tick(void)
+{
+    commands_tick();
+    restore_rules_tick();
+    for (int slot = 0; slot < SLOTS && sim_now_ms() % STEP_MS == 0; slot++) {
+        struct pod *pod = &sim_pods.of[slot];
+        if (!pod->is_dead && !sim_pods.cut_off[slot])
+            pod->ready_until_ms = pod_is_ready(slot) ? sim_now_ms() + NODE_GRACE_MS : 0;
+    }
+}
+
+static bool is_complete(void)
+{
+    const struct sim_cluster *cluster = etcd_cluster(sim_pods.sets[WEST].record.cluster);
+    size_t wanted = 0;
+
+    if (cluster == NULL || !etcd_voters_healthy(cluster) || !operator_is_idle())
+        return false;
+    for (int slot = 0; slot < SLOTS; slot++) {
+        const struct set_record *record = &pod_set(slot)->record;
+        if (!pod_is_wanted(slot))
+            continue;
+        wanted++;
+        if (!pod_is_ready(slot) || sim_etcd.processes[slot].cluster != cluster || !cluster_id_equals(record->cluster, cluster->id) ||
+            set_record_is_restoring(record) ||
+            !member_id_equals(set_record_slot(record, sim_pods.of[slot].settings.join.slot_name), sim_etcd.processes[slot].id))
+            return false;
+    }
+    return cluster->count == wanted;
+}
+
+/* The nodes that are still down must not stand in the way. If the operator can reach no pod, nothing is expected. */
+static bool is_serving(void)
+{
+    bool has_pod = false;
+
+    for (int slot = 0; slot < SLOTS; slot++) {
+        if (!pod_is_wanted(slot) || sim_pods.of[slot].node_is_down || pod_set(slot)->is_isolated)
+            continue;
+        has_pod = true;
+        if (pod_is_ready(slot) && etcd_has_quorum(slot))
+            return operator_is_idle();
+    }
+    return !has_pod;
+}
+
+static bool has_backup(void)
+{
+    const struct backup *backup;
+
+    for (int i = 0; i < SETS; i++)
+        if (sim_pods.sets[i].replicas > 0 && backups_list(&sim_pods.sets[i], &backup, 1) == 0)
+            return false;
+    return is_complete();
+}
+
+static void must_reach(bool (*is_reached)(void), const char *goal)
+{
+    int64_t until_ms = sim_now_ms() + RECOVERY_LIMIT_MS;
+
+    for (int64_t since_ms = sim_now_ms(); sim_now_ms() - since_ms < SETTLED_MS;) {
+        if (sim_now_ms() >= until_ms)
+            rules_broken("R7: the cluster is not %s after %d s without faults", goal, RECOVERY_LIMIT_MS / 1000);
+        faults_pass_ms(STEP_MS);
+        since_ms = is_reached() ? since_ms : sim_now_ms();
+    }
+    sim_say("the cluster is %s", goal);
+}
+
+static void install(void)
+{
+    enum layout layout = chance_percent(50) ? LAYOUT_BOOTSTRAPPED : chance_percent(35) ? LAYOUT_MIGRATED : LAYOUT_THREE_SITES;
+
+    sim_pods.is_ephemeral = chance_percent(15);
+    sim_pods.starts_mute = chance_percent(50);
+    lay_out_sites(layout);
+    pods_create_folders();
+    configure_pods(&sim_pods.sets[layout == LAYOUT_MIGRATED ? EAST : WEST]);
+    sim_say("layout %d, etcd 3.%u, %s, %s", (int)layout, sim_pods.sets[WEST].minor,
+            sim_pods.is_ephemeral ? "emptyDir" : "persistent volumes",
+            sim_pods.of[0].settings.with_init ? "native sidecars" : "init containers");
+    sim_is_calm = true;
+    must_reach(is_complete, "complete");
+    if (layout == LAYOUT_MIGRATED)
+        owner_scales(&sim_pods.sets[EAST], 0, 0);
+    for (int slot = 0, expects_id = chance_percent(20); slot < SLOTS && expects_id; slot++)
+        sim_pods.of[slot].settings.join.expected_cluster = first_cluster->id;
+    must_reach(has_backup, "backed up");
+    sim_pods.attaches_slowly = chance_percent(30);
+}
+
+static void storm(void)
+{
+    int64_t until_ms = sim_now_ms() + chance_between(0, STORM_MS), longest_gap_ms = chance_between(3000, 40000);
+    int64_t repair_at_ms = chance_percent(25) ? chance_between(sim_now_ms(), until_ms) : INT64_MAX;
+
+    sim_is_calm = false;
+    while (sim_now_ms() < until_ms) {
+        faults_pass_ms(chance_between(0, longest_gap_ms));
+        disaster_add_fault();
+        if (sim_now_ms() >= repair_at_ms) {
+            disaster_repair();
+            repair_at_ms = INT64_MAX;
+        }
+    }
+}
+
+void restore_scenario(void *argument)
+{
+    bool was_complete = true;
+
+    (void)argument;
+    install();
+    task_start(operator_run, NULL, A_PERSON);
+    for (int64_t left = chance_between(1, 3); left-- > 0;) {
+        disaster_strike(was_complete);
+        storm();
+        was_complete = left == 0 || chance_percent(70);
+        if (!was_complete)
+            continue;
+        sim_is_calm = true;
+        disaster_end_faults();
+        must_reach(is_serving, "serving");
+        disaster_repair();
+        must_reach(is_complete, "complete");
+        restore_rules_volumes();
+        faults_pass_ms(left > 0 ? chance_between(0, 15000) : 0);
+    }
+}

@@ -1,0 +1,179 @@
+/* What agents tell each other in /status (after agent/etcd/agent_port.c), snapshots, and the write that verifies a restore. */
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "restore.h"
+#include "usher/core/order/rescue_decision.h"
+#include "usher/host/taken_snapshot_json.h"
+
+enum { STREAM_MS = 3000 };
+
+static struct pod_command *scheduled[SLOTS];
+
+/* NULL if no agent answers there. An init container has no port. */
+static const struct snapshot *status_at(const struct side *side, const char *url, bool *in_out_all_spoke)
+{
+    int to = sim_slot_of_url(url);
+    bool is_linked = to >= 0 && pods_are_linked(side->slot, to);
+
+    *in_out_all_spoke = *in_out_all_spoke && is_linked;
+    return is_linked && !task_has_ended(sim_pods.of[to].sidecar) && sim_pods.of[to].published->slot[0] != '\0' ? sim_pods.of[to].published
+                                                                                                               : NULL;
+}
+
+static void await_silent(bool all_spoke, struct deadline deadline)
+{
+    if (!all_spoke)
+        task_sleep_until(deadline.at_ms);
+}
+
+static void tell_volume(const struct snapshot *status, struct told_volume *out)
+{
+    int64_t quorum_at_ms = status->health.quorum_read_at_ms;
+
+    out->cluster = status->cluster;
+    out->member = status->member;
+    memcpy(out->slot, status->slot, sizeof out->slot);
+    out->is_empty = status->volume == WAL_NONE;
+    out->has_quorum = quorum_at_ms > 0 && sim_now_ms() - quorum_at_ms < LAST_DATA_AFTER_MS;
+    out->quorum_at_s = quorum_at_ms > 0 ? time(NULL) - (sim_now_ms() - quorum_at_ms) / 1000 : 0;
+    out->has_agent = out->takes_requests = true;
+    out->is_stopped = status->restore.is_stopped;
+    out->bootstraps = status->restore.bootstraps;
+    out->replaced_count = status->restore.replaced_count;
+    memcpy(out->replaced, status->restore.replaced, sizeof out->replaced);
+    if (status->last_data.applied_index > 0)
+        out->data = status->last_data;
+}
+
+static void told_volumes(void *self, const char *const *client_urls, size_t count, struct deadline deadline, struct told_volume *out)
+{
+    bool all_spoke = true;
+
+    sim_may_die(self);
+    task_sleep_until(sim_now_ms() + sim_latency_ms(deadline));
+    for (size_t i = 0; i < count; i++) {
+        const struct snapshot *status = status_at(self, client_urls[i], &all_spoke);
+        if (status == NULL)
+            continue;
+        tell_volume(status, &out[i]);
+        sim_pods.of[sim_slot_of_url(client_urls[i])].is_prompted = true;
+    }
+    await_silent(all_spoke, deadline);
+}
+
+static void told_snapshots(void *self, const struct member_list *list, struct deadline deadline, struct told_snapshot out[MEMBERS_MAX])
+{
+    bool all_spoke = true;
+
+    memset(out, 0, MEMBERS_MAX * sizeof *out);
+    task_sleep_until(sim_now_ms() + sim_latency_ms(deadline));
+    for (size_t i = 0; i < list->count; i++) {
+        const struct snapshot *status = status_at(self, list->members[i].peer_urls.url[0], &all_spoke);
+        if (status == NULL)
+            continue;
+        out[i] = (struct told_snapshot){.last = status->schedule.last, .is_taking = status->schedule.is_taking};
+        out[i].last.cluster = status->cluster;
+    }
+    await_silent(all_spoke, deadline);
+}
+
+static void identify_agent(void *self, const char *client_url, struct cluster_id ours, struct deadline deadline, struct agent_identity *out)
+{
+    bool has_spoken = true;
+    const struct snapshot *status = status_at(self, client_url, &has_spoken);
+
+    *out = (struct agent_identity){0};
+    if (status != NULL && cluster_id_differs(status->cluster, ours))
+        *out = (struct agent_identity){status->cluster, pod_is_ready(sim_slot_of_url(client_url)), status->former_clusters};
+    await_silent(has_spoken, deadline);
+}
+
+/* The database is read at once: the writes of the one round trip between naming and reading a snapshot are not simulated. */
+static bool stream_snapshot(void *self, const char *address, const struct snapshot_taker *taker, struct deadline deadline,
+                            struct usher_error *err)
+{
+    struct side *side = self;
+    int from = sim_slot_of_url(address);
+    uint8_t snapshot[SNAPSHOT_BYTES];
+    int64_t started_at_ms;
+
+    (void)deadline;
+    if (sim_reach(side->slot, address) != REACH_ACCEPTS || sim_etcd.processes[from].is_mute)
+        return usher_error_set(err, "no answer");
+    started_at_ms = sim_etcd.processes[from].started_at_ms;
+    database_build_snapshot(etcd_data(from), FLAW_NONE, snapshot);
+    if (!taker->take(taker->self, snapshot, DATABASE_BYTES, 0, err))
+        return false;
+    task_sleep_until(sim_now_ms() + chance_between(10, STREAM_MS));
+    sim_may_die(side);
+    if (side->command->is_terminated || sim_etcd.processes[from].started_at_ms != started_at_ms)
+        return usher_error_set(err, "the stream broke off");
+    return taker->take(taker->self, snapshot + DATABASE_BYTES, SNAPSHOT_BYTES - DATABASE_BYTES, 0, err);
+}
+
+static bool begin_snapshot(void *self, struct member_id from, struct deadline deadline, struct usher_error *err)
+{
+    const struct side *side = self;
+    char member[ID_TEXT_BYTES];
+
+    (void)deadline, (void)err;
+    id_to_hex(from.value, member);
+    command_release(&scheduled[side->slot]);
+    scheduled[side->slot] = command_start(side->slot, &order_snapshot);
+    command_add_word(scheduled[side->slot], side->pod->settings.snapshot_to);
+    command_add_word(scheduled[side->slot], member);
+    return true;
+}
+
+static enum snapshot_progress ask_snapshot(void *self, struct taken_snapshot *out, struct usher_error *err)
+{
+    const struct side *side = self;
+    const struct pod_command *command = scheduled[side->slot];
+    json_t *line;
+    bool is_taken;
+
+    if (command == NULL || command->task != NULL)
+        return command == NULL ? SNAPSHOT_PROGRESS_UNKNOWN : SNAPSHOT_GOES_ON;
+    line = json_loads(command->output, 0, NULL);
+    is_taken = command->has_exited && command->exit == USHER_EXIT_DONE && taken_snapshot_read(line, out);
+    json_decref(line);
+    if (!is_taken)
+        usher_error_set(err, "%.1000s", command->has_exited ? command->err.text : "it was killed");
+    command_release(&scheduled[side->slot]);
+    return is_taken ? SNAPSHOT_DONE : SNAPSHOT_FAILED;
+}
+
+static void end_snapshot(void *self)
+{
+    const struct side *side = self;
+
+    if (scheduled[side->slot] != NULL)
+        scheduled[side->slot]->is_terminated = true;
+}
+
+static void grant_lease(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
+{
+    struct side *side = self;
+    int to;
+
+    if (!sim_is_delivered(side, address, deadline, &to, out))
+        return;
+    out->outcome = CALL_OK;
+    if (side->command != NULL)
+        side->command->wrote_to = sim_etcd.processes[to].cluster;
+}
+
+void sim_agents_init(struct world *world)
+{
+    world->told_volumes = told_volumes;
+    world->told_snapshots = told_snapshots;
+    world->identify_agent = identify_agent;
+    world->snapshot = stream_snapshot;
+    world->begin_snapshot = begin_snapshot;
+    world->ask_snapshot = ask_snapshot;
+    world->end_snapshot = end_snapshot;
+    world->recount = grant_lease;
+}
