@@ -1,0 +1,269 @@
+"""A StatefulSet of real processes. This module simulates the controller, the kubelet and the API server; kubectl.py adds kubectl.
+
+The agent, the launcher and etcd are real, and are configured through the environment, as in the chart."""
+import functools
+import json
+import os
+import subprocess
+import threading
+import time
+
+import pytest
+
+from .bed import etcd_binary
+from .kube_api import KubeApi
+from .process import Process, wait_until
+
+RECORD = "etcd-usher"
+# In Kubernetes the agent accepts only a data directory on a mounted volume.
+MOUNT = ["unshare", *(["--map-root-user"] if os.geteuid() else []), "--mount", "sh", "-c", 'mount --bind "$0" "$0" && exec "$@"']
+
+
+@functools.cache
+def can_mount():
+    return subprocess.run([*MOUNT, "/tmp", "true"], capture_output=True, timeout=60).returncode == 0
+
+
+def environment_of(pod):
+    """The pod's flags as USHER_* variables, which the commands that run in the pod inherit."""
+    flags = (flag.removeprefix("--").split("=", 1) for flag in pod.common())
+    return {**{"USHER_" + name.upper().replace("-", "_"): value for name, value in flags}, "USHER_LISTEN": f"{pod.ip}:2383", **pod.env()}
+
+
+def kill_with(command, container):
+    while command.returncode is None and container.is_running:
+        time.sleep(0.05)
+    command.kill()
+
+
+class ApiServer(KubeApi):
+    """Adds the set record, a ConfigMap with compare-and-swap, and takes all other objects from the StatefulSet."""
+
+    def __init__(self, stateful_set, address):
+        super().__init__(stateful_set, ip=address)
+        self.stateful_set, self.lock, self.triggers = stateful_set, threading.RLock(), {}
+        self.config_map = {"kind": "ConfigMap", "apiVersion": "v1", "metadata": {"name": RECORD, "resourceVersion": "1"}, "data": {}}
+        self.server.socket.do_handshake_on_connect = False  # or one slow client would hold up all others
+        self.server.handle_error = lambda *_: None  # killed agents reset their connections
+        (self.folder / "namespace").write_text(stateful_set.namespace)
+
+    def write_record(self, data):
+        with self.lock:
+            version = int(self.config_map["metadata"]["resourceVersion"]) + 1
+            self.config_map = {**self.config_map, "metadata": {"name": RECORD, "resourceVersion": str(version)}, "data": data}
+
+    def when_request_is(self, state, action):
+        """Runs `action` once: after the restore request was stored with this state, and before any agent can read that."""
+        self.triggers[state] = action
+
+    def _replace(self, config_map):
+        with self.lock:
+            if config_map["metadata"]["resourceVersion"] != self.config_map["metadata"]["resourceVersion"]:
+                return 409, {"kind": "Status", "reason": "Conflict", "code": 409}
+            self.write_record(config_map["data"])
+            stored = self.config_map
+            self.triggers.pop(self.stateful_set.request.get("state"), lambda: None)()
+            return 200, stored
+
+    def _answer(self, path):
+        kind, name = path.split("?")[0].split("/")[-2:]
+        if kind == "configmaps":
+            with self.lock:
+                return 200, self.config_map
+        found = self.stateful_set.find(kind, name)
+        return (200, found) if found else (404, {"kind": "Status", "reason": "NotFound", "details": {"name": name, "kind": kind}, "code": 404})
+
+    def _handler(self):
+        replace = self._replace
+
+        class Handler(super()._handler()):
+            def do_PUT(self):
+                self.say(*replace(json.loads(self.rfile.read(int(self.headers["Content-Length"])))))
+        return Handler
+
+
+class StatefulSet:
+    """The StatefulSet "etcd", made of pods of a bed. A test may change these at any time:
+
+    annotations    of the StatefulSet
+    spec           further fields of its spec, such as updateStrategy
+    env, secret    variables of the pod template, given directly or through a Secret; a pod reads both when it starts
+    """
+
+    def __init__(self, pods, api_address, native_sidecar=True, env=None):
+        if not can_mount():
+            pytest.skip("needs a mount namespace")
+        self.pods, self.bed, self.namespace, self.native_sidecar = pods, pods[0].bed, pods[0].set_name, native_sidecar
+        self.replicas, self.annotations, self.spec = 0, {}, {}
+        self.env, self.secret = {"USHER_SET_RECORD": f"configmap:{RECORD}", **(env or {})}, {}
+        self.unschedulable, self.terminating = set(), set()  # an unschedulable pod stays Pending: the node of its volume is gone
+        self.running = {}  # pod -> container name -> the agent's process
+        self.commands = []  # the processes of exec()
+        self.claimed_at = dict.fromkeys(pods, time.time() - 86400)
+        self.folder, self.is_closed = self.bed.folder / f"{self.namespace}-control-plane", False
+        self.folder.mkdir()
+        self.api = ApiServer(self, api_address)
+        for pod in pods:
+            etcd_binary(pod.version, "etcdutl")
+            pod.flags |= {"name": f"{self.namespace}-{pod.name}", "leave": None}
+        self.kubelets = [threading.Thread(target=self._run_pods_of_slot, args=(pod,), daemon=True) for pod in pods]
+        for kubelet in self.kubelets:
+            kubelet.start()
+
+    def close(self):
+        self.is_closed = True
+        for kubelet in self.kubelets:
+            kubelet.join(60)
+        for command in self.commands:
+            command.kill()
+        self.api.__exit__()
+
+    # -- what a test does --
+    def start(self):
+        self.replicas = len(self.pods)
+        return self.wait_ready()
+
+    def wait_ready(self, pods=None):
+        pods = pods or self.pods
+        wait_until(lambda: all(map(self.is_ready, pods)), lambda: [pod.probe("/readyz?verbose") for pod in pods], 150, every=0.3)
+        return self
+
+    def scale_to_zero(self):
+        self.replicas = 0
+        wait_until(lambda: not self.running, "all pods have terminated")
+
+    def lose_nodes(self, *pods):
+        self.unschedulable.update(pods)
+        wait_until(lambda: not set(pods) & set(self.running), "the pods are killed")
+
+    def return_nodes(self, *pods):
+        self.unschedulable.difference_update(pods)
+        wait_until(lambda: set(pods) <= set(self.running), "the pods run")
+
+    def replace_volumes(self, *pods):
+        """As `kubectl delete pvc` and `kubectl delete pod`: the pods start again with empty volumes."""
+        self.lose_nodes(*pods)
+        for pod in pods:
+            self._new_claim(pod)
+        self.return_nodes(*pods)
+
+    @property
+    def record(self):
+        return self.api.config_map["data"]
+
+    @property
+    def request(self):
+        return json.loads(self.record.get("restore", "{}"))
+
+    def is_ready(self, pod):
+        return pod in self.running and pod not in self.terminating and pod.probe()[0] == 200
+
+    def exec(self, pod, *words, stdin=b""):
+        """`etcd-usher WORDS` in the agent's container. As in Kubernetes, the command is killed when that container exits."""
+        container = self.running.get(pod, {}).get(self.agent_container(pod))
+        command = subprocess.Popen([*pod.wrap, *MOUNT, pod.folder, pod.usher, *map(str, words)], env={"PATH": os.environ["PATH"], **pod.env_extra},
+                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        self.commands.append(command)
+        if container is not None:
+            threading.Thread(target=kill_with, args=(command, container), daemon=True).start()
+        out, err = command.communicate(stdin, timeout=240)
+        return subprocess.CompletedProcess(words, command.returncode if command.returncode >= 0 else 137, out, err)
+
+    def agent_container(self, pod):
+        """The name of the container in which the agent runs now, or None."""
+        return next((name for name, process in list(self.running.get(pod, {}).items()) if process.is_running), None)
+
+    def environment(self, pod):
+        return {**environment_of(pod), **self.api.env, **self.env, **self.secret}
+
+    # -- the controller and the kubelet --
+    def _is_wanted(self, pod):
+        return self.pods.index(pod) < self.replicas
+
+    def _has_node(self, pod):
+        return pod not in self.unschedulable and not self.is_closed
+
+    def _new_claim(self, pod):
+        pod.lose_volume()
+        self.claimed_at[pod] = time.time()
+
+    def _run_pods_of_slot(self, pod):
+        while not self.is_closed:
+            if self._is_wanted(pod) and self._has_node(pod):
+                self._run_pod(pod)
+            time.sleep(0.1)
+
+    def _run_pod(self, pod):
+        pod.new_life()
+        pod.env_extra, pod.starting, pod.sidecar, pod.etcd = {}, None, None, None
+        pod.env_extra = self.environment(pod)
+        self.running[pod] = {}
+        while self._is_wanted(pod) and self._has_node(pod):
+            self._start_containers(pod)
+            time.sleep(0.1)
+        if self._has_node(pod):
+            self._terminate(pod)
+        pod.kill()
+        del self.running[pod]
+        self.terminating.discard(pod)
+
+    def _start_agent(self, pod, container, log, *words):
+        self.running[pod][container] = Process([*pod.wrap, *MOUNT, pod.folder, pod.usher, *words], pod.folder / log, pod.env_extra)
+        return self.running[pod][container]
+
+    def _start_containers(self, pod):
+        if not self.native_sidecar:
+            if pod.starting is None or pod.starting.popen.poll():  # an init container that has failed is restarted
+                pod.starting = self._start_agent(pod, "usher-init", "init.log", "init")
+            if pod.starting.popen.poll() != 0:
+                return
+        pod.sidecar = pod.sidecar or self._start_agent(pod, "usher", "sidecar.log", "sidecar", *(["--with-init"] if self.native_sidecar else []))
+        if (pod.etcd is None or not pod.etcd.is_running) and (pod.plan / "launch").exists():
+            pod.start_etcd()
+
+    def _terminate(self, pod):
+        self.terminating.add(pod)
+        self.api.delete(pod)
+        if pod.etcd is not None and pod.etcd.is_running:
+            subprocess.run([pod.launcher, "leave"], env=pod.env_extra, capture_output=True, timeout=120)
+        for process in filter(None, (pod.etcd, pod.sidecar, pod.starting)):
+            process.stop()
+        if self.spec.get("persistentVolumeClaimRetentionPolicy", {}).get("whenScaled") == "Delete":
+            self._new_claim(pod)
+
+    # -- the objects of the API --
+    def existing_pods(self):
+        return [pod for pod in self.pods if pod in self.running or self._is_wanted(pod)]
+
+    def find(self, kind, name):
+        pod = next((pod for pod in self.pods if name in (pod.name, f"data-{pod.name}")), None)
+        if kind == "statefulsets" and name == "etcd":
+            return self._stateful_set_object()
+        if kind == "pods" and pod in self.existing_pods():
+            return self._pod_object(pod)
+        if kind == "persistentvolumeclaims" and pod:
+            created = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(self.claimed_at[pod]))
+            return {"kind": "PersistentVolumeClaim", "metadata": {"name": name, "creationTimestamp": created}, "status": {"phase": "Bound"}}
+        return None
+
+    def _stateful_set_object(self):
+        env = [{"name": name, "value": value} for name, value in self.env.items()]
+        env += [{"name": name, "valueFrom": {"secretKeyRef": {"name": "credentials", "key": name}}} for name in self.secret]
+        agent, init, etcd = {"name": "usher", "image": "etcd-usher", "env": env}, {"name": "usher-init", "env": env}, {"name": "etcd"}
+        containers = {"initContainers": [agent], "containers": [etcd]} if self.native_sidecar else {"initContainers": [init], "containers": [etcd, agent]}
+        spec = {"replicas": self.replicas, "podManagementPolicy": "Parallel", "serviceName": "etcd", "volumeClaimTemplates": [{"metadata": {"name": "data"}}],
+                "template": {"metadata": {"labels": {"app": "etcd"}}, "spec": containers}, **self.spec}
+        return {"kind": "StatefulSet", "metadata": {"name": "etcd", "uid": "set-uid", "annotations": self.annotations}, "spec": spec,
+                "status": {"replicas": len(self.existing_pods()), "readyReplicas": sum(map(self.is_ready, self.pods))}}
+
+    def _pod_object(self, pod):
+        owner = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "etcd", "uid": "set-uid", "controller": True}
+        metadata = {"name": pod.name, "uid": pod.uid or "pending", "ownerReferences": [owner]}
+        if pod in self.terminating:
+            metadata |= {"deletionTimestamp": self.api.ending.get(pod.name), "deletionGracePeriodSeconds": self.api.grace_s}
+        spec = {"terminationGracePeriodSeconds": self.api.grace_s, "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": f"data-{pod.name}"}}],
+                "containers": [{"name": "etcd", "command": [str(pod.launcher)], "volumeMounts": [{"name": "data", "mountPath": str(pod.data)}]}]}
+        if pod not in self.unschedulable:
+            spec["nodeName"] = f"node-of-{pod.name}"
+        status = {"phase": "Running" if pod in self.running else "Pending", "conditions": [{"type": "Ready", "status": str(self.is_ready(pod))}]}
+        return {"kind": "Pod", "metadata": metadata, "spec": spec, "status": status}
