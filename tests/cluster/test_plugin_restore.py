@@ -1,233 +1,294 @@
-"""`kubectl usher restore` and `kubectl usher rescue`, word for word, with a kubectl whose StatefulSet is made of processes here: three pods lose their quorum, and come back from a
-file, or from the one volume that is left."""
-import json
+"""`kubectl usher restore` replaces a running cluster with a snapshot.
+
+In every scenario the simulated kubectl fails the test if the plugin scales, edits or deletes the StatefulSet or a pod."""
 import os
-import socket
-import subprocess
-import sys
-import threading
+import pty
 
 import pytest
-from bed.bed import USHER, etcd_binary
-from bed.client import read_keys
+from bed import call, client
+from bed.client import encode, read_keys
 from bed.process import wait_until
+from bed.restore import (COMPLETE, Cluster, archives_of, assert_replaced, deploy_fixture, is_archived, nothing_changes, put, put_on_disk,  # noqa: F401
+                         save_snapshot, staged_files)
 from s3_server import KEY, WRITER, S3Server
-from test_plugin import PLUGIN
-from test_rescue import settings_of
-from test_restore import edit_record, identity_of, put, snapshot_of
-from test_store import ordered
+from snapshot_files import with_checksum
+from test_tls_and_auth import Authority, enable_auth, login, secret, tls_set  # noqa: F401
+from test_versions import needs
 
-KUBECTL = f"""#!{sys.executable}
-import json, socket, sys
-words = sys.argv[3:]  # behind --context
-with socket.socket(socket.AF_UNIX) as door:
-    door.connect(%r)
-    sent = sys.stdin.buffer.read() if words[:2] == ["exec", "-i"] else b""
-    door.sendall(json.dumps([words, len(sent)]).encode() + b"\\n" + sent)
-    answer = door.makefile("rb").read()
-sys.stdout.buffer.write(answer[1:])
-sys.exit(answer[0])
-"""
+QUOTA_BYTES = 400_000
 
 
-class StatefulSet:
-    """What the plugin asks of an API server, and does there."""
+def test_restore_repeat_and_restore_an_earlier_snapshot(bed, deploy):
+    """With the settings under which a restore by scaling would delete the volumes, or start pods from an old template."""
+    pods = bed.set(2)
+    west = deploy(pods).start()
+    west.spec = {"persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete"}, "updateStrategy": {"type": "OnDelete", "rollingUpdate": {"partition": 1}}}
+    put(pods[0], "in-both")
+    earlier = save_snapshot(west, "earlier.db")
+    put(pods[0], "in-the-later")
+    later = save_snapshot(west, "later.db")
+    put_on_disk(pods, "in-neither")
+    original, uids = Cluster.of(pods[0]), [pod.uid for pod in pods]
 
-    def __init__(self, bed, pods):
-        self.bed, self.pods, self.replicas, self.members, self.typed, self.hiccups, self.told = bed, pods, len(pods), "", [], 1, {}
-        self.secret, self.hides_secret = {}, False  # which each container gets when it starts
+    assert west.kubectl.usher("restore", "--from", later, "--yes").outcome == COMPLETE
+    first = assert_replaced(original, pods, has=["in-both", "in-the-later"], lacks=["in-neither"])
+    assert west.record["cluster-id"] == first.id and west.request["state"] == "verified"
+    assert west.request["replaces"] == original.id and {"RestoreRequested", "RestoreComplete"} <= set(west.api.events)
+    wait_until(lambda: not staged_files(pods), lambda: staged_files(pods))
 
-    def _get(self, words):
-        path = words[-1].removeprefix("jsonpath=")
-        if words[1] == "configmap":
-            value = self.bed.record().get(path[len("{.data."):-1], "")
-            return value if isinstance(value, str) else json.dumps(value)
-        if words[1] == "pods":
-            return "\n".join(f"etcd/{pod.name}{'/' * ('deletionTimestamp' in path)}" for pod in self.pods[:self.replicas]) + "\n"
-        if words[1] == "secret":
-            return self.secret[path.split('"')[1]]
-        if "secretKeyRef" in path:
-            return "POD_NAME  \n" + "".join(f"{name} backup-keys {name}\n" for name in self.secret)
-        answers = {"{.spec.ordinals.start}": "", "{.spec.volumeClaimTemplates[*].metadata.name}": "data"}
-        if path.startswith("{.spec.replicas} "):
-            return f"{self.replicas} {self.members} / etcd usher"
-        return answers[path] if path in answers else "configmap:etcd-usher" if "USHER_SET_RECORD" in path else ""
+    with nothing_changes(west):
+        assert west.kubectl.usher("restore", "--from", later, "--yes").outcome == COMPLETE
+        assert west.kubectl.usher("restore", "--wait").outcome == COMPLETE
+        assert west.kubectl.usher("restore", "--cancel").outcome == (3, "restore-too-late-to-cancel")
+    assert Cluster.of(pods[0]) == first
 
-    def carry_out(self, words, sent):
-        self.typed.append(words[0])
-        if words[:2] == ["get", "pods"] and self.hiccups > 0:
-            self.hiccups -= 1
-            return 1, b""
-        if words[:2] == ["get", "secret"] and self.hides_secret:
-            return 1, b""
-        if words[0] == "get":
-            return 0, self._get(words).encode()
-        if words[0] == "exec":
-            pod = next((pod for pod in self.pods[:self.replicas] if pod.name in words), None)
-            if pod is None:
-                return 1, b"Error from server (NotFound)\n"
-            if "rescue" in words and pod.name in self.told:
-                return 3, self.told[pod.name]
-            for other in self.pods[:self.replicas]:
-                other.go_on()
-            done = subprocess.run([USHER, *words[words.index("--") + 2:]], input=sent, capture_output=True, env={**settings_of(pod), **pod.env_extra}, timeout=60)
-            return done.returncode, done.stdout + (done.stderr if {"rescue", "--check", "receive"} & set(words) else b"")  # kubectl has two outputs, this one has one
-        if words[0] == "annotate":
-            self.members = words[-1].split("=")[1]
-        elif words[0] == "patch":
-            edit_record(self.bed, permit=words[-1].split("permit: ")[1].rstrip("}"))
-        elif words[0] == "set":
-            for pod in self.pods:
-                pod.flags["restore-from"] = words[-1].removeprefix("USHER_RESTORE_FROM=")
-        elif words[0] == "scale":
-            self.scale(int(words[-1].split("=")[1]))
-        elif words[0] == "rollout" and "rollout" not in self.typed[:-1]:
-            return 1, b""  # not yet
-        elif words[0] == "logs":
-            return 0, b"it waits for a reason\n"
-        elif words[0] == "rollout":
-            self.roll_out()
-        return 0, b""
-
-    def scale(self, replicas):
-        for pod in self.pods[replicas:]:
-            pod.kill()
-        for pod in reversed(self.pods[self.replicas:replicas]):
-            pod.env_extra |= self.secret
-            pod.begin()
-        self.replicas = replicas
-
-    def roll_out(self):
-        while not all([pod.go_on() for pod in self.pods]):
-            pass
-        for pod in self.pods:
-            pod.wait_ready()
+    assert west.kubectl.usher("restore", "--from", earlier, "--yes").outcome == COMPLETE
+    assert_replaced(first, pods, has=["in-both"], lacks=["in-the-later"])
+    assert all(len(archives_of(pod)) == 2 and is_archived(pod, "in-neither") for pod in pods)
+    assert [pod.uid for pod in pods] == uids and "permit" not in west.record
 
 
-def serve(door, stateful_set):
-    while True:
-        try:
-            caller, _ = door.accept()
-        except OSError:
-            return
-        with caller, caller.makefile("rb") as reader:
-            words, length = json.loads(reader.readline())
-            code, said = stateful_set.carry_out(words, reader.read(length))
-            caller.sendall(bytes([code]) + said)
+def with_a_zeroed_page(snapshot, marker):
+    """etcd computes the checksum over whatever is on its disk, so this one has a correct checksum."""
+    database = bytearray(snapshot.read_bytes()[:-32])
+    for at in range(0, len(database), 4096):
+        if marker.encode() in database[at:at + 4096]:
+            database[at:at + 4096] = bytes(4096)
+    damaged = snapshot.with_name("damaged.db")
+    damaged.write_bytes(with_checksum(bytes(database)))
+    return damaged
+
+
+def test_bad_input_is_refused_before_any_member_stops(bed, deploy):
+    source = deploy(bed.set(1, "source")).start()
+    for number in range(3):
+        call(source.pods[0].client, "/v3/kv/put", {"key": encode(f"large-{number}"), "value": encode("x" * (QUOTA_BYTES // 2))}, timeout=60)
+    too_large = save_snapshot(source, "large.db")
+    source.lose_nodes(*source.pods)
+    pod, = bed.set(1)
+    pod.etcd_flags = [f"--quota-backend-bytes={QUOTA_BYTES}"]
+    west = deploy([pod]).start()
+    put_on_disk([pod], "on-the-damaged-page")
+    good, usher = save_snapshot(west, "good.db"), west.kubectl.usher
+    truncated, text = bed.folder / "truncated.db", bed.folder / "text.db"
+    truncated.write_bytes(good.read_bytes()[:-100])
+    text.write_text("not a snapshot\n")
+
+    with nothing_changes(west):
+        for arguments in ([], ["--from", bed.folder / "missing.db"], ["--from", good, "--join"], ["--from", good, "--gone", "etcd-0", "etcd-1"]):
+            assert usher("restore", *arguments, "--yes").outcome == (2, None)
+        for unusable in (truncated, text, with_a_zeroed_page(good, "on-the-damaged-page"), "file:/nowhere"):
+            assert usher("restore", "--from", unusable, "--yes").outcome == (3, "no-snapshot")
+        assert usher("restore", "--from", too_large, "--yes").outcome == (3, "restore-cannot-bootstrap")
+        assert usher("restore", "--from", good, "--gone", "etcd-9", "--yes").code == 3
+        assert usher("rescue", "--yes").outcome == (3, "rescue-not-needed")
+        assert usher("restore", "--wait").outcome == (1, "restore-not-requested")
+        assert usher("restore", "--cancel").outcome == (3, "restore-not-requested")
+        assert usher("restore", "--from", good).outcome == (2, "restore-checked"), "neither a terminal nor --yes"
+        dry_run = usher("restore", "--from", good, "--dry-run", "--yes")
+        assert dry_run.outcome == (0, "restore-checked") and "dry run" in dry_run.output and "Done." not in dry_run.output
+        for west.kubectl.upload_limit in (0, good.stat().st_size // 2, good.stat().st_size - 32):
+            assert usher("restore", "--from", good, "--yes").outcome == (3, "no-snapshot"), "the upload was truncated"
+
+
+def answer_prompt(west, snapshot, reply, meanwhile=lambda: None):
+    keyboard, terminal = pty.openpty()
+    try:
+        run = west.kubectl.start_usher("restore", "--from", snapshot, stdin=terminal)
+        wait_until(lambda: "yes" in run.output.rsplit("\n", 1)[-1], lambda: run.output, 120)
+        assert not west.request
+        meanwhile()
+        os.write(keyboard, reply)
+        return run.wait()
+    finally:
+        os.close(keyboard)
+        os.close(terminal)
+
+
+def test_confirmation_and_again(bed, deploy):
+    pod, = bed.set(1)
+    west = deploy([pod]).start()
+    snapshot = save_snapshot(west, "snapshot.db")
+    put(pod, "later")
+    original = Cluster.of(pod)
+    with nothing_changes(west):
+        assert answer_prompt(west, snapshot, b"no\n").outcome == (1, "restore-checked")
+        assert answer_prompt(west, snapshot, b"\x04").outcome == (1, "restore-checked")
+        changing = save_snapshot(west, "changing.db")
+        swapped = answer_prompt(west, changing, b"yes\n", meanwhile=lambda: changing.write_bytes(snapshot.read_bytes()))
+        assert swapped.outcome == (3, "restore-changed"), "only the confirmed snapshot may be restored"
+
+    assert answer_prompt(west, snapshot, b"yes\n").outcome == COMPLETE
+    first = assert_replaced(original, [pod], lacks=["later"])
+    put(pod, "after-the-first")
+    assert west.kubectl.usher("restore", "--from", snapshot, "--again", "--yes").outcome == COMPLETE
+    assert_replaced(first, [pod], lacks=["after-the-first"])
+
+
+def credentials(key):
+    return {"AWS_ACCESS_KEY_ID": key[0], "AWS_SECRET_ACCESS_KEY": key[1]}
 
 
 @pytest.fixture
-def types(bed, tmp_path):
-    """Three members whose cluster has the key "kept", and what a person types: words -> what came of it. Its StatefulSet is `types.stateful_set`."""
-    etcd_binary(bed.version, "etcdutl")
-    pods = bed.grow(bed.set(3))
-    for key in ("kept", "later"):  # etcd writes to its database ten times a second, and the second write begins when the first one is whole
-        put(pods[0], key)
-        wait_until(lambda key=key: all(key.encode() in (pod.data / "member/snap/db").read_bytes() for pod in pods), "each has it on its disk")
-    (tmp_path / "bin").mkdir()
-    kubectl = tmp_path / "bin/kubectl"
-    kubectl.write_text(KUBECTL % str(tmp_path / "door"))
-    kubectl.chmod(0o755)
-    with socket.socket(socket.AF_UNIX) as door:
-        door.bind(str(tmp_path / "door"))
-        door.listen()
-
-        def types(*words):
-            done = subprocess.run([PLUGIN, *words, "--context=here"], env={"PATH": f"{tmp_path / 'bin'}:{os.environ['PATH']}"}, stdin=subprocess.DEVNULL, cwd=tmp_path,
-                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=240, check=False)
-            print(done.stdout)
-            return done
-        types.stateful_set = StatefulSet(bed, pods)
-        threading.Thread(target=serve, args=(door, types.stateful_set), daemon=True).start()
-        yield types  # the pods that its thread starts end with it
-        door.shutdown(socket.SHUT_RDWR)
+def s3(bed):
+    server = S3Server(bed.address(240))
+    yield server
+    server.close()
 
 
 @pytest.mark.slow
-def test_back_to_a_file(types, tmp_path):
-    stateful_set = types.stateful_set
-    pods = stateful_set.pods
-    file, before = snapshot_of(pods[0]), identity_of(pods[0])
-    for pod in pods[1:]:
-        pod.kill()
-        pod.lose_volume()
-    broken = tmp_path / "broken.db"
-    broken.write_bytes(file.read_bytes()[:-100])
-    assert types("restore", "--from", broken, "--yes").returncode == 3 and types("restore", "--from", file).returncode == 2
-    assert types("restore", "--from", file, "--dry-run").returncode == 0
-    assert set(stateful_set.typed) == {"get"}, "nothing was touched"
-    (pods[0].data / "usher-restore.db").mkdir()
-    refused = types("restore", "--from", file, "--yes")
-    assert refused.returncode == 1 and "is not a regular file" in refused.stdout and "delete pvc" not in refused.stdout, "a volume that answers is not lost"
-    assert set(stateful_set.typed) == {"get", "exec"}
-    (pods[0].data / "usher-restore.db").rmdir()
-    done = types("restore", "--from", file, "--yes")
-    assert done.returncode == 0 and "Done." in done.stdout and "it waits for a reason" in done.stdout, done.stdout
-    stopped, permitted = stateful_set.typed.index("scale"), stateful_set.typed.index("patch")
-    assert stateful_set.typed[stopped:permitted].count("get") == 2, "pods that could not be asked for are not gone"
-    assert "set" in stateful_set.typed[stopped:permitted], "with the permit alone, and what a former restore left, it would go back to that"
-    after = identity_of(pods[2])
-    assert after[0] != before[0] and after[2] == before[2] and "kept" in read_keys(pods[1].client)
-    wait_until(lambda: not (pods[0].data / "usher-restore.db").exists(), "what was sent is gone")
+def test_from_a_bucket_with_write_only_credentials(bed, s3, deploy):
+    """The pods keep the credentials that they started with. The restore uses those that are in the Secret now."""
+    pod, = bed.set(1)
+    west = deploy([pod], env={"AWS_ENDPOINT_URL_S3": s3.url})
+    west.secret = credentials(WRITER)
+    west.start()
+    put(pod, "kept")
+    assert west.exec(pod, "snapshot", "s3://backups/west").returncode == 0
+    put(pod, "too-late")
+    original, restore = Cluster.of(pod), ("restore", "--from", "s3://backups/west", "--yes")
+    with nothing_changes(west):
+        assert west.kubectl.usher(*restore).outcome == (3, "no-snapshot")
+        west.secret, west.kubectl.forbidden = credentials(KEY), {"secret"}
+        assert west.kubectl.usher(*restore).outcome == (3, "no-snapshot")
+        west.kubectl.forbidden = set()
+        assert west.kubectl.usher("restore", "--from", "s3://backups/empty", "--yes").outcome == (3, "no-snapshot")
+
+    done = west.kubectl.usher(*restore)
+    assert done.outcome == COMPLETE
+    assert_replaced(original, [pod], has=["kept"], lacks=["too-late"])
+    name, = s3.objects["backups"]
+    assert west.request["location"] == f"s3://backups/{name}"
+    assert KEY[1] not in done.output + str(west.record) + str([command.args for command in west.commands])
+
+    assert west.exec(pod, "snapshot", "s3://backups/west").returncode == 0
+    wait_until(lambda: not staged_files([pod]), lambda: staged_files([pod]))
+    with nothing_changes(west):
+        assert west.kubectl.usher(*restore).outcome == (3, "restore-repeated")
 
 
 @pytest.mark.slow
-def test_back_to_a_bucket(bed, types):
-    """The pods run with keys that may only write. Nobody stops before it is known that the next ones can read, by the keys that are in the Secret by now."""
-    stateful_set = types.stateful_set
-    pods, s3 = stateful_set.pods, S3Server(bed.address(240))
-    try:
+def test_tls_and_authentication(bed, secret, deploy):  # noqa: F811
+    authority = Authority(bed.folder, "ours")
+    pods = tls_set(bed, authority, 2, authority.client(), user="root", password_file=secret)
+    west = deploy(pods).start()
+    enable_auth(pods[0])
+    put(pods[0], "kept")
+    snapshot = save_snapshot(west, "snapshot.db")
+    put(pods[0], "later")
+    original = Cluster.of(pods[0])
+
+    def log_in_everywhere():
         for pod in pods:
-            pod.env_extra |= s3.env(WRITER)
-        stateful_set.secret = {name: value for name, value in s3.env(WRITER).items() if "KEY" in name}
-        assert ordered(pods[0], s3, "s3://backups/west").returncode == 0
-        put(pods[0], "too late")
-        before = identity_of(pods[0])
-        for place, cause in ("s3://backups/west", "the keys may not read"), ("file:/nowhere", "No such file"):
-            refused = types("restore", "--from", place, "--yes")
-            assert refused.returncode == 3 and cause in refused.stdout and "Nothing was changed" in refused.stdout
-        stateful_set.secret, stateful_set.hides_secret = {name: value for name, value in s3.env(KEY).items() if "KEY" in name}, True
-        assert "who may read the Secret" in types("restore", "--from", "s3://backups/west", "--yes").stdout, "what the pod was given says little of today's keys"
-        stateful_set.hides_secret = False
-        refused = types("restore", "--from", "s3://backups/east", "--yes")
-        assert refused.returncode == 3 and "there is no snapshot in s3://backups/east" in refused.stdout
-        assert set(stateful_set.typed) <= {"get", "exec"}, "nothing was touched"
-        done = types("restore", "--from", "s3://backups/west", "--yes")
-        name, = s3.objects["backups"]
-        assert done.returncode == 0 and "Done." in done.stdout and f"goes back to s3://backups/{name}." in done.stdout
-        assert pods[0].flags["restore-from"] == f"s3://backups/{name}"
-        assert identity_of(pods[2])[0] != before[0] and "kept" in read_keys(pods[1].client) and "too late" not in read_keys(pods[1].client)
-        stateful_set.scale(0)  # as a command that was killed leaves it
-        stateful_set.members = "3"
-        told = types("restore", "--from", "s3://backups/west", "--dry-run")
-        assert told.returncode == 0 and "No pod runs that could try to read s3://backups/west" in told.stdout
-    finally:
-        s3.close()
+            login(pod)
+            client.HEADERS_OF[pod.client] = dict(client.HEADERS)
+        client.HEADERS.clear()
+
+    assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == COMPLETE
+    client.HEADERS.clear()
+    with pytest.raises(RuntimeError, match="user name is empty"):
+        read_keys(pods[1].client)
+    log_in_everywhere()
+    restored = assert_replaced(original, pods, has=["kept"], lacks=["later"])
+
+    put_on_disk(pods, "on-the-volume")
+    west.replace_volumes(pods[0])
+    assert west.kubectl.usher("rescue", "--yes").outcome == COMPLETE
+    client.HEADERS_OF.clear()
+    log_in_everywhere()
+    assert_replaced(restored, pods, has=["kept", "on-the-volume"])
 
 
-def test_back_to_the_last_volume(types):
-    """One of three volumes is whole, one is lost, and one is away: for that the person has to speak."""
-    stateful_set = types.stateful_set
-    pods = stateful_set.pods
-    before = identity_of(pods[0])
+@pytest.mark.slow
+def test_init_containers(bed, deploy):
+    """Without native sidecars. The second time the command runs in an init container, which exits as soon as its member can start."""
+    pods = bed.set(2)
+    west = deploy(pods, native_sidecar=False).start()
+    put(pods[0], "kept")
+    snapshot = save_snapshot(west, "snapshot.db")
+    put(pods[0], "later")
+    original = Cluster.of(pods[0])
+    assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == COMPLETE
+    first = assert_replaced(original, pods, has=["kept"], lacks=["later"])
+
+    west.replace_volumes(*pods)
+    wait_until(lambda: [west.agent_container(pod) for pod in pods] == ["usher-init"] * 2, "both wait in their init containers")
+    assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == COMPLETE
+    assert_replaced(first, pods, has=["kept"])
+
+
+@pytest.mark.slow
+def test_a_separate_wal_directory(bed, deploy):
+    pods = bed.set(2)
     for pod in pods:
-        pod.kill()
-    pods[1].lose_volume()
-    pods[1].begin()
-    pods[2].start()
-    refused = types("rescue", "--yes")
-    assert refused.returncode == 3 and f"{pods[0].name} (" in refused.stdout and "--gone" in refused.stdout
-    assert set(stateful_set.typed) <= {"get", "exec"}, "nothing was touched"
-    assert types("rescue", "--gone", pods[0].name, pods[1].name).returncode == 2
-    stateful_set.told = {pods[1].name: b"etcd-usher rescue: no quorum is lost: one answers\n"}
-    cut = types("rescue", "--gone", pods[0].name, "--yes")
-    assert cut.returncode == 3 and "the pods do not agree" in cut.stdout, "there may be a quorum behind a cut network"
-    assert set(stateful_set.typed) <= {"get", "exec"}, "nothing was touched"
-    stateful_set.told = {}
-    stateful_set.scale(0)  # as a rescue that was killed leaves it
-    stateful_set.members = "3"
-    pods[0].lose_volume()
-    done = types("rescue", "--yes")
-    assert done.returncode == 0 and "Done." in done.stdout, done.stdout
-    after = identity_of(pods[0])
-    assert after[0] != before[0] and after[2] == before[2] and "kept" in read_keys(pods[1].client)
+        (pod.folder / "wal-volume").mkdir()
+        pod.flags["wal-dir"] = pod.folder / "wal-volume/wal"
+    west = deploy(pods).start()
+    put(pods[0], "kept")
+    snapshot = save_snapshot(west, "snapshot.db")
+    put_on_disk(pods, "later")
+    cluster = Cluster.of(pods[0])
+    for flags in ([], ["--again"]):
+        assert west.kubectl.usher("restore", "--from", snapshot, "--yes", *flags).outcome == COMPLETE
+        cluster = assert_replaced(cluster, pods, has=["kept"], lacks=["later"])
+    for pod in pods:
+        assert list(pod.flags["wal-dir"].glob("*.wal")) and not (pod.data / "member/wal").exists()
+        assert is_archived(pod, "later") and len({path.parent for path in pod.folder.rglob("*.wal")}) == 3, "both old logs are kept"
+
+
+@pytest.mark.slow
+@pytest.mark.one_version
+def test_etcd_3_4(bed, deploy):
+    """It has no etcdutl and cannot raise revisions: the command warns, and does not expect a higher revision."""
+    needs("3.4")
+    pods = bed.set(2)
+    for pod in pods:
+        pod.version = "3.4"
+    west = deploy(pods).start()
+    revision = put(pods[0], "kept")
+    snapshot = save_snapshot(west, "snapshot.db")
+    put(pods[0], "later")
+    original = Cluster.of(pods[0])
+    done = west.kubectl.usher("restore", "--from", snapshot, "--yes")
+    assert done.outcome == COMPLETE and "warning: revisions will go back" in done.output and done.answers[-1]["revision"] == revision
+    assert_replaced(original, pods, has=["kept"], lacks=["later"])
+
+
+@pytest.mark.slow
+def test_expect_cluster_id(bed, deploy):
+    """The setting still names the replaced cluster, also when the pods restart afterwards."""
+    pods = bed.set(2)
+    west = deploy(pods).start()
+    put(pods[0], "kept")
+    snapshot, original = save_snapshot(west, "snapshot.db"), Cluster.of(pods[0])
+    west.env |= {"USHER_EXPECT_CLUSTER_ID": original.id, "USHER_BOOTSTRAP": "never"}
+    west.scale_to_zero()
+    west.start()
+    done = west.kubectl.usher("restore", "--from", snapshot, "--yes")
+    assert done.outcome == COMPLETE and "--expect-cluster-id" in done.output
+    restored = assert_replaced(original, pods, has=["kept"])
+    west.scale_to_zero()
+    west.start()
+    assert Cluster.of(pods[1]) == restored
+
+
+@pytest.mark.slow
+def test_a_temporary_pod_checks_when_no_pod_runs(bed, deploy):
+    pod, = bed.set(1)
+    west = deploy([pod]).start()
+    put(pod, "kept")
+    snapshot, original, kubectl = save_snapshot(west, "snapshot.db"), Cluster.of(pod), west.kubectl
+    truncated = bed.folder / "truncated.db"
+    truncated.write_bytes(snapshot.read_bytes()[:-100])
+    west.scale_to_zero()
+    with nothing_changes(west):
+        assert kubectl.usher("restore", "--from", snapshot, "--yes").code == 3, "the number of replicas is unknown"
+        west.annotations["etcd-usher.io/members"] = "1"
+        assert kubectl.usher("restore", "--from", truncated, "--yes").outcome == (3, "no-snapshot")
+        dry_run = kubectl.usher("restore", "--from", snapshot, "--dry-run")
+        assert dry_run.code == 0 and dry_run.answers[-1]["snapshot_ok"] and kubectl.temporary_pod is None
+
+    kubectl.allowed_changes = {"scale"}
+    assert kubectl.usher("restore", "--from", snapshot, "--yes").outcome == COMPLETE
+    assert_replaced(original, [pod], has=["kept"])
+    assert kubectl.changes == ["scale"] and kubectl.temporary_pod is None

@@ -1,0 +1,168 @@
+"""A restore that is interrupted, cancelled or withdrawn either completes or leaves the old cluster running, and the plugin reports which."""
+import signal
+
+import pytest
+from bed.client import read_keys
+from bed.process import wait_until
+from bed.restore import (COMPLETE, Cluster, archives_of, assert_replaced, deploy_fixture, is_archived, log_of, nothing_changes,  # noqa: F401
+                         printed_command, put, put_on_disk, save_snapshot, staged_files)
+
+
+def start_with_snapshot(deploy, pods):
+    """The snapshot has the key "kept", and the cluster also has "later"."""
+    west = deploy(pods).start()
+    put(pods[0], "kept")
+    snapshot = save_snapshot(west, "snapshot.db")
+    put_on_disk(pods, "later")
+    return west, snapshot, Cluster.of(pods[0])
+
+
+def assert_old_cluster_continues(west, original):
+    def serves(pod):
+        try:
+            return "later" in read_keys(pod.client)
+        except (OSError, RuntimeError):
+            return False
+    wait_until(lambda: all(map(serves, west.pods)), "the old cluster serves again")
+    assert {Cluster.of(pod).id for pod in west.pods} == {original.id} == {west.record["cluster-id"]}
+    assert not any(map(archives_of, west.pods))
+    west.wait_ready()
+
+
+def start_restore_that_cannot_stop(west, snapshot):
+    """The last pod's etcd is frozen, so the request stays pending until that process gets SIGCONT."""
+    frozen = west.pods[-1].etcd
+    west.api.when_request_is("pending", lambda: frozen.signal(signal.SIGSTOP))
+    run = west.kubectl.start_usher("restore", "--from", snapshot, "--yes")
+    wait_until(lambda: west.request.get("state") == "pending" and west.request["members"]["etcd-0"].get("stopped"), lambda: (west.request, run.output))
+    return run, frozen
+
+
+def test_cancel_then_interrupt_and_wait(bed, deploy):
+    pods = bed.set(2)
+    west, snapshot, original = start_with_snapshot(deploy, pods)
+    other = save_snapshot(west, "other.db")
+    run, frozen = start_restore_that_cannot_stop(west, snapshot)
+    assert west.kubectl.usher("restore", "--from", other, "--yes").code == 3
+    assert "restore-in-progress" in [answer["reason"] for answer in west.kubectl.answers]
+    assert west.kubectl.usher("restore", "--cancel", "--dry-run").code == 0 and west.request["state"] == "pending"
+    assert west.kubectl.usher("restore", "--cancel").code == 0
+    assert run.wait().outcome == (1, "restore-withdrawn")
+    frozen.signal(signal.SIGCONT)
+    wait_until(lambda: not frozen.is_running, "it acts on the SIGTERM that it got while it was frozen")
+    assert_old_cluster_continues(west, original)
+    wait_until(lambda: not staged_files(pods), lambda: staged_files(pods))
+
+    run, frozen = start_restore_that_cannot_stop(west, snapshot)
+    run.signal(signal.SIGINT)
+    interrupted = run.wait()
+    assert interrupted.code == 130
+    frozen.signal(signal.SIGCONT)
+    assert west.kubectl.usher(*printed_command(interrupted.output)).outcome == COMPLETE
+    assert_replaced(original, pods, has=["kept"], lacks=["later"])
+
+
+@pytest.mark.slow
+def test_killed_and_run_again(bed, deploy):
+    """The agents finish alone. The second run must not discard what the new cluster has acknowledged since."""
+    pods = bed.set(2)
+    west, snapshot, original = start_with_snapshot(deploy, pods)
+
+    def kill_plugin_and_command():
+        west.kubectl.runs[-1].signal(signal.SIGKILL)
+        west.commands[-1].kill()
+    west.api.when_request_is("pending", kill_plugin_and_command)
+    assert west.kubectl.usher("restore", "--from", snapshot, "--yes").code == -signal.SIGKILL
+    assert west.kubectl.usher("restore", "--from", snapshot, "--dry-run").code == 0
+    wait_until(lambda: west.record.get("cluster-id", original.id) != original.id and all(map(archives_of, pods)), lambda: west.record, 120)
+    west.wait_ready()
+    put(pods[0], "after-the-restore")
+    request = west.request["id"]
+    assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == COMPLETE
+    assert_replaced(original, pods, has=["kept", "after-the-restore"], lacks=["later"])
+    assert west.request["id"] == request and all(len(archives_of(pod)) == 1 and is_archived(pod, "later") for pod in pods)
+
+
+@pytest.mark.slow
+def test_a_stopped_member_stays_down_while_the_record_is_unreadable(bed, deploy):
+    pods = bed.set(2)
+    west, snapshot, original = start_with_snapshot(deploy, pods)
+    run, frozen = start_restore_that_cannot_stop(west, snapshot)
+    west.api.mood = lambda path: (503, {}) if "configmaps" in path else None
+    west.lose_nodes(pods[0])
+    west.return_nodes(pods[0])
+    wait_until(lambda: log_of(pods[0], "record-not-readable") and (pods[0].plan / "launch").exists(), "the new pod waits for the record")
+    assert pods[0].launch()["state"] == "hold" and run.process.poll() is None
+    west.api.mood = lambda path: None
+    frozen.signal(signal.SIGCONT)
+    assert run.wait().outcome == COMPLETE
+    assert_replaced(original, pods, has=["kept"], lacks=["later"])
+
+
+@pytest.mark.slow
+def test_a_reverted_record_is_not_a_success(bed, deploy):
+    """As when a GitOps tool removes the request."""
+    west, snapshot, original = start_with_snapshot(deploy, bed.set(2))
+    before = west.record
+    run, frozen = start_restore_that_cannot_stop(west, snapshot)
+    west.api.write_record(before)
+    result = run.wait()
+    assert result.outcome == (1, "restore-not-requested") and "Done." not in result.output
+    frozen.signal(signal.SIGCONT)
+    wait_until(lambda: not frozen.is_running, "it acts on the SIGTERM that it got while it was frozen")
+    assert_old_cluster_continues(west, original)
+
+
+def test_withdrawn_when_the_staged_snapshot_vanishes(bed, deploy):
+    west, snapshot, original = start_with_snapshot(deploy, bed.set(1))
+    west.api.when_request_is("pending", lambda: [path.unlink() for path in staged_files(west.pods)])
+    assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == (1, "restore-withdrawn")
+    assert west.request["state"] == "withdrawn" and log_of(west.pods[0], "restore-cannot-bootstrap")
+    assert_old_cluster_continues(west, original)
+
+
+@pytest.mark.slow
+def test_withdrawn_when_newer_writes_appear(bed, deploy):
+    """The snapshot was the newest source during the outage. Then the quorum returns, and acknowledges a write before the members stop."""
+    pods = bed.set(2)
+    west = deploy(pods).start()
+    put_on_disk(pods, "kept")
+    snapshot, original = save_snapshot(west, "snapshot.db"), Cluster.of(pods[0])
+    pods[1].etcd.signal(signal.SIGSTOP)
+
+    def write_with_a_quorum():
+        pods[1].etcd.signal(signal.SIGCONT)
+        put(pods[1], "later")
+    west.api.when_request_is("pending", write_with_a_quorum)
+    assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == (1, "restore-withdrawn")
+    assert not west.request["accepts-newer-data"] and log_of(pods[0], "restore-older")
+    assert_old_cluster_continues(west, original)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("pod_returns", [False, True], ids=["pod-pending", "pod-has-a-new-volume"])
+def test_superseded_when_the_bootstrap_volume_is_lost(bed, deploy, pod_returns):
+    """The old cluster is given up, and the only copy of the snapshot in the pods is gone."""
+    pods = bed.set(2)
+    west, snapshot, original = start_with_snapshot(deploy, pods)
+    west.api.when_request_is("started", lambda: west.lose_nodes(pods[0]))
+    run = west.kubectl.start_usher("restore", "--from", snapshot, "--yes")
+    wait_until(lambda: pods[0] not in west.running, lambda: run.output)
+    run.signal(signal.SIGINT)
+    run.wait()
+    abandoned, restore = west.request["id"], ("restore", "--from", snapshot, "--yes")
+    assert west.kubectl.usher("restore", "--cancel").outcome == (3, "restore-too-late-to-cancel")
+    if pod_returns:
+        west.replace_volumes(pods[0])
+        assert west.kubectl.usher(*restore).outcome == (3, "restore-older"), "the consent to give up newer writes is not inherited"
+        assert west.kubectl.usher(*restore, "--allow-older").outcome == COMPLETE
+    else:
+        with nothing_changes(west):
+            refused = west.kubectl.usher(*restore)
+        assert refused.outcome == (3, "restore-in-progress") and "--gone=etcd-0" in refused.output
+        assert west.kubectl.usher(*restore, "--gone=etcd-0", "--allow-older").outcome == COMPLETE
+        assert_replaced(original, pods[1:], has=["kept"])
+        west.replace_volumes(pods[0])
+        west.wait_ready()
+    assert_replaced(original, pods, has=["kept"], lacks=["later"])
+    assert west.request["id"] != abandoned and is_archived(pods[1], "later")

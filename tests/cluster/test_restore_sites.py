@@ -1,0 +1,89 @@
+"""Restores of a cluster that was migrated, or that spans several sites. Each site has its own StatefulSet and set record."""
+import json
+import re
+
+import pytest
+from bed.bed import unless_refused
+from bed.process import wait_until
+from bed.restore import COMPLETE, Cluster, assert_replaced, deploy_fixture, is_archived, nothing_changes, put, put_on_disk, save_snapshot  # noqa: F401
+
+
+def deploy_two_sites(bed, deploy, west_size, east_size):
+    """West bootstraps the cluster, and east joins it."""
+    west = deploy(bed.set(west_size, "west")).start()
+    return west, deploy(bed.set(east_size, "east", join=west.pods, bootstrap="never")).start()
+
+
+@pytest.mark.slow
+def test_after_a_migration(bed, deploy):
+    """The settings still say that this set joins the source, and never bootstraps."""
+    source, = bed.grow(bed.set(1, "source"))
+    pod, = bed.set(1, join=[source], bootstrap="never")
+    west = deploy([pod]).start()
+    source.stop()
+    wait_until(lambda: unless_refused(lambda: len(bed.members(pod)) == 1), "the source has left")
+    put(pod, "kept")
+    snapshot = save_snapshot(west, "snapshot.db")
+    put(pod, "later")
+    original = Cluster.of(pod)
+    assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == COMPLETE
+    assert_replaced(original, [pod], has=["kept"], lacks=["later"])
+
+
+def test_rollback_of_two_healthy_sites(bed, deploy):
+    """The procedure of docs/across-clusters.md. The site that bootstraps is the one whose settings say bootstrap=never."""
+    west, east = deploy_two_sites(bed, deploy, 1, 1)
+    pods = west.pods + east.pods
+    put_on_disk(pods, "kept")
+    restore = ("restore", "--from", save_snapshot(east, "snapshot.db"))
+    put_on_disk(pods, "later")
+    original = Cluster.of(pods[0])
+    with nothing_changes(west), nothing_changes(east):
+        refused = east.kubectl.usher(*restore, "--yes")
+        assert refused.outcome == (3, "restore-other-site-runs") and refused.answers[-1]["snapshot_ok"]
+
+    paused = west.kubectl.usher("restore", "--join", "--yes")
+    assert paused.outcome == (0, "restore-awaits-site") and "Done." not in paused.output and west.record["cluster-id"] == original.id
+    assert east.kubectl.usher(*restore, "--allow-older", "--yes").outcome == COMPLETE
+    assert west.kubectl.usher("restore", "--wait").outcome == COMPLETE
+    restored = assert_replaced(original, pods, has=["kept"], lacks=["later"])
+    assert west.record["cluster-id"] == east.record["cluster-id"] == restored.id and all(is_archived(pod, "later") for pod in pods)
+
+
+@pytest.mark.slow
+def test_a_site_that_waits_to_join_can_cancel(bed, deploy):
+    west, east = deploy_two_sites(bed, deploy, 1, 1)
+    original = Cluster.of(west.pods[0])
+    assert east.kubectl.usher("restore", "--join", "--yes").outcome == (0, "restore-awaits-site")
+    assert east.kubectl.usher("restore", "--cancel").outcome == (0, "restore-withdrawn")
+    wait_until(lambda: unless_refused(lambda: put(east.pods[0], "served")), "the old cluster serves again")
+    assert Cluster.of(east.pods[0]).id == original.id
+
+
+def reports_split_brain(pod):
+    return json.loads(pod.probe("/status?own")[1] or "{}").get("split_brain")
+
+
+@pytest.mark.slow
+def test_a_site_that_returns_after_a_rescue(bed, deploy):
+    """The larger site comes back with a quorum of the old cluster."""
+    west, east = deploy_two_sites(bed, deploy, 2, 1)
+    pods = west.pods + east.pods
+    put_on_disk(pods, "kept")
+    original = Cluster.of(pods[0])
+    west.lose_nodes(*west.pods)
+    with nothing_changes(east):
+        refused = east.kubectl.usher("rescue", "--yes")
+    assert refused.outcome == (3, "restore-member-unreachable")
+    assert east.kubectl.usher("rescue", re.search(r"--gone=\S+", refused.output)[0], "--yes").outcome == COMPLETE
+    rescued = assert_replaced(original, east.pods, has=["kept"])
+
+    west.return_nodes(*west.pods)
+    west.wait_ready()
+    put_on_disk(west.pods, "split")
+    assert Cluster.of(west.pods[0]).id == original.id
+    wait_until(lambda: all(map(reports_split_brain, pods)), "both sites report the split brain", 150, every=1)
+    assert west.kubectl.usher("restore", "--join", "--yes").outcome == COMPLETE
+    assert assert_replaced(original, pods, has=["kept", "accepted"], lacks=["split"]).id == rescued.id
+    assert all(is_archived(pod, "split") for pod in west.pods)
+    wait_until(lambda: [reports_split_brain(pod) for pod in pods] == [False] * 3, "the report ends", 150, every=1)
