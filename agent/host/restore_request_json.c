@@ -101,6 +101,8 @@ json_t *restore_request_new(const struct restore_request *request)
                   "time", (json_int_t)request->at_s, "slot", request->slot, "replaces", replaces, "location", request->location, "sha256",
                   request->sha256, "revision", (json_int_t)request->revision, "min-revision", (json_int_t)request->min_revision,
                   "accepts-newer-data", (int)request->accepts_newer_data, "why", request->why, "members", "old-endpoints");
+    if (!cluster_id_is_known(request->replaces)) /* only min-revision is recorded, and "0" is not a valid ID */
+        (void)json_object_del(object, "replaces");
     if (object != NULL && put_lists(object, request))
         return object;
     json_decref(object);

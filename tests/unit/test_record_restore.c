@@ -8,6 +8,7 @@
 
 #include "restore_scene.h"
 #include "usher/host/record_json.h"
+#include "usher/host/restore_request_json.h"
 #include "usher/kube/kube_record.h"
 
 static struct bench *bench;
@@ -182,6 +183,18 @@ static void a_request_that_cannot_be_read_is_not_none(void **state)
     assert_true(record_json_read("{\"restore\": \"\"}", 15, record, NULL) && record->restore.state == REQUEST_NONE);
 }
 
+/* As in a cluster that was created from a snapshot, or joined at a high revision. */
+static void a_minimum_revision_alone_can_be_read_again(void **state)
+{
+    static const struct restore_request written = {.min_revision = 1000000002};
+    json_t *object = restore_request_new(&written);
+
+    (void)state;
+    assert_true(restore_request_read(object, &record->restore));
+    assert_true(record->restore.state == REQUEST_NONE && record->restore.min_revision == written.min_revision);
+    json_decref(object);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -194,6 +207,7 @@ int main(void)
         TEST(a_site_joins_the_restored_cluster),
         TEST(it_survives_a_config_map),
         TEST(a_request_that_cannot_be_read_is_not_none),
+        TEST(a_minimum_revision_alone_can_be_read_again),
     };
 
     return cmocka_run_group_tests_name("record_restore", tests, NULL, NULL);
