@@ -69,9 +69,11 @@ static bool mark_gone(struct restore_run *run, const char *word, struct usher_er
     struct rescue_facts *volumes = &run->facts.volumes;
     const struct set_record *record = &run->order->usher.record;
     const struct member *listed;
-    struct member_id id = {0};
+    size_t ours = restore_members_find(members, word);
+    struct member_id id = ours < members->list.count ? members->list.members[ours].id : (struct member_id){0};
 
-    if (order_find_member(&members->list, word, &id) != 1) {
+    /* Our own pod comes first: at another site, its name may be a host name. */
+    if (!member_id_is_known(id) && order_find_member(&members->list, word, &id) != 1) {
         /* After a restore the lost members are in no list, and the same command must still be accepted. */
         if (members->list.count == 0 || set_record_is_restoring(record) ||
             (set_record_restore_phase(record) != RESTORE_PHASE_NONE && run->facts.live_revision > 0))

@@ -29,12 +29,19 @@ static void find_unwanted(struct restore_run *run)
     }
 }
 
+/* The pods of other sites have the same names. A slot without a member in the record is one that has not joined the new cluster yet. */
 static bool agent_answers(struct restore_run *run, const char *slot)
 {
+    const struct set_record *record = &run->order->usher.record;
+    struct member_id id = set_record_slot(record, slot);
+
     observe_volumes(&run->order->usher, &run->asked);
-    for (size_t i = 0; i < run->asked.count; i++)
-        if (run->asked.volumes[i].has_agent && strcmp(run->asked.volumes[i].slot, slot) == 0)
+    for (size_t i = 0; i < run->asked.count; i++) {
+        const struct told_volume *volume = &run->asked.volumes[i];
+        if (volume->has_agent && strcmp(volume->slot, slot) == 0 &&
+            (member_id_is_known(id) ? member_id_equals(volume->member, id) : !cluster_id_equals(volume->cluster, record->cluster)))
             return true;
+    }
     return false;
 }
 
