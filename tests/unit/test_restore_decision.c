@@ -360,13 +360,25 @@ static void success_is_verified(void **state)
     free(bench);
 }
 
+static void a_learner_at_another_site_gets_the_url_of_its_agent(void **state)
+{
+    (void)state;
+    set_scene();
+    tell(EAST, SCENE_REVISION);
+    told[0].data.members[told[0].data.member_count++] = (struct last_member){.id = told[EAST].member, .is_learner = true};
+    assert_int_equal(decide().reason, REASON_RESTORE_SITE_RUNS);
+    assert_string_equal(facts.members.list.members[EAST].client_urls.url[0], urls[EAST]);
+    free(bench);
+}
+
 int main(void)
 {
-    enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 4 };
+    enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 5 };
     struct CMUnitTest tests[OTHERS + ROWS] = {
         cmocka_unit_test(the_request_holds_what_was_decided),
         cmocka_unit_test(a_request_is_followed),
         cmocka_unit_test(success_is_verified),
+        cmocka_unit_test(a_learner_at_another_site_gets_the_url_of_its_agent),
         cmocka_unit_test(a_site_cancels_only_while_no_other_relies_on_it),
     };
 

@@ -44,10 +44,16 @@ static bool speaks_for(const struct told_volume *volume, struct cluster_id clust
     return member_id_equals(volume->member, member->id) && cluster_id_equals(volume->cluster, cluster);
 }
 
+static void set_client_url(struct member *member, const char *url)
+{
+    member->client_urls.count = 1;
+    memcpy(member->client_urls.url[0], url, strnlen(url, URL_BYTES - 1));
+}
+
 static void judge_last(struct restore_members *members, struct cluster_id cluster, const struct cluster_view *view,
                        const struct agent_answers *answers)
 {
-    const struct member *member = &members->list.members[members->list.count - 1];
+    struct member *member = &members->list.members[members->list.count - 1];
     struct member_facts *facts = &members->of[members->list.count - 1];
     bool has_answer_by_id = false;
 
@@ -55,6 +61,8 @@ static void judge_last(struct restore_members *members, struct cluster_id cluste
         if (!has_answer_by_id && speaks_for(&answers->volumes[i], cluster, member, facts->is_ours)) {
             take_answer(&answers->volumes[i], facts);
             has_answer_by_id = member_id_is_known(answers->volumes[i].member);
+            if (!facts->is_ours && member->client_urls.count + member->peer_urls.count == 0) /* its ID would not say at which site it is */
+                set_client_url(member, answers->urls[i]);
         }
     /* Another site may have an empty pod of the same name, so an etcd that answers counts for more. */
     if (!has_answer_by_id && cluster_view_who_answers_as(view, cluster, member->id) != NULL)
@@ -97,8 +105,7 @@ static void add_by_url(const struct set_record *record, const struct cluster_vie
         if (!is_recorded || is_spoken_for(out, record->cluster, volume) || member_list_find(&out->list, id) != NULL ||
             (member = add(out, NULL, id)) == NULL)
             continue;
-        member->client_urls.count = 1;
-        memcpy(member->client_urls.url[0], answers->urls[i], strnlen(answers->urls[i], URL_BYTES - 1));
+        set_client_url(member, answers->urls[i]);
         judge_last(out, record->cluster, view, answers);
     }
 }
