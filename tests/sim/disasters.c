@@ -157,12 +157,21 @@ static void fault_of_pod(int slot)
     }
 }
 
+/* By one pod, and whether or not the cluster can follow. With whenScaled: Delete, the volume goes with the pod. */
+static void scale(struct sim_set *site)
+{
+    int64_t replicas = site->replicas + (chance_percent(50) ? 1 : -1);
+
+    if (replicas >= 1 && replicas <= site->seats)
+        owner_scales(site, 0, replicas);
+}
+
 void disaster_add_fault(void)
 {
     int slot = some_wanted_slot(), other = some_wanted_slot();
     struct sim_set *site = pod_set(slot);
 
-    switch (chance_between(0, 11)) {
+    switch (chance_between(0, 12)) {
     case 0:
     case 1:
         rules_fault("the API has trouble");
@@ -180,6 +189,9 @@ void disaster_add_fault(void)
     case 4:
     case 5:
         disaster_end_faults();
+        break;
+    case 6:
+        scale(site);
         break;
     default:
         fault_of_pod(slot);

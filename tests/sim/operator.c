@@ -46,8 +46,7 @@ static bool is_serving(const struct sim_set *site)
     return false;
 }
 
-/* Another site has replaced the cluster that this one still has. */
-static bool is_outdated(const struct sim_set *site)
+bool site_is_outdated(const struct sim_set *site)
 {
     for (int i = 0; i < SETS; i++)
         if (set_record_replaced(&sim_pods.sets[i].record, site->record.cluster))
@@ -58,7 +57,7 @@ static bool is_outdated(const struct sim_set *site)
 static bool some_site_serves(void)
 {
     for (int i = 0; i < SETS; i++)
-        if (is_serving(&sim_pods.sets[i]) && !is_outdated(&sim_pods.sets[i]))
+        if (is_serving(&sim_pods.sets[i]) && !site_is_outdated(&sim_pods.sets[i]))
             return true;
     return false;
 }
@@ -230,7 +229,7 @@ static void heed_wait(struct plugin_call *call, const struct plugin_answer *answ
     else if (is_reason(answer, REASON_RESTORE_STOPPING) && chance_percent(50))
         run_once(call->site, ACTION_CANCEL);
     if (call->action == ACTION_WAIT && (is_lost || !is_reason(answer, REASON_RESTORE_STOPPING)) && !some_site_serves() &&
-        !is_outdated(call->site))
+        !site_is_outdated(call->site))
         call->action = ACTION_RESCUE;
 }
 
@@ -284,7 +283,7 @@ static bool recover(struct plugin_call *call)
 
     for (unsigned attempt = 0, waits = 0; attempt < ATTEMPTS_MAX && waits < WAITS_MAX && is_visible(call->site); attempt++) {
         if (call->action != ACTION_JOIN && call->action != ACTION_WAIT &&
-            (is_outdated(call->site) || (!wants_rollback && attempt > 0 && some_site_serves() && chance_percent(50))))
+            (site_is_outdated(call->site) || (!wants_rollback && attempt > 0 && some_site_serves() && chance_percent(50))))
             return false;
         call->is_dry_run = attempt == 0 && call->action != ACTION_WAIT && chance_percent(10);
         plugin_run(call, patience_ms(), &answer);
@@ -302,14 +301,16 @@ static bool recover(struct plugin_call *call)
 static void roll_back(void)
 {
     struct plugin_call call = {.site = &sim_pods.sets[chance_between(0, SETS - 1)]};
+    struct cluster_id before;
 
-    for (int i = 0; i < SETS && (!is_visible(call.site) || is_outdated(call.site)); i++)
+    for (int i = 0; i < SETS && (!is_visible(call.site) || site_is_outdated(call.site)); i++)
         call.site = &sim_pods.sets[i];
     if (chance_percent(25))
         choose_flawed_file(&call);
     else
         choose_backup(&call);
-    if (recover(&call) || set_record_restore_phase(&call.site->record) == RESTORE_PHASE_JOINING)
+    before = call.site->record.cluster;
+    if (recover(&call) || cluster_id_differs(before, call.site->record.cluster))
         wants_rollback = false;
 }
 
@@ -334,13 +335,13 @@ static bool choose_call(struct sim_set *site, struct plugin_call *out)
     bool has_advice = advice[at].read_at_ms > 0 && sim_now_ms() - advice[at].read_at_ms < ADVICE_KEPT_MS && !is_serving(site);
 
     *out = (struct plugin_call){.site = site, .action = ACTION_WAIT};
-    if (waits_to_join(site) && !is_outdated(site)) {
+    if (waits_to_join(site) && !site_is_outdated(site)) {
         out->action = ACTION_CANCEL;
         return !some_site_restores();
     }
     if (set_record_is_restoring(&site->record))
         return !waits_to_join(site) || some_site_serves();
-    if (is_outdated(site)) {
+    if (site_is_outdated(site)) {
         out->action = ACTION_JOIN;
         return (has_other_cluster || has_advice) && some_site_serves();
     }

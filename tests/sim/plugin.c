@@ -181,7 +181,7 @@ void plugin_run(const struct plugin_call *call, int64_t patience_ms, struct plug
     if (call->action == ACTION_WAIT) {
         snprintf(out->step, sizeof out->step, "wait");
     } else if (call->action == ACTION_CANCEL || call->is_dry_run) {
-        ask_agent(&run, NULL);
+        ask_agent(&run, call->is_dry_run && chance_percent(50) ? plan : NULL);
         return;
     } else if (chance_percent(50)) { /* --yes */
         ask_agent(&run, plan);

@@ -92,6 +92,7 @@ void operator_run(void *argument); /* a task that never ends */
 void operator_reads(int slot, const char *text);
 void operator_wants_rollback(void);
 bool operator_is_idle(void);
+bool site_is_outdated(const struct sim_set *site); /* another site has replaced the cluster that this one still has */
 
 /* -- disasters.c -- */
 void disaster_strike(bool is_complete); /* `is_complete`: nothing is left to repair from the previous one */

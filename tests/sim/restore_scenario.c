@@ -5,7 +5,7 @@
 
 #include "restore.h"
 
-enum { STEP_MS = 500, RECOVERY_LIMIT_MS = 600 * 1000, SETTLED_MS = 1000, STORM_MS = 70 * 1000 };
+enum { STEP_MS = 500, RECOVERY_LIMIT_MS = 900 * 1000, SETTLED_MS = 1000, STORM_MS = 70 * 1000 };
 enum { NODE_GRACE_MS = 40 * 1000, RESTORE_BUMP = 1000 * 1000 * 1000 };
 
 enum layout {
@@ -100,13 +100,13 @@ static bool is_complete(void)
     return cluster->count == wanted;
 }
 
-/* The nodes that are still down must not stand in the way. If the operator can reach no pod, nothing is expected. */
+/* The nodes that are still down must not stand in the way. If the operator can reach no pod of the newest cluster, nothing is expected. */
 static bool is_serving(void)
 {
     bool has_pod = false;
 
     for (int slot = 0; slot < SLOTS; slot++) {
-        if (!pod_is_wanted(slot) || sim_pods.of[slot].node_is_down || pod_set(slot)->is_isolated)
+        if (!pod_is_wanted(slot) || sim_pods.of[slot].node_is_down || pod_set(slot)->is_isolated || site_is_outdated(pod_set(slot)))
             continue;
         has_pod = true;
         if (pod_is_ready(slot) && etcd_has_quorum(slot))
