@@ -5,6 +5,7 @@
 
 #include "restore_parts.h"
 #include "usher/core/cluster/record_restore.h"
+#include "usher/core/remove/seat.h"
 #include "usher/host/data_health.h"
 #include "usher/host/snapshot_file.h"
 #include "usher/join/observe.h"
@@ -61,6 +62,38 @@ static void ask_about_silent_pods(struct restore_run *run)
         else if (pod.answer == API_FOUND && pod.is_ready)
             members->of[i].presence = PRESENCE_READY;
     }
+}
+
+/* Would the pod `slot` of our StatefulSet have this client URL, and does that pod exist? */
+static bool is_our_pod(const struct restore_run *run, const char *slot, const char *client_url)
+{
+    const struct settings *settings = run->order->settings;
+    const struct world *world = run->order->world;
+    const struct stateful_set_facts set = stateful_set_named(settings->join.slot_name);
+    const struct seat_book book = {.set = &set, .peer_urls = &settings->client_urls};
+    struct member by_url = {.peer_urls.count = 1};
+    struct pod_facts pod;
+
+    snprintf(by_url.peer_urls.url[0], URL_BYTES, "%s", client_url);
+    if (world->read_pod == NULL || !seat_may_be_ours(&book, &by_url))
+        return false;
+    world->read_pod(world->self, slot, deadline_in_ms(API_READ_MS), &pod, NULL);
+    return pod.answer == API_FOUND;
+}
+
+/* A member that joined just before the quorum was lost is not in the record. Taken for another site's, it would block every restore. */
+static void recognize_unrecorded_members(struct restore_run *run)
+{
+    struct restore_members *members = &run->facts.members;
+
+    for (size_t i = 0; i < members->list.count; i++)
+        for (size_t k = 0; k < run->asked.count && !members->of[i].is_ours; k++) {
+            const struct told_volume *volume = &run->asked.volumes[k];
+            if (member_id_equals(volume->member, members->list.members[i].id) && is_our_pod(run, volume->slot, run->asked.urls[k])) {
+                members->of[i].is_ours = true;
+                memcpy(members->list.members[i].name, volume->slot, NAME_BYTES);
+            }
+        }
 }
 
 static bool mark_gone(struct restore_run *run, const char *word, struct usher_error *err)
@@ -125,6 +158,7 @@ bool restore_observe(struct restore_run *run, struct usher_error *err)
     restore_sources_gather(&facts->volumes, &usher->record, &facts->sources);
     for (size_t i = 0; i < run->backup_count; i++)
         restore_sources_add(&facts->sources, &run->backups[i]);
+    recognize_unrecorded_members(run);
     ask_about_silent_pods(run);
     for (size_t i = 0; i < usher->settings->gone_count; i++)
         if (!mark_gone(run, usher->settings->gone[i], err))

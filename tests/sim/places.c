@@ -13,7 +13,7 @@ void sim_pod_name(int slot, char out[NAME_BYTES]) { snprintf(out, NAME_BYTES, "%
 
 static void write_url(int slot, bool is_peer, bool is_outer, char out[URL_BYTES])
 {
-    snprintf(out, URL_BYTES, "http://etcd-%d%s%s%s:%d", pod_ordinal(slot), is_peer && !sim_has_restores ? ".peers" : "",
+    snprintf(out, URL_BYTES, "http://etcd-%d%s%s%s:%d", pod_ordinal(slot), is_peer || sim_has_restores ? ".peers" : "",
              is_outer ? ".out" : "", domains[pod_set(slot) - sim_pods.sets], is_peer ? 2380 : 2379);
 }
 
