@@ -151,6 +151,8 @@ static void take_reply(void *self, struct http_batch *batch, void *tag, const st
         take_roles(login, reply);
         return;
     }
+    if (reply->outcome != HTTP_NOT_SENT) /* a dead machine takes long, and does no work */
+        login->work_ms += reply->took_ms;
     if (login->has_new_token)
         return;
     if (reply->outcome == HTTP_ANSWERED && reply->status == 200 && take_token(client, tag, reply, &err)) {
@@ -170,7 +172,7 @@ static void take_reply(void *self, struct http_batch *batch, void *tag, const st
             break;
         case REFUSAL_TIMED_OUT:
         case REFUSAL_NO_LEADER:
-            login->began_ms += monotonic_ms() - login->asked_at_ms; /* etcd waited for a quorum, which is no work to pause for */
+            login->work_ms -= reply->took_ms; /* etcd waited for a quorum, which is no work to pause for */
             break;
         default:
             break;
@@ -196,6 +198,7 @@ static bool begin(struct etcd_client *client, const char *const *addresses, size
 
     login->address_count = login->next = 0;
     login->has_new_token = false;
+    login->work_ms = 0;
     if (login->refuser[0] != '\0')
         note_address(login, login->refuser);
     login->refuser[0] = '\0';
@@ -205,14 +208,13 @@ static bool begin(struct etcd_client *client, const char *const *addresses, size
         note_address(login, addresses[i]);
     if (!http_batch_begin(client->http, deadline_in_ms(LOGIN_MS), take_reply, client, &login->batch, NULL))
         return false;
-    login->began_ms = monotonic_ms();
     return ask_next(client);
 }
 
 /* etcd's time is spared: a login may cost it a tenth of ours at the most. True: there is a new token. */
 static bool end(struct etcd_login *login)
 {
-    int64_t now_ms = monotonic_ms(), pause_ms = (now_ms - login->began_ms) * LOGIN_SHARE;
+    int64_t now_ms = monotonic_ms(), pause_ms = login->work_ms * LOGIN_SHARE;
     int64_t least_ms = login->access == REASON_ACCESS_NOT_ROOT ? ROLES_EVERY_MS : LOGIN_EVERY_MS;
 
     login->batch = NULL;

@@ -334,6 +334,21 @@ static void waiting_for_a_quorum_does_not_lengthen_the_pause(void **state)
     assert_in_range(bench->client.login.again_at_ms, 1, monotonic_ms() + 5000);
 }
 
+static void a_dead_machine_does_not_lengthen_the_pause(void **state)
+{
+    struct bench *bench = *state;
+    char hole_url[64];
+    int fillers[BLACK_HOLE_FILLERS], hole = fake_black_hole(hole_url, fillers);
+    const char *addresses[] = {hole_url, bench->etcd.server.url};
+
+    bench->client.login.is_wanted = true;
+    assert_true(etcd_client_authenticate(&bench->client, addresses, 2, LONG_MS));
+    assert_in_range(bench->client.login.again_at_ms, 1, monotonic_ms() + 9000); /* the first address alone took a second */
+    close(hole);
+    for (int i = 0; i < BLACK_HOLE_FILLERS; i++)
+        close(fillers[i]);
+}
+
 /* etcd's time is spared: who was refused does not ask again at once, and without authentication nobody asks twice. */
 static void logins_are_rare(void **state)
 {
@@ -430,6 +445,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_slow_login_succeeds_and_delays_nobody, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_keeps_us_out, set_up, tear_down),
         cmocka_unit_test_setup_teardown(waiting_for_a_quorum_does_not_lengthen_the_pause, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_dead_machine_does_not_lengthen_the_pause, set_up, tear_down),
         cmocka_unit_test_setup_teardown(logins_are_rare, set_up, tear_down),
         cmocka_unit_test_setup_teardown(ports_that_speak_something_else, set_up, tear_down),
         cmocka_unit_test_setup_teardown(who_was_silent_is_not_waited_for_again, set_up, tear_down),

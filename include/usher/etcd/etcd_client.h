@@ -28,7 +28,8 @@ struct etcd_login {
     char refuser[URL_BYTES];     /* who refused a token last is asked for one first */
     enum reason access;          /* what keeps us out, or from acting; UNKNOWN = nothing */
     char problem[PROBLEM_BYTES]; /* in etcd's words */
-    int64_t began_ms, asked_at_ms, again_at_ms;
+    int64_t work_ms;             /* how long etcd may have worked on the login that runs, or ran last */
+    int64_t asked_at_ms, again_at_ms;
     size_t address_count, next;
     char addresses[LOGIN_ADDRESSES_MAX][URL_BYTES];
 };
