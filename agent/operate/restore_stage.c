@@ -124,22 +124,6 @@ static void list_location(struct restore_run *run, struct store *store, const ch
     free(entries);
 }
 
-/* Credentials on standard input were for the source, and have been read: this location takes the agent's own. */
-static bool open_scheduled(const struct settings *settings, struct store **out, struct usher_error *err)
-{
-    struct settings *own = calloc(1, sizeof *own);
-    bool is_open;
-
-    if (own == NULL)
-        return usher_error_set(err, "out of memory");
-    own->s3 = settings->s3;
-    if (strcmp(own->s3.credentials_file, "-") == 0)
-        own->s3.credentials_file[0] = '\0';
-    is_open = store_open(settings->snapshot_to, own, environ, out, err);
-    free(own);
-    return is_open;
-}
-
 void restore_list_backups(struct restore_run *run)
 {
     const struct settings *settings = run->order->settings;
@@ -152,7 +136,7 @@ void restore_list_backups(struct restore_run *run)
         list_location(run, run->store, run->folder);
     if (settings->snapshot_to[0] == '\0')
         return;
-    if (!open_scheduled(settings, &scheduled, &err)) {
+    if (!store_open(settings->snapshot_to, settings, environ, &scheduled, &err)) {
         if (strcmp(settings->snapshot_to, run->folder) != 0)
             order_say(run->order, "warning: not checked whether %s holds a newer snapshot: %.1500s", settings->snapshot_to, err.text);
         return;

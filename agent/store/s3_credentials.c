@@ -1,4 +1,4 @@
-/* Finds the credentials for S3. Nothing is cached, so a changed file takes effect with the next snapshot or restore. */
+/* Finds the credentials for S3. No file is cached, so a changed file takes effect with the next snapshot or restore. */
 #include <openssl/crypto.h>
 #include <stdio.h>
 #include <string.h>
@@ -126,17 +126,15 @@ static bool take_file(const char *path, const char *profile, struct s3_access *o
     return is_taken;
 }
 
-/* Whoever sends keys means these, whatever this process was started with. */
+/* Credentials on standard input override those that this process was started with. They are kept until the command exits, because the
+ * input can be read only once, and a restore opens two locations: its source, and the one that it compares the source with. */
 static bool take_sent(struct s3_access *out, struct usher_error *err)
 {
-    char text[CREDENTIALS_BYTES];
-    size_t length = fread(text, 1, sizeof text - 1, stdin);
-    bool is_taken;
+    static char text[CREDENTIALS_BYTES];
 
-    text[length] = '\0';
-    is_taken = take_profile(text, NULL, out, err);
-    OPENSSL_cleanse(text, sizeof text);
-    return is_taken;
+    if (text[0] == '\0')
+        text[fread(text, 1, sizeof text - 1, stdin)] = '\0';
+    return take_profile(text, NULL, out, err);
 }
 
 static bool take_mounted_file(const char *directory, const char *name, char *out, size_t out_bytes, struct usher_error *err)

@@ -117,8 +117,9 @@ class Scenario:
         release, old, compactions = self.release, cluster_id(self.release), self.watcher.compactions
         before, archives = workload(release), {pod: replaced_archives(release, pod) for pod in self.pods}
         typed_at = time.monotonic()
-        assert "Done." in self.shell.run(f"{command} --yes")
+        output = self.shell.run(f"{command} --yes")
         done_at = time.monotonic()
+        assert "Done." in output and "not checked" not in output
         log_in(release)
         release.check(3)
         assert cluster_id(release) != old and workload(release) == before
