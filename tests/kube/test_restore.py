@@ -1,5 +1,6 @@
 """Restores where Kubernetes makes a difference: other shapes of pods, no pods at all, and dead nodes. test_disaster.py has the long scenario."""
 import re
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from lab import Lab
@@ -47,6 +48,25 @@ def test_a_running_cluster_is_restored_in_its_pods(lab, namespace, tmp_path, val
     check_restored(release, old)
     assert workload(release) == before
     assert not [pod for pod in release.pods() if '"refuse: ' in release.log(pod)]
+
+
+@pytest.mark.slow
+def test_deleting_the_pod_ends_the_restart_back_off(lab, namespace, tmp_path):
+    """The kubelet delays the second restart of a container. The deleted pod is the one that bootstraps, and runs the command."""
+    def is_backing_off():
+        return "cluster-id" not in release.record()["data"] and "running" not in release.container("etcd-0", "etcd")["state"]
+    release = Release(lab, namespace)
+    shell = install_and_save(release, tmp_path)
+    shell.run(RESTORE)
+    old, uid = cluster_id(release), release.uid("etcd-0")
+    put(release, "later")
+    with ThreadPoolExecutor() as pool:
+        restore = pool.submit(shell.run, f"{RESTORE} --again")
+        lab.wait(is_backing_off, "the restore waits for etcd's container", 120)
+        release.end_pods("etcd-0")
+        assert "Done." in restore.result()
+    check_restored(release, old)
+    assert release.uid("etcd-0") != uid
 
 
 @pytest.mark.slow
