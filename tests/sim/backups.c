@@ -40,11 +40,6 @@ static void add(const char *location, const char *file_name, const struct snapsh
     sim_counts.snapshots++;
 }
 
-static bool supersedes(struct sim_data newer, struct sim_data older)
-{
-    return newer.cluster > older.cluster || (newer.cluster == older.cluster && newer.index >= older.index);
-}
-
 /* Directly, or through the restores that led to `data`. */
 static bool contains(struct sim_data data, const struct sim_cluster *cluster, uint64_t revision)
 {
@@ -62,7 +57,7 @@ static void check_deletion(const struct backup *deleted, const bool is_present[B
 
     for (size_t i = 0; i < backup_count; i++) {
         left += is_present[i] ? 1 : 0;
-        newer += is_present[i] && supersedes(backups[i].data, deleted->data) ? 1 : 0;
+        newer += is_present[i] && !data_is_newer(deleted->data, backups[i].data) ? 1 : 0;
         is_contained |= is_present[i] && contains(backups[i].data, cluster, deleted->named_revision);
     }
     if (keep == 0 || left < keep || newer == 0)

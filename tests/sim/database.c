@@ -128,6 +128,11 @@ static void build(struct sim_data data, enum snapshot_flaw flaw, uint8_t out[DAT
     put_leaf(root, buckets, sizeof buckets / sizeof buckets[0], true);
 }
 
+bool data_is_newer(struct sim_data data, struct sim_data than)
+{
+    return data.cluster > than.cluster || (data.cluster == than.cluster && data.index > than.index);
+}
+
 void database_build(struct sim_data data, uint8_t out[DATABASE_BYTES]) { build(data, FLAW_NONE, out); }
 
 void database_build_snapshot(struct sim_data data, enum snapshot_flaw flaw, uint8_t out[SNAPSHOT_BYTES])

@@ -33,15 +33,16 @@ static void pause_ms(int64_t low_ms, int64_t high_ms) { task_sleep_until(sim_now
 static bool is_visible(const struct sim_set *site)
 {
     for (int slot = site->first_slot; slot < site->first_slot + site->seats; slot++)
-        if (pod_is_wanted(slot) && !sim_pods.of[slot].node_is_down)
+        if (pod_is_wanted(slot) && sim_pods.of[slot].exists && !sim_pods.of[slot].node_is_down)
             return !site->is_isolated;
     return false;
 }
 
+/* Under OrderedReady, a pod without a quorum can be ready so that the next ones are created. */
 static bool is_serving(const struct sim_set *site)
 {
     for (int slot = site->first_slot; slot < site->first_slot + site->seats; slot++)
-        if (pod_is_ready(slot))
+        if (pod_is_ready(slot) && sim_now_ms() - sim_pods.of[slot].published->health.quorum_read_at_ms < LAST_DATA_AFTER_MS)
             return is_visible(site);
     return false;
 }

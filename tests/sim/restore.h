@@ -15,6 +15,8 @@ enum { DATABASE_PAGE_BYTES = 2048, DATABASE_BYTES = 3 * DATABASE_PAGE_BYTES, SNA
 
 enum snapshot_flaw { FLAW_NONE = 0, FLAW_CHECKSUM, FLAW_PAGE, FLAW_TOO_NEW, FLAWS };
 
+/* By the order in which the clusters were created, then by index. */
+bool data_is_newer(struct sim_data data, struct sim_data than);
 void database_build(struct sim_data data, uint8_t out[DATABASE_BYTES]);
 void database_build_snapshot(struct sim_data data, enum snapshot_flaw flaw, uint8_t out[SNAPSHOT_BYTES]);
 /* What the database or snapshot at `path` holds. Zeroed if it cannot be read, or has a flaw. */

@@ -105,10 +105,8 @@ void restore_rules_volume_lost(int slot)
 /* Data of an earlier cluster was given up by an earlier restore. */
 static bool is_passed_over(const struct request *request, struct sim_data data)
 {
-    const struct sim_data source = request->source;
-
     return data.cluster == request->replaces && history_of(data.cluster)->has_served && !request->gives_up_newer_data &&
-           (source.cluster < data.cluster || (source.cluster == data.cluster && source.index < data.index));
+           data_is_newer(data, request->source);
 }
 
 /* A snapshot that arrives while the command runs holds data that is on a volume, too. */
@@ -134,7 +132,16 @@ static void check_volumes(const struct request *request)
     }
 }
 
-static void note_request(const struct pod_command *command, const struct restore_request *written)
+/* A request that supersedes an unfinished restore gives up no more than that one, unless its source is older. */
+static bool inherits_consent(const struct request *request, const struct set_record *before)
+{
+    const struct request *earlier =
+        set_record_restore_phase(before) == RESTORE_PHASE_BOOTSTRAPPING ? find_request(before->restore.id) : NULL;
+
+    return earlier != NULL && earlier->gives_up_newer_data && !data_is_newer(earlier->source, request->source);
+}
+
+static void note_request(const struct pod_command *command, const struct set_record *before, const struct restore_request *written)
 {
     struct request *request = &requests[request_count];
     char path[STAGED_PATH_BYTES];
@@ -153,6 +160,7 @@ static void note_request(const struct pod_command *command, const struct restore
     request->source = database_read(path);
     if (request->source.cluster == NULL)
         rules_broken("R4: a restore was requested from a snapshot that cannot be restored");
+    request->gives_up_newer_data |= inherits_consent(request, before);
     check_backups(request, command);
 }
 
@@ -164,7 +172,7 @@ void restore_rules_record_written(const struct side *side, const struct set_reco
     if (side->command != NULL)
         side->command->record_writes++;
     if (is_new)
-        note_request(side->command, written);
+        note_request(side->command, before, written);
     if (!is_new && before->restore.state == written->state)
         return;
     sim_say("record of slot %d: the restore is %s", side->slot, restore_phase_name(set_record_restore_phase(after)));

@@ -22,6 +22,7 @@ static void lay_out_site(enum set_name name, int first_slot, int seats, int64_t 
         .first_slot = first_slot, .seats = seats, .exists = replicas > 0, .life = 1, .replicas = replicas, .revision = 1, .minor = minor};
     site->deletes_scaled_volumes = chance_percent(50);
     site->updates_on_delete = chance_percent(25);
+    site->is_ordered = chance_percent(15);
     site->partition = chance_percent(25) ? chance_between(1, 2) : 0;
 }
 
@@ -106,7 +107,8 @@ static bool is_serving(void)
     bool has_pod = false;
 
     for (int slot = 0; slot < SLOTS; slot++) {
-        if (!pod_is_wanted(slot) || sim_pods.of[slot].node_is_down || pod_set(slot)->is_isolated || site_is_outdated(pod_set(slot)))
+        if (!pod_is_wanted(slot) || !sim_pods.of[slot].exists || sim_pods.of[slot].node_is_down || pod_set(slot)->is_isolated ||
+            site_is_outdated(pod_set(slot)))
             continue;
         has_pod = true;
         if (pod_is_ready(slot) && etcd_has_quorum(slot))
