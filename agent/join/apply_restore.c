@@ -8,6 +8,8 @@
 #include "usher/join/etcd_stop.h"
 #include "usher/join/restore.h"
 
+enum { ASK_MS = 2000 };
+
 /* The order makes the confirmation true, and keeps it true. The launcher opens its stop socket and then reads the plan once more, so after
  * the hold is written, a closed socket means that no etcd starts. The note keeps the data down if the pod restarts without the record. */
 static bool confirm_stop(struct usher *usher, const struct join_decision *decision, struct usher_error *err)
@@ -42,13 +44,25 @@ static bool withdraw(struct usher *usher, const struct join_decision *decision, 
     return true;
 }
 
+/* This site may have missed a restore. A member that could not read the record may have joined that cluster, and would be refused as foreign. */
+static bool join_restored(struct usher *usher, struct set_record *record)
+{
+    const struct world *world = usher->world;
+    const char *address = usher->facts.restored.address;
+    struct told_volume successor = {0};
+
+    if (world->told_volumes != NULL)
+        world->told_volumes(world->self, &address, 1, deadline_in_ms(ASK_MS), &successor);
+    for (size_t i = 0; i < successor.replaced_count && cluster_id_equals(successor.cluster, usher->facts.restored.cluster); i++)
+        (void)set_record_note_replaced(record, successor.replaced[i]);
+    return set_record_join_restored(record, usher->facts.restored.cluster, address);
+}
+
 static bool begin(struct usher *usher, struct usher_error *err)
 {
-    const struct join_facts *facts = &usher->facts;
     struct set_record *record = apply_record_edit(usher);
-    bool is_edited = restore_request_joins(&record->restore)
-                         ? set_record_join_restored(record, facts->restored.cluster, facts->restored.address)
-                         : set_record_begin_restore(record, usher->settings->restore_bump);
+    bool is_edited = restore_request_joins(&record->restore) ? join_restored(usher, record)
+                                                             : set_record_begin_restore(record, usher->settings->restore_bump);
 
     if (!is_edited)
         return usher_error_set(err, "the restore request is no longer pending");

@@ -125,13 +125,16 @@ static void an_unfinished_restore_is_superseded(void **state)
 
 static void a_site_joins_the_restored_cluster(void **state)
 {
-    const struct cluster_id old = {BENCH_CLUSTER}, restored = {BENCH_OTHER_CLUSTER}, unrelated = {0xc9};
+    const struct cluster_id old = {BENCH_CLUSTER}, restored = {BENCH_OTHER_CLUSTER}, unrelated = {0xc9}, missed = {0xca};
 
     (void)state;
     scene_request(bench, "");
     assert_false(set_record_begin_restore(record, SCENE_BUMP) || set_record_join_restored(record, old, "http://east:2379"));
     assert_int_equal(set_record_successor(record, old).value, old.value);
+    assert_true(!set_record_note_replaced(record, old) && set_record_note_replaced(record, missed) &&
+                !set_record_note_replaced(record, missed));
     assert_true(set_record_join_restored(record, restored, "http://east:2379"));
+    assert_true(set_record_replaced(record, missed));
     assert_true(set_record_restore_phase(record) == RESTORE_PHASE_JOINING && record->has_others && record->endpoint_count == 1);
     assert_string_equal(record->endpoints[0], "http://east:2379");
     assert_int_equal(set_record_successor(record, old).value, restored.value);

@@ -191,6 +191,16 @@ bool set_record_begin_restore(struct set_record *record, uint64_t bump)
     return true;
 }
 
+bool set_record_note_replaced(struct set_record *record, struct cluster_id cluster)
+{
+    if (!cluster_id_differs(cluster, record->cluster) || set_record_forgot(record, cluster) ||
+        record->forgotten_count + 1 >= FORGOTTEN_MAX || record->replaced_count + 1 >= FORGOTTEN_MAX)
+        return false;
+    record->forgotten[record->forgotten_count++] = cluster;
+    record->replaced[record->replaced_count++] = cluster;
+    return true;
+}
+
 bool set_record_join_restored(struct set_record *record, struct cluster_id restored, const char *address)
 {
     if (set_record_restore_phase(record) != RESTORE_PHASE_STOPPING || !restore_request_joins(&record->restore) ||

@@ -42,6 +42,9 @@ bool set_record_withdraw_restore(struct set_record *record, const char *why);
 /* STOPPING: gives up the cluster and claims the bootstrap for the request's pod, in one write, so that no other pod can bootstrap in
  * between. Raises min_revision to `bump` above every stopped member. */
 bool set_record_begin_restore(struct set_record *record, uint64_t bump);
+/* Before set_record_join_restored(): another site has replaced `cluster`, so data of it is archived here too. Nothing is dropped for it from
+ * a list that is nearly full. */
+bool set_record_note_replaced(struct set_record *record, struct cluster_id cluster);
 /* STOPPING, for a request that joins: gives up the cluster and records `restored`, which answers at the client URL `address`. */
 bool set_record_join_restored(struct set_record *record, struct cluster_id restored, const char *address);
 /* For the permit restore=: as set_record_replace(), and raises min_revision to `bump` above `highest_revision` and all that is recorded. */
