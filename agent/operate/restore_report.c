@@ -292,8 +292,11 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
             &text, TEXT_NEXT
             "`etcd-usher status` there says what is wrong with it. To give up whatever it holds, run the same command with --allow-older");
     else if (reason == REASON_RESTORE_AWAITED && !is_ordinary_wait(run, decision))
-        bounded_text_printf(&text, TEXT_NEXT "read the log of %s. If its node is lost, run the same restore command with --gone=%s",
-                            decision->slot, decision->slot);
+        bounded_text_printf(
+            &text,
+            TEXT_NEXT
+            "read the log of %s. If its node is lost, run the same restore command with --gone=%s. To start over, run it with --again",
+            decision->slot, decision->slot);
     else if (reason == REASON_CLUSTERS_DISAGREE)
         bounded_text_add_c(&text, TEXT_NEXT "remove that address from --endpoints (chart: join.endpoints) on all members first");
     else if (reason != REASON_RESTORE_UNREACHABLE && !is_ordinary_wait(run, decision) &&

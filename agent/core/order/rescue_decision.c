@@ -91,9 +91,17 @@ static void judge_member(const struct told_volume *volumes, size_t count, struct
         out->fates[index] = VOLUME_LOST;
 }
 
+/* The cluster of a restore that did not finish was never recorded, and so never ready: its volumes are no source. */
+static struct cluster_id wanted_cluster(const struct set_record *record)
+{
+    if (record->state == RECORD_CLUSTER)
+        return record->cluster;
+    return set_record_awaits_restore(record) && record->restore.id[0] != '\0' ? record->restore.replaces : (struct cluster_id){0};
+}
+
 void rescue_gather(const struct told_volume *volumes, size_t count, const struct set_record *record, struct rescue_facts *out)
 {
-    struct cluster_id wanted = record->state == RECORD_CLUSTER ? record->cluster : (struct cluster_id){0};
+    struct cluster_id wanted = wanted_cluster(record);
     const struct told_volume *newest = find_newest(volumes, count, wanted);
 
     *out = (struct rescue_facts){.live = out->live, .awaits_restore = set_record_awaits_restore(record)};

@@ -72,7 +72,7 @@ static struct restore_decision with_claim(const struct restore_facts *facts)
         return refuse(REASON_RESTORE_IN_PROGRESS);
     if (record->state == RECORD_CLAIMED && !is_us(facts, record->claim.slot) && !is_gone(facts, record->claim.slot))
         return step(STEP_ELSEWHERE, REASON_RESTORE_IN_PROGRESS, record->claim.slot);
-    if (set_record_restore_phase(record) != RESTORE_PHASE_BOOTSTRAPPING || !facts->has_request_file || is_same == TRI_NO)
+    if (set_record_restore_phase(record) != RESTORE_PHASE_BOOTSTRAPPING || !facts->has_request_file || is_same == TRI_NO || facts->is_again)
         return step(STEP_UNKNOWN, REASON_UNKNOWN, NULL);
     return step(is_same == TRI_YES ? STEP_FOLLOW : STEP_STAGE, REASON_RESTORE_IN_PROGRESS, NULL);
 }
