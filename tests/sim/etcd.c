@@ -298,7 +298,8 @@ static void apply_add(struct sim_cluster *cluster, int peer_slot, struct etcd_an
     struct sim_member *member = &cluster->members[cluster->count++];
     int64_t *head = etcd_logged(sim_etcd.processes[cluster->leader].id);
 
-    *member = (struct sim_member){.id = {chance_next() | 1}, .slot = peer_slot, .is_learner = true, .added_at_index = ++*head};
+    *member = (struct sim_member){
+        .id = {chance_next() | 1}, .slot = peer_slot, .is_learner = true, .added_at_index = ++*head, .added_at_ms = sim_now_ms()};
     answer->added = member->id;
     sim_counts.adds++;
     sim_say("etcd: slot %d was added as %llx", peer_slot, (unsigned long long)member->id.value);

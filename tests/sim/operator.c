@@ -7,6 +7,7 @@
 #include "usher/host/text_file.h"
 
 #define RESCUE_COMMAND "`kubectl usher rescue"
+#define REPLACE_PERMIT "{permit: replace="
 #define JOIN_COMMAND "`kubectl usher restore --join -n "
 #define RESTORE_COMMAND "`kubectl usher restore --from "
 
@@ -23,6 +24,7 @@ static struct {
     int64_t read_at_ms; /* 0 = none */
     struct plugin_call call;
     int64_t unadvised_since_ms;
+    char permit[64]; /* that a pod whose volume is lost asks for; "" = none */
 } advice[SETS];
 static bool wants_rollback, is_busy;
 
@@ -90,8 +92,12 @@ static bool read_command(const char *text, struct plugin_call *call)
 void operator_reads(int slot, const char *text)
 {
     const struct side *side = sim_running_side();
+    const char *permit = strstr(text, REPLACE_PERMIT);
     struct plugin_call call = {0};
 
+    if (slot >= 0 && permit != NULL)
+        snprintf(advice[pod_set(slot) - sim_pods.sets].permit, sizeof advice[0].permit, "replace=%.*s",
+                 (int)strcspn(permit + strlen(REPLACE_PERMIT), "}"), permit + strlen(REPLACE_PERMIT));
     if (slot < 0 || (side != NULL && side->command != NULL) || strstr(text, "`kubectl usher res") == NULL)
         return;
     call.site = pod_set(slot);
@@ -129,6 +135,35 @@ static void consult_manual(struct sim_set *site)
         return;
     advice[at].call = (struct plugin_call){.site = site, .action = ACTION_RESCUE};
     advice[at].read_at_ms = advice[at].unadvised_since_ms = sim_now_ms();
+}
+
+static void give_permit(struct sim_set *site)
+{
+    char *permit = advice[site - sim_pods.sets].permit;
+
+    if (permit[0] == '\0' || !is_visible(site) || sim_now_ms() < site->api_until_ms)
+        return;
+    sim_say("the operator permits %s", permit);
+    site->record.permits = (struct permit_list){0};
+    permit_list_parse(&site->record.permits, permit, PERMIT_FROM_RECORD);
+    site->record_writes++;
+    permit[0] = '\0';
+}
+
+/* docs/kubernetes.md, OrderedReady: a pod that waits for a member can keep that member's pod from being created. */
+static void unblock_pods(struct sim_set *site)
+{
+    static int64_t all_existed_at_ms[SETS];
+    bool all_exist = true;
+
+    for (int slot = site->first_slot; slot < site->first_slot + site->seats; slot++)
+        all_exist &= !pod_is_wanted(slot) || sim_pods.of[slot].exists;
+    if (all_exist || all_existed_at_ms[site - sim_pods.sets] == 0)
+        all_existed_at_ms[site - sim_pods.sets] = sim_now_ms();
+    if (site->is_ordered && sim_now_ms() - all_existed_at_ms[site - sim_pods.sets] >= 2 * MANUAL_AFTER_MS) {
+        sim_say("the operator recreates StatefulSet %d with podManagementPolicy Parallel", (int)(site - sim_pods.sets));
+        site->is_ordered = false;
+    }
 }
 
 static void add_gone(struct plugin_call *call, const char *word, size_t length)
@@ -224,7 +259,7 @@ static void heed_wait(struct plugin_call *call, const struct plugin_answer *answ
 {
     bool is_lost = node_is_lost(call->site, answer->pod);
 
-    call->is_again = false;
+    call->is_again = !is_lost && is_reason(answer, REASON_RESTORE_AWAITED) && strstr(answer->message, "--again") != NULL;
     if (is_lost)
         add_gone(call, answer->pod, strlen(answer->pod));
     else if (is_reason(answer, REASON_RESTORE_STOPPING) && chance_percent(50))
@@ -369,8 +404,11 @@ void operator_run(void *argument)
         is_busy = true;
         if (wants_rollback)
             roll_back();
-        for (int i = 0; i < SETS; i++)
+        for (int i = 0; i < SETS; i++) {
             consult_manual(&sim_pods.sets[i]);
+            unblock_pods(&sim_pods.sets[i]);
+            give_permit(&sim_pods.sets[i]);
+        }
         for (int64_t i = 0, first = chance_between(0, SETS - 1); i < SETS; i++)
             if (is_visible(&sim_pods.sets[(first + i) % SETS]) && choose_call(&sim_pods.sets[(first + i) % SETS], &call))
                 (void)recover(&call);

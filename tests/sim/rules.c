@@ -8,6 +8,7 @@
 
 /* A decision rests on a look: what happened since could not be known. */
 enum { FRESH_MS = 6000, LATE_MS = 20000, START_MS = 3500 };
+enum { BLOCKER_MS = 5 * 60 * 1000 };
 
 struct sim_counts sim_counts;
 static int64_t last_fault_ms;
@@ -96,6 +97,10 @@ void rules_removed(const struct sim_member *removed, int asked_by)
     int data = slot_with_data_of(removed->id);
 
     if (is_given_up(removed->slot) || asked_by == A_PERSON)
+        return;
+    /* I2 allows it for a learner of our set that does not start. */
+    if (removed->is_learner && !removed->is_started && data < 0 && asked_by != removed->slot &&
+        pod_set(asked_by) == pod_set(removed->slot) && sim_now_ms() - removed->added_at_ms >= BLOCKER_MS)
         return;
     if (asked_by != removed->slot)
         rules_broken("I2: slot %d, whose seat was not given up, was removed by slot %d", removed->slot, asked_by);
