@@ -150,10 +150,14 @@ static bool request(struct restore_run *run, struct usher_error *err)
 {
     const struct set_record *record = &run->order->usher.record;
     struct restore_decision decision;
+    struct usher_error write_problem = {0};
     bool was_confirmed = false, had_quorum = false;
 
     for (unsigned tries = 0; tries < WRITE_TRIES; tries++) {
-        if (!settle(run, &decision, err)) {
+        bool is_settled = settle(run, &decision, err);
+        if (tries > 0 && (!is_settled || record->state == RECORD_UNREADABLE))
+            break;
+        if (!is_settled) {
             (void)end_with_error(run, REASON_NO_SNAPSHOT, err);
             return false;
         }
@@ -178,10 +182,14 @@ static bool request(struct restore_run *run, struct usher_error *err)
             (void)end_unconfirmed(run, &decision, err);
             return false;
         }
-        if (write_request(run, err))
+        if (write_request(run, &write_problem))
             return true;
     }
-    usher_error_wrap(err, "the restore could not be requested");
+    /* A write that failed may have been applied, so this must not end as a refusal, which promises that nothing has changed. */
+    usher_error_set(err,
+                    "the request for the restore was not confirmed, and may have been written all the same" TEXT_SEEN "%.1000s" TEXT_NEXT
+                    "`etcd-usher restore` without arguments shows whether it is in progress",
+                    write_problem.text);
     (void)restore_finish(run, &(struct restore_decision){STEP_FAIL, REASON_RECORD_NOT_READABLE, NULL}, err->text, USHER_EXIT_FAILED, err);
     return false;
 }
