@@ -54,6 +54,24 @@ def test_restore_and_rescue_with_a_record_file(bed):
     assert_replaced(restored, [first], has=["kept", "on-the-volume"])
 
 
+@pytest.mark.slow
+def test_a_cluster_that_was_created_from_a_snapshot(bed):
+    """Its revisions were raised without a request. The record must remember that, even if all data is lost."""
+    etcd_binary(bed.version, "etcdutl")
+    source, = bed.grow(bed.set(1, "source"))
+    put(source, "kept")
+    snapshot = bed.folder / "snapshot.db"
+    assert usher(source, "snapshot", snapshot)[0] == 0
+    source.kill()
+    machine, = bed.grow(bed.set(1, restore_from=f"file:{snapshot}"))
+    wait_until(lambda: "restore" in bed.record() or bed.version == "3.4", bed.record)
+    created = Cluster.of(machine)
+    machine.kill()
+    machine.lose_volume()
+    bed.record_path("west").write_text(json.dumps({**bed.record(), "permit": f"restore={created.id}"}))
+    assert_replaced(created, [machine.start_and_wait()], has=["kept"])
+
+
 def test_the_permit_twice_never_lowers_the_revision(bed):
     """Both times from the same snapshot, so the same bump alone would lead to the same revision."""
     etcd_binary(bed.version, "etcdutl")
