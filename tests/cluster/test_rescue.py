@@ -1,4 +1,5 @@
 """A quorum that is lost for good: `etcd-usher rescue` finds the newest volume that is left, and a cluster is made of it."""
+import json
 import os
 import subprocess
 
@@ -29,11 +30,11 @@ def test_one_volume_of_three_is_left(bed):
     put(pods[0], "kept")
     assert "kept" in read_keys(pods[2].client), "it has applied it"
     before = identity_of(pods[0])
-    served = order(pods[1], "rescue")
-    assert served.returncode == 3 and "no quorum is lost" in served.stderr
+    served = order(pods[1], "rescue", "--output=json")
+    assert served.returncode == 3 and json.loads(served.stdout)["reason"] == "rescue-not-needed"
     wrong = {"USHER_SET_RECORD": "", "USHER_ENDPOINTS": ",".join(f"https://{pod.client}" for pod in pods)}
-    blind = order(pods[1], "rescue", "--timeout=1s", f"--gone={pods[0].name},{pods[2].name}", **wrong)
-    assert blind.returncode == 3 and "no quorum is lost" in blind.stderr, "whom we cannot ask is not gone"
+    blind = order(pods[1], "rescue", "--output=json", "--timeout=1s", f"--gone={pods[0].name},{pods[2].name}", **wrong)
+    assert blind.returncode == 3 and json.loads(blind.stdout)["reason"] == "rescue-not-needed", "whom we cannot ask is not gone"
     for pod in pods:
         pod.kill()
     pods[0].lose_volume()
