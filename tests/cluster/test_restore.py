@@ -169,7 +169,7 @@ def test_a_set_that_has_data(bed):
 
 @pytest.mark.slow
 def test_a_quorum_that_comes_late(bed):
-    """Two of three were away while the set was restored, and nobody reads them the record when they are back: they are the old cluster again, until it can be read."""
+    """Two of three were away while the set was restored, and cannot read the record when they are back: they are the old cluster again, until it can be read."""
     pods = bed.grow(bed.set(3))
     put(pods[0], "kept")
     file, before = snapshot_of(pods[0]), identity_of(pods[0])
@@ -180,6 +180,7 @@ def test_a_quorum_that_comes_late(bed):
     after = identity_of(pods[0].start_and_wait())
     record = bed.record_path("west").read_text()
     bed.record_path("west").write_text("{")
+    pods[0].sidecar.kill()  # or it would tell them about the restore
     for pod in pods[1:]:
         pod.start()
     for pod in pods[1:]:
@@ -188,6 +189,7 @@ def test_a_quorum_that_comes_late(bed):
     bed.record_path("west").write_text(record)
     for pod in pods[1:]:
         wait_until(lambda pod=pod: pod.probe()[0] == 503 and pod.probe("/etcd/livez")[0] == 503, lambda pod=pod: (pod.probe(), pod.probe("/etcd/livez")))
+    pods[0].start_sidecar()
     for pod in pods[1:]:
         pod.etcd.kill()
         pod.start_etcd()
