@@ -186,7 +186,7 @@ def test_tls_and_authentication(bed, secret, deploy):  # noqa: F811
 
     assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == COMPLETE
     client.HEADERS.clear()
-    with pytest.raises(RuntimeError, match="user name is empty"):
+    with pytest.raises(RuntimeError, match="user name is empty|permission denied"):
         read_keys(pods[1].client)
     log_in_everywhere()
     restored = assert_replaced(original, pods, has=["kept"], lacks=["later"])

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from . import jsonpath
 from .bed import ROOT
-from .process import wait_until
+from .process import DIE_WITH_PARENT, wait_until
 
 PLUGIN = ROOT / "plugin/kubectl-usher"
 CLIENT = f"""#!{sys.executable} -IS
@@ -50,9 +50,11 @@ class PluginRun:
         self.kubectl, self.arguments, self.first_answer = kubectl, [str(argument) for argument in arguments], len(kubectl.answers)
         kubectl.runs.append(self)
         self.log = kubectl.folder / f"plugin-{len(kubectl.runs)}.log"
-        with open(self.log, "wb") as log:  # a shell that starts the tests in the background leaves SIGINT ignored
-            self.process = subprocess.Popen(["env", "--default-signal=INT", kubectl.plugin, *self.arguments], cwd=kubectl.folder, stdin=stdin, stdout=log,
-                                            stderr=log, env={"PATH": f"{kubectl.folder}:{os.environ['PATH']}"}, start_new_session=True)
+        # A shell that starts the tests in the background leaves SIGINT ignored.
+        command = [*DIE_WITH_PARENT, "env", "--default-signal=INT", kubectl.plugin, *self.arguments]
+        with open(self.log, "wb") as log:
+            self.process = subprocess.Popen(command, cwd=kubectl.folder, stdin=stdin, stdout=log, stderr=log,
+                                            env={"PATH": f"{kubectl.folder}:{os.environ['PATH']}"}, start_new_session=True)
 
     @property
     def output(self):
