@@ -36,7 +36,7 @@ static bool open_standard_output(struct usher_error *err)
     return true;
 }
 
-/* Whoever names one wants one more snapshot in it. */
+/* A user who names a directory wants to add a snapshot to it. */
 static bool is_directory(const char *path, struct usher_error *err)
 {
     char text[PATH_BYTES + 64], *whole;
