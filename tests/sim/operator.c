@@ -254,6 +254,28 @@ static void stop_other_sites(const struct plugin_call *call, const char *message
                 .site = &sim_pods.sets[i], .action = ACTION_JOIN, .is_again = strstr(message, "--join --again") != NULL});
 }
 
+static bool has_endpoint(const struct settings *settings, int slot)
+{
+    for (size_t i = 0; i < settings->endpoint_count; i++)
+        if (sim_slot_of_url(settings->endpoints[i]) == slot)
+            return true;
+    return false;
+}
+
+/* For a site that still waits although the restored cluster serves. Its pods are deleted to get the new setting. */
+static void add_serving_endpoints(const struct sim_set *site)
+{
+    for (int slot = site->first_slot; slot < site->first_slot + site->seats; slot++) {
+        struct pod *pod = &sim_pods.of[slot];
+        size_t before = pod->settings.endpoint_count;
+        for (int other = 0; other < SLOTS; other++)
+            if (pod_is_ready(other) && !site_is_outdated(pod_set(other)) && !has_endpoint(&pod->settings, other))
+                sim_slot_url(other, false, pod->settings.endpoints[pod->settings.endpoint_count++]);
+        if (pod->settings.endpoint_count > before && pod->exists && !pod->is_deleted)
+            pod_delete(slot);
+    }
+}
+
 /* The restore has been requested, and does not get on. */
 static void heed_wait(struct plugin_call *call, const struct plugin_answer *answer)
 {
@@ -323,6 +345,9 @@ static bool recover(struct plugin_call *call)
             return false;
         call->is_dry_run = attempt == 0 && call->action != ACTION_WAIT && chance_percent(10);
         plugin_run(call, patience_ms(), &answer);
+        if (call->action == ACTION_WAIT && is_reason(&answer, REASON_RESTORE_AWAITS_SITE) &&
+            strstr(answer.message, "join.endpoints") != NULL && site_is_outdated(call->site))
+            add_serving_endpoints(call->site);
         if (!call->is_dry_run && (strcmp(answer.step, "done") == 0 || strcmp(answer.step, "pause") == 0))
             return true;
         if (!heed(call, &answer))

@@ -33,7 +33,8 @@
     X(251, RESTORE_AWAITS_SITE, "restore-awaits-site", "Restore",                                                                          \
       "all members of this site have stopped, and wait for the restored cluster",                                                          \
       "run the restore at the site that has the snapshot; then `kubectl usher restore --wait` here verifies that the members have "        \
-      "joined. To continue with the old data instead: `kubectl usher restore --cancel`")                                                   \
+      "joined. If they keep waiting, add the restored site to --endpoints (chart: join.endpoints). To continue with the old data "         \
+      "instead: `kubectl usher restore --cancel`")                                                                                         \
     X(252, RESTORE_UNUSABLE, "restore-cannot-bootstrap", "Restore", "this member cannot bootstrap a cluster from the snapshot",            \
       "correct the cause, or choose another snapshot, and run the restore command again")                                                  \
     X(253, RESTORE_NOT_REQUESTED, "restore-not-requested", "Restore", "the set record holds no restore request for its cluster",           \
