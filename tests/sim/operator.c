@@ -24,6 +24,7 @@ static struct {
     int64_t read_at_ms; /* 0 = none */
     struct plugin_call call;
     int64_t unadvised_since_ms;
+    bool is_told_to_return;
     char permit[64]; /* that a pod whose volume is lost asks for; "" = none */
 } advice[SETS];
 static bool wants_rollback, is_busy;
@@ -95,6 +96,8 @@ void operator_reads(int slot, const char *text)
     const char *permit = strstr(text, REPLACE_PERMIT);
     struct plugin_call call = {0};
 
+    if (slot >= 0 && strstr(text, "to return to that cluster, set --bootstrap=never") != NULL)
+        advice[pod_set(slot) - sim_pods.sets].is_told_to_return = true;
     if (slot >= 0 && permit != NULL)
         snprintf(advice[pod_set(slot) - sim_pods.sets].permit, sizeof advice[0].permit, "replace=%.*s",
                  (int)strcspn(permit + strlen(REPLACE_PERMIT), "}"), permit + strlen(REPLACE_PERMIT));
@@ -135,6 +138,17 @@ static void consult_manual(struct sim_set *site)
         return;
     advice[at].call = (struct plugin_call){.site = site, .action = ACTION_RESCUE};
     advice[at].read_at_ms = advice[at].unadvised_since_ms = sim_now_ms();
+}
+
+/* A site whose only pod has an emptyDir leaves the cluster when that pod is replaced, and then counts as moved away. */
+static void return_to_cluster(const struct sim_set *site)
+{
+    for (int slot = site->first_slot; slot < site->first_slot + site->seats && advice[site - sim_pods.sets].is_told_to_return; slot++) {
+        struct pod *pod = &sim_pods.of[slot];
+        if (pod->settings.join.bootstrap != BOOTSTRAP_NEVER && pod->exists && !pod->is_deleted)
+            pod_delete(slot);
+        pod->settings.join.bootstrap = BOOTSTRAP_NEVER;
+    }
 }
 
 static void give_permit(struct sim_set *site)
@@ -433,6 +447,7 @@ void operator_run(void *argument)
             consult_manual(&sim_pods.sets[i]);
             unblock_pods(&sim_pods.sets[i]);
             give_permit(&sim_pods.sets[i]);
+            return_to_cluster(&sim_pods.sets[i]);
         }
         for (int64_t i = 0, first = chance_between(0, SETS - 1); i < SETS; i++)
             if (is_visible(&sim_pods.sets[(first + i) % SETS]) && choose_call(&sim_pods.sets[(first + i) % SETS], &call))
