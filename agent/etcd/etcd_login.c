@@ -139,6 +139,14 @@ static bool take_token(struct etcd_client *client, const char *address, const st
     return true;
 }
 
+/* etcd has checked the password, or still does at our deadline. A dead machine, or a member that shuts down, takes long and does no work. */
+static int64_t work_ms_of(const struct http_reply *reply)
+{
+    bool is_work = reply->outcome == HTTP_ANSWERED ? reply->status < 500 : reply->outcome == HTTP_UNKNOWN && reply->took_ms >= LOGIN_MS / 2;
+
+    return is_work ? reply->took_ms : 0;
+}
+
 /* The first token counts; a learner refuses to log anybody in, and whoever keeps silent is passed over. */
 static void take_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
@@ -151,8 +159,7 @@ static void take_reply(void *self, struct http_batch *batch, void *tag, const st
         take_roles(login, reply);
         return;
     }
-    if (reply->outcome != HTTP_NOT_SENT) /* a dead machine takes long, and does no work */
-        login->work_ms += reply->took_ms;
+    login->work_ms += work_ms_of(reply);
     if (login->has_new_token)
         return;
     if (reply->outcome == HTTP_ANSWERED && reply->status == 200 && take_token(client, tag, reply, &err)) {
@@ -172,7 +179,7 @@ static void take_reply(void *self, struct http_batch *batch, void *tag, const st
             break;
         case REFUSAL_TIMED_OUT:
         case REFUSAL_NO_LEADER:
-            login->work_ms -= reply->took_ms; /* etcd waited for a quorum, which is no work to pause for */
+            login->work_ms -= work_ms_of(reply); /* etcd waited for a quorum, which is no work to pause for */
             break;
         default:
             break;

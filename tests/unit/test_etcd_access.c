@@ -24,7 +24,7 @@ struct fake_etcd {
     bool has_auth, lists_to_all, is_learner;                    /* lists_to_all: as 3.4 tells the list and the status to everybody */
     const char *refuses_token_with, *roles, *members, *metrics; /* NULL: itself alone; none */
     int login_takes_ms;
-    bool has_no_quorum;
+    bool has_no_quorum, hangs_up;
     atomic_int logins, good_token, writes;
 };
 
@@ -44,6 +44,8 @@ static bool log_in(struct fake_etcd *etcd, struct fake_server *server, int conne
         return fake_reply(connection, 503, REFUSAL("rpc not supported for learner"));
     atomic_fetch_add(&etcd->logins, 1);
     if (etcd->login_takes_ms > 0 && !fake_sleep(server, etcd->login_takes_ms))
+        return false;
+    if (etcd->hangs_up)
         return false;
     if (etcd->has_no_quorum)
         return fake_reply(connection, 503, REFUSAL("request timed out"));
@@ -334,6 +336,14 @@ static void waiting_for_a_quorum_does_not_lengthen_the_pause(void **state)
     assert_in_range(bench->client.login.again_at_ms, 1, monotonic_ms() + 5000);
 }
 
+static void a_member_that_shuts_down_does_not_lengthen_the_pause(void **state)
+{
+    struct bench *bench = *state;
+
+    bench->etcd.hangs_up = true;
+    waiting_for_a_quorum_does_not_lengthen_the_pause(state);
+}
+
 static void a_dead_machine_does_not_lengthen_the_pause(void **state)
 {
     struct bench *bench = *state;
@@ -446,6 +456,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_keeps_us_out, set_up, tear_down),
         cmocka_unit_test_setup_teardown(waiting_for_a_quorum_does_not_lengthen_the_pause, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_dead_machine_does_not_lengthen_the_pause, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_member_that_shuts_down_does_not_lengthen_the_pause, set_up, tear_down),
         cmocka_unit_test_setup_teardown(logins_are_rare, set_up, tear_down),
         cmocka_unit_test_setup_teardown(ports_that_speak_something_else, set_up, tear_down),
         cmocka_unit_test_setup_teardown(who_was_silent_is_not_waited_for_again, set_up, tear_down),
