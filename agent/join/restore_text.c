@@ -97,8 +97,10 @@ const char *restore_age_text(int64_t at_s, char out[24])
         snprintf(out, 24, "%" PRId64 "s", age_s);
     else if (age_s < 2 * HOUR_S)
         snprintf(out, 24, "%" PRId64 "m", age_s / MINUTE_S);
+    else if (age_s < 2 * DAY_S)
+        snprintf(out, 24, "%" PRId64 "h", age_s / HOUR_S);
     else
-        snprintf(out, 24, age_s < 2 * DAY_S ? "%" PRId64 "h" : "%" PRId64 "d", age_s / (age_s < 2 * DAY_S ? HOUR_S : DAY_S));
+        snprintf(out, 24, "%" PRId64 "d", age_s / DAY_S);
     return out;
 }
 

@@ -146,7 +146,7 @@ static enum usher_exit end_refused(struct restore_run *run, struct restore_decis
 }
 
 /* True: there is a request to follow. False: the run ends with err->exit. */
-static bool request(struct restore_run *run, struct usher_error *err)
+static bool check_and_request(struct restore_run *run, struct usher_error *err)
 {
     const struct set_record *record = &run->order->usher.record;
     struct restore_decision decision;
@@ -253,7 +253,7 @@ static enum usher_exit restore(struct restore_run *run, struct usher_error *err)
         return end_with_error(run, REASON_NO_SNAPSHOT, err);
     snprintf(run->id, sizeof run->id, "%016llx%016llx", (unsigned long long)world->random(world->self),
              (unsigned long long)world->random(world->self));
-    is_requested = request(run, err);
+    is_requested = check_and_request(run, err);
     discard_unless_requested(run);
     close(lock);
     return is_requested ? restore_watch(run, err) : err->exit;

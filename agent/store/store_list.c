@@ -50,18 +50,21 @@ static bool add(struct collection *all, const struct store_place *place, const s
 {
     const char *slash = strrchr(place->path, '/');
     struct store_entry entry = {.name.time = snapshot_time_from_unix(item->modified_s), .time_s = item->modified_s, .bytes = item->bytes};
-    char text[STORE_TEXT_BYTES], *location;
+    char text[STORE_TEXT_BYTES];
+    struct row *row;
 
     entry.has_our_name = snapshot_name_read(slash != NULL ? slash + 1 : place->path, &entry.name);
     if (entry.has_our_name)
         entry.time_s = snapshot_time_to_unix(entry.name.time);
     store_place_write(place, text);
-    location = strdup(text);
-    if (location == NULL)
-        return usher_error_set(err, "out of memory");
     if (all->count == CAPACITY)
         trim(all);
-    all->rows[all->count++] = (struct row){entry, location};
+    row = &all->rows[all->count];
+    row->entry = entry;
+    row->location = strdup(text);
+    if (row->location == NULL)
+        return usher_error_set(err, "out of memory");
+    all->count++;
     return true;
 }
 
