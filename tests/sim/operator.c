@@ -243,12 +243,12 @@ static void run_once(struct sim_set *site, enum plugin_action action)
     plugin_run(&call, patience_ms(), &answer);
 }
 
-/* As `kubectl get pods -o wide` and `kubectl get nodes` show it. */
-static bool node_is_lost(const struct sim_set *site, const char *pod)
+/* As `kubectl get pods -o wide` and `kubectl get nodes` show it. A scale-down may have taken the pod away. */
+static bool pod_is_lost(const struct sim_set *site, const char *pod)
 {
     int slot = plugin_slot_named(site, pod);
 
-    return slot >= 0 && (sim_pods.of[slot].is_dead || sim_pods.cut_off[slot]);
+    return slot >= 0 && (!sim_pods.of[slot].exists || sim_pods.of[slot].is_dead || sim_pods.cut_off[slot]);
 }
 
 static bool recover(struct plugin_call *call);
@@ -293,7 +293,7 @@ static void add_serving_endpoints(const struct sim_set *site)
 /* The restore has been requested, and does not get on. */
 static void heed_wait(struct plugin_call *call, const struct plugin_answer *answer)
 {
-    bool is_lost = node_is_lost(call->site, answer->pod);
+    bool is_lost = pod_is_lost(call->site, answer->pod);
 
     call->is_again = !is_lost && is_reason(answer, REASON_RESTORE_AWAITED) && strstr(answer->message, "--again") != NULL;
     if (is_lost)
@@ -319,7 +319,7 @@ static bool heed(struct plugin_call *call, const struct plugin_answer *answer)
     if (strcmp(answer->step, "wait") == 0) {
         heed_wait(call, answer);
     } else if (strcmp(answer->step, "elsewhere") == 0) {
-        if (node_is_lost(call->site, answer->pod))
+        if (pod_is_lost(call->site, answer->pod))
             add_gone(call, answer->pod, strlen(answer->pod));
     } else if (is_reason(answer, REASON_RESTORE_UNREACHABLE)) {
         if (chance_percent(70))
