@@ -9,12 +9,15 @@
 
 #include <cmocka.h>
 
+#include "bolt_bench.h"
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/operate/order.h"
 
-enum { VOTERS = 3 };
+enum { VOTERS = 3, SUM_BYTES = 32 };
 
+static const char SUM[] = "0123456789abcdef0123456789abcdef";
+static uint8_t database[BOLT_BYTES];
 static struct fake_world fake;
 static struct order *order;
 static struct usher_error err;
@@ -50,8 +53,8 @@ static bool snapshot(void *self, const char *address, const struct snapshot_take
     (void)self;
     (void)deadline;
     note(address);
-    return taker->take(taker->self, "data", 4, 0, why) && (!breaks_off || usher_error_set(why, "it broke off")) &&
-           taker->take(taker->self, "0123456789abcdef0123456789abcdef", 32, 0, why);
+    return taker->take(taker->self, database, sizeof database, 0, why) && (!breaks_off || usher_error_set(why, "it broke off")) &&
+           taker->take(taker->self, SUM, SUM_BYTES, 0, why);
 }
 
 static void hash_keys(void *self, const char *address, uint64_t revision, struct deadline deadline, struct key_hash *out)
@@ -88,6 +91,7 @@ static int begin(void **state)
     order = calloc(1, sizeof *order);
     order_init(order, &fake.settings, &fake.world, &fake.store);
     order->say = say;
+    bolt_give_text(database, "meta", "keys", "data");
     said[0] = asked[0] = '\0';
     breaks_off = false;
     compactions = 0;
@@ -120,6 +124,15 @@ static void check_file(const char *expected)
     assert_string_equal(text, expected);
 }
 
+static void check_snapshot(void)
+{
+    static char bytes[2 * BOLT_BYTES];
+
+    assert_int_equal(scratch_read(path, bytes, sizeof bytes), sizeof database + SUM_BYTES);
+    assert_memory_equal(bytes, database, sizeof database);
+    assert_memory_equal(bytes + sizeof database, SUM, SUM_BYTES);
+}
+
 /* --- snapshot ---------------------------------------------------------------------------------------------------------------------------- */
 static void a_follower_is_read(void **state)
 {
@@ -127,7 +140,7 @@ static void a_follower_is_read(void **state)
     scratch_write(path, "old", 3);
     name(path);
     run(&order_snapshot, USHER_EXIT_DONE, "1", "revision 70 or later");
-    check_file("data0123456789abcdef0123456789abcdef");
+    check_snapshot();
     assert_non_null(strstr(said, "SHA-256 3031323334353637383961626364656630"));
 }
 
@@ -183,7 +196,7 @@ static void a_place_gets_one_more(void **state)
     run(&order_snapshot, USHER_EXIT_DONE, "1", "/etcd-20");
     assert_int_equal(scratch_count(*state, "etcd-20"), 1);
     path = scratch_only(*state, "etcd-20");
-    check_file("data0123456789abcdef0123456789abcdef");
+    check_snapshot();
     assert_non_null(strstr(path, "Z-70-"));
     breaks_off = true;
     fake.view.endpoints[1].revision = 71;
@@ -200,8 +213,8 @@ static void one_line_of_json(void **state)
     name(word);
     run(&order_snapshot, USHER_EXIT_DONE, "1", "/x.db\",\"time\":\"20");
     assert_int_equal(strlen(said), strcspn(said, "\n") + 1);
-    assert_non_null(strstr(said, ",\"revision\":70,\"bytes\":36,\"sha256\":\"3031323334353637383961626364656630"));
-    assert_non_null(strstr(said, ",\"member\":\"2\"}"));
+    assert_non_null(strstr(said, ",\"revision\":70,\"bytes\":24608,\"sha256\":\"3031323334353637383961626364656630"));
+    assert_non_null(strstr(said, ",\"member\":\"2\""));
     asked[0] = '\0';
     run(&order_snapshot, USHER_EXIT_FAILED, "1", "x.db is there already, and stays as it is");
     asked[0] = '\0';
