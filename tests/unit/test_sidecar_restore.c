@@ -32,7 +32,6 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     memset(&fake, 0, sizeof fake);
-    memset(&sidecar, 0, sizeof sidecar);
     fake_world_init(&fake, *state, 1);
     fake.record.cluster.value = fake.view.cluster.value = OLD;
     fake.record.slots[0].id.value = OLD_MEMBER;
