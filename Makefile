@@ -89,7 +89,7 @@ UNIT_TESTS := $(call programs_of,unit,$(UNIT_SOURCES))
 WIRE_TESTS := $(call programs_of,wire,$(WIRE_SOURCES))
 TEST_OBJECTS := $(call objects_of,$(UNIT_SOURCES) $(WIRE_SOURCES) $(MODEL_SOURCES) $(SIM_SOURCES) $(FUZZ_SOURCES))
 
-.PHONY: help all install uninstall deb packages deps tools s3-server image demo test check lint format unit model mutants sim wire fuzz fuzz-run launcher-test cluster cluster-full fault \
+.PHONY: help all plugin install uninstall deb packages deps tools s3-server image demo test check lint format unit model mutants sim wire fuzz fuzz-run launcher-test cluster cluster-full fault \
 	lab-tools test-kube test-kube-all test-charts asan ubsan tsan valgrind arm64 coverage bench clean test-programs unit-programs c-tests print-flags \
 	print-test-flags print-test-programs FORCE
 .DELETE_ON_ERROR:
@@ -193,15 +193,26 @@ $(BUILD)/etcd-usher-exec: $(LAUNCHER_SOURCES) $(wildcard agent/launcher/*.h) inc
 UNITS ?= $(PREFIX)/lib/systemd/system
 ZSH ?= $(PREFIX)/share/zsh/site-functions
 SHARE := $(PREFIX)/share
-PLUGINS := $(sort $(wildcard plugin/kubectl-usher*))
+PLUGIN := build/plugin/kubectl-usher
+# The other names of the plugin are symbolic links to it.
+PLUGIN_LINKS := kubectl-usher-names kubectl-usher-status kubectl-usher-values
+PLUGINS := $(PLUGIN) $(addprefix plugin/,$(PLUGIN_LINKS))
 MANUALS := $(PROGRAMS) $(PLUGINS)
 # A man page has the date of the commit, so that it is the same whenever it is made.
 DATED = SOURCE_DATE_EPOCH=$${SOURCE_DATE_EPOCH:-$$(git log -1 --format=%ct 2>/dev/null || date +%s)}
 placed = sed 's|/usr/local/bin/|$(PREFIX)/bin/|' manifests/systemd/$(1) | install -D -m 0644 /dev/stdin $(DESTDIR)$(2)/$(1)
 
-install: all ## programs, units, man pages and completions, below $(DESTDIR)$(PREFIX)
+plugin: $(PLUGIN) ## the kubectl plugin as one file, build/plugin/kubectl-usher (needs no compiler)
+	@:
+
+$(PLUGIN): FORCE
+	@mkdir -p $(@D)
+	$(Q)plugin/assemble >$@.$$$$ && chmod 0755 $@.$$$$ && mv $@.$$$$ $@
+
+install: all plugin ## programs, units, man pages and completions, below $(DESTDIR)$(PREFIX)
 	$(call say,TO,$(DESTDIR)$(PREFIX))
-	$(Q)install -D -m 0755 -t $(DESTDIR)$(PREFIX)/bin $(PROGRAMS) $(PLUGINS)
+	$(Q)install -D -m 0755 -t $(DESTDIR)$(PREFIX)/bin $(PROGRAMS) $(PLUGIN)
+	$(Q)for name in $(PLUGIN_LINKS); do ln -sf kubectl-usher $(DESTDIR)$(PREFIX)/bin/$$name || exit 1; done
 	$(Q)$(call placed,etcd-usher.service,$(UNITS)) && $(call placed,etcd.service,$(SHARE)/etcd-usher)
 	$(Q)install -D -m 0644 -t $(DESTDIR)$(SHARE)/etcd-usher manifests/systemd/etcd.env
 	$(Q)install -D -m 0644 manifests/systemd/sysusers.conf $(DESTDIR)$(PREFIX)/lib/sysusers.d/etcd-usher.conf

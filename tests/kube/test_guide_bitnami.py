@@ -1,6 +1,5 @@
 """docs/from-bitnami.md, typed as it stands: out of a chart whose scripts add each member anew that finds itself in no list, inside one namespace."""
 import re
-import shutil
 import sys
 import time
 from pathlib import Path
@@ -24,7 +23,7 @@ def walk(town, tmp_path):
     town.kubectl("create", "namespace", space)
     env = guides.kubeconfig(tmp_path / "kubeconfig", "default", town=town)
     (tmp_path / "bin").mkdir()
-    shutil.copy(ROOT / "plugin/kubectl-usher", tmp_path / "bin")
+    (tmp_path / "bin/kubectl-usher").symlink_to(ROOT / "plugin/kubectl-usher")
     env["PATH"] = f"{tmp_path / 'bin'}:{env['PATH']}"
     yield guides.Walk(GUIDE, tmp_path, env, {"NAMESPACE": space, "OLD": "db-etcd", "VERSION": "v3.6.17", "YOUR": "ghcr.io/etcd-usher"})
     town.kubectl("delete", "namespace", space, "--wait=false")

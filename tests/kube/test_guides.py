@@ -1,7 +1,6 @@
 """The guides for one cluster, typed as they stand: docs/operations.md, docs/kubernetes.md, docs/drop-in.md and the READMEs."""
 import json
 import re
-import shutil
 import sys
 import time
 
@@ -288,7 +287,7 @@ def test_restore(follow, tmp_path, rest):
     """Two of three volumes are lost at once: no quorum, ever again."""
     walk, release = follow(OPERATIONS)
     (tmp_path / "bin").mkdir()
-    shutil.copy(ROOT / "plugin/kubectl-usher", tmp_path / "bin")
+    (tmp_path / "bin/kubectl-usher").symlink_to(ROOT / "plugin/kubectl-usher")
     walk.env["PATH"] = f"{tmp_path / 'bin'}:{walk.env['PATH']}"
     install(walk, release)
     old, kept = release.record()["data"]["cluster-id"], volume_of(release, "etcd-0")

@@ -1,4 +1,4 @@
-/* The function restore() of plugin/kubectl-usher: it finds a pod, runs `etcd-usher restore` there, and acts on the fields of the answer. */
+/* The function restore_command() of plugin/src/restore.sh: it finds a pod, runs `etcd-usher restore` there, and acts on the fields of the answer. */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>

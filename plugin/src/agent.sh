@@ -1,0 +1,39 @@
+# Runs etcd-usher in a pod of the "new" StatefulSet.
+pod='' container=usher
+
+enter() { # POD: commands run there from now on
+    for container in usher usher-init; do
+        new exec "$1" -c "$container" -- etcd-usher version >/dev/null 2>&1 && { pod=$1; return; }
+    done
+    return 1
+}
+find_member_pod() {
+    local name
+    for name in $(pods_of new); do
+        enter "$name" && return
+    done
+    return 1
+}
+usher() { new exec "$pod" -c "$container" -- etcd-usher "$@"; }
+
+# Runs a command of the agent, shows its progress, and succeeds if its JSON result says so. The first release has no such result: there
+# PHRASE, an extended regular expression, has to be in its text.
+confirmed() { # PHRASE COMMAND [FLAGS...]
+    local phrase=$1 line status=1
+    shift
+    while IFS= read -r line; do
+        case $line in
+            '{"ok":true,'*'}') status=0 ;;
+            '{"ok":'*) ;;
+            *'--output: no such flag'*) status=old ;;
+            *) [ "$status" = old ] || say "    $line" ;;
+        esac
+    done < <(usher "$@" --output=json 2>&1 | plain)
+    [ "$status" = old ] || return "$status"
+    line=$(told "$@")
+    say "$line"
+    grep -qE "$phrase" <<<"$line"
+}
+
+# What an order says, below the step that it belongs to.
+told() { usher "$@" 2>&1 | plain | sed '/^who was to go is out/d; s/^/    /'; }

@@ -1,0 +1,173 @@
+# The fallback for pods of the first release, whose agents report in prose and know no restore requests.
+# They restore only by the permit restore= and --restore-from, so this has to stop the StatefulSet and edit its template.
+first_pod() {
+    local start
+    start=$(get new '{.spec.ordinals.start}')
+    printf %s "$to_set-${start:-0}"
+}
+
+# Onto the volume of the pod that founds; it says under which name it has it. `kubectl exec` can lose the end of it: then nothing is there.
+send() { # FILE
+    local try name said cause=''
+    [ -n "$(get new '{.spec.volumeClaimTemplates[*].metadata.name}')" ] || fail "the volumes of $to_set go with its pods: put the snapshot into S3, and name that" 3
+    name=$(first_pod)
+    for try in 1 2 3 4 5; do
+        for container in usher usher-init; do
+            said=$(new exec -i "$name" -c "$container" -- etcd-usher receive <"$1" 2>&1 | plain)
+            case $'\n'$said in *$'\n'file:/*) sed -n '/^file:/p' <<<"$said"; return ;; esac
+            case $said in *'etcd-usher receive: '*) cause=$said ;; esac
+        done
+        case $cause in '' | *'is no whole snapshot'*) sleep "$try" ;; *) break ;; esac
+    done
+    [ -z "$cause" ] || fail "$1 does not come onto the volume of $name. Nothing was given up. The pod says:
+$cause"
+    fail "$1 does not reach the volume of $name: its container \"usher\" has to run. Nothing was given up.
+  Only where that volume is lost for good, with its node, let the pod have a new one: $(line_of new delete pvc "$(get new '{.spec.volumeClaimTemplates[0].metadata.name}')-$name") --wait=false; $(line_of new delete pod "$name")
+  After that: kubectl usher restore --from $1"
+}
+
+# Can the pods read it, and is it whole? Nobody stops before that is known. From then on the very snapshot is meant that was read: another one may be the newest later.
+try_to_read() {
+    local keys said found='' try status hint=''
+    enter "$(first_pod)" || { [ "${what#s3:}" != "$what" ] && find_member_pod; } || {
+        say "No pod runs that could try to read $what: whether the new ones can is seen when they start."
+        return
+    }
+    say "$pod tries to read $what."
+    keys=$(keys_of_today) || keys='' hint="These are the keys that the pod got when it started. If its Secret has others by now, let somebody type this who may read the Secret."
+    for try in 1 2 3; do
+        said=$(say "$keys" | new exec -i "$pod" -c "$container" -- etcd-usher snapshot "$what" --check ${keys:+--s3-credentials=-} 2>&1)
+        status=$?
+        said=$(plain <<<"$said")
+        found=$(sed -n 's/ is whole: [0-9.]* [kM]B, .*//p' <<<"$said")
+        [ "$status/$found" = 0/ ] || break # neither an answer nor an error: the connection was lost
+    done
+    case $said in *'--check: no such flag'*)
+        say "The etcd-usher in $pod is too old to try that: whether the new pods can is seen when they start."
+        return
+        ;;
+    esac
+    case $pod/$said in "$(first_pod)/"*'warning: there is no room to restore it here'*) found='' ;; esac
+    case $said in *AWS_* | *' keys '*) ;; *) hint='' ;; esac
+    [ "${what#file:}" = "$what" ] || [ ! -f "${what#file:}" ] || hint="If you mean the file on this machine, leave out \"file:\"."
+    [ -n "$found" ] || fail "$pod cannot restore $what, and so $to_set would not come back from there. Nothing was changed. It says:
+$said${hint:+
+$hint}" 3
+    what=$found
+}
+
+# What could not be read is no sign that they are gone. No pipe: kubectl writes piece by piece, and ends badly when nobody reads on.
+has_pods() {
+    local owners
+    owners=$(new get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{"\n"}{end}') || return 0
+    grep -q "^$to_set/" <<<"$owners"
+}
+
+# A pod on a node that is gone never ends by itself, and one that is only cut off may still run.
+until_all_ended() {
+    local since=$SECONDS was_told=''
+    while has_pods; do
+        [ -n "$was_told" ] || [ $((SECONDS - since)) -lt 60 ] || {
+            was_told=yes
+            say "  still waiting for the end of all pods of $to_set: $(line_of new get pods -o wide)"
+            say "  One on a node that is switched off for good ends when that node is deleted: kubectl delete node NODE"
+        }
+        sleep 1
+    done
+}
+
+# Each of these would lose volumes, restore another snapshot, or never start again.
+refuse_unsafe_settings() {
+    local policy partition bootstrap cause=''
+    { policy=$(get new '{.spec.persistentVolumeClaimRetentionPolicy.whenScaled}') && partition=$(get new '{.spec.updateStrategy.rollingUpdate.partition}') &&
+        bootstrap=$(of_usher 'env[?(@.name=="USHER_BOOTSTRAP")].value'); } || fail "$to_set cannot be read: kubectl says why"
+    [ "$policy" != Delete ] || cause='scaling to 0 would delete all volumes. Set persistentVolumeClaimRetentionPolicy.whenScaled to Retain'
+    [ "${partition:-0}" -eq 0 ] || cause='the first pod would keep its old settings. Set updateStrategy.rollingUpdate.partition to 0'
+    [ "$bootstrap" != never ] || cause='no pod may bootstrap a cluster. Set USHER_BOOTSTRAP to record'
+    [ -z "$(of_usher 'env[?(@.name=="USHER_EXPECT_CLUSTER_ID")].value')" ] || cause='the new cluster would be refused. Remove USHER_EXPECT_CLUSTER_ID'
+    [ -z "$cause" ] || fail "some pods of $to_set run an etcd-usher without restore requests, and with that $cause, or upgrade etcd-usher. Nothing was changed." 3
+}
+
+record_field() { new get configmap "$record" -o "jsonpath={.data.$1}"; }
+
+# Ready pods alone are no success: they may have started the old cluster again.
+await_new_cluster() { # OLD-ID REPLICAS
+    local ready id since=$SECONDS
+    until ready=$(get new '{.status.readyReplicas}') && [ "${ready:-0}" -ge "$2" ] && id=$(record_field cluster-id) && [ -n "$id" ]; do
+        [ $((SECONDS - since)) -lt 30 ] || { show_log_of "$(first_pod)"; since=$((SECONDS + 30)); }
+        sleep 1
+    done
+    new annotate statefulset "$to_set" etcd-usher.io/restoring- >/dev/null
+    [ "$id" != "$1" ] || fail "the old cluster $id has started again, and nothing was restored. Run the same command again"
+    say "Done. Cluster $id has replaced $1. The next restore must not find this snapshot in the template; this removes it, with a rolling restart:"
+    say "  $(line_of new "set env statefulset $to_set -c 'usher*' USHER_RESTORE_FROM-")"
+}
+
+stop_and_permit() { # OLD-ID REPLICAS LOCATION
+    state="$to_set may be scaled to 0. The same command resumes the restore."
+    do_it new annotate --overwrite statefulset "$to_set" "etcd-usher.io/members=$2" "etcd-usher.io/restoring=$1" || fail "cannot annotate the StatefulSet"
+    do_it new scale statefulset "$to_set" --replicas=0 || fail "kubectl says why"
+    until_all_ended
+    # Before the permit: with what a former restore left there the set would go back to that.
+    do_it new set env statefulset "$to_set" -c 'usher*' "USHER_RESTORE_FROM=$3" || fail "kubectl says why"
+    do_it new patch configmap "$record" --type=merge -p "data: {permit: restore=$1}" || fail "kubectl says why"
+    do_it new scale statefulset "$to_set" --replicas="$2" || fail "kubectl says why"
+}
+
+restore_old_pods() {
+    local record id begun replicas place
+    state='Nothing was changed.'
+    [ -z "$action" ] || fail "$action needs a newer etcd-usher in all pods of $to_set" 3
+    { replicas=$(get new '{.spec.replicas}') && begun=$(get new '{.metadata.annotations.etcd-usher\.io/restoring}'); } || fail "kubectl says why"
+    record=$(of_usher 'env[?(@.name=="USHER_SET_RECORD")].value')
+    record=${record#configmap:}
+    [ -n "$record" ] || fail "$to_set has no set record: docs/operations.md, Restore" 3
+    id=$(record_field cluster-id) || fail "the set record cannot be read: kubectl says why"
+    [ -z "$begun" ] || [ "${id:-$begun}" = "$begun" ] || [ -n "$dry" ] || { await_new_cluster "$begun" "$replicas"; return; }
+    [ -n "$id$(record_field replaced)" ] || fail "$to_set has no cluster yet: give it the snapshot with restore.from (USHER_RESTORE_FROM)" 3
+    refuse_unsafe_settings
+    [ "$command" = restore ] || download_newest_volume
+    case $what in
+        s3://* | file:/*) try_to_read ;;
+        *) is_whole "$what" || fail "$what is no whole snapshot: its last 32 bytes are not the checksum of the rest" 3 ;;
+    esac
+    say "$to_set is scaled to 0 and restored from $what. All later writes are given up. Clients are not served until the new cluster is up."
+    say "The old data stays on its volumes, in usher-archive-..., until the next restore."
+    [ -z "$dry" ] || { say "This was a dry run: nothing was changed."; return; }
+    [ -n "$yes" ] || confirm_restore
+    place=$what
+    [ ! -f "$what" ] || place=$(send "$what") || exit
+    stop_and_permit "${id:-${begun:-0}}" "$replicas" "$place"
+    await_new_cluster "${id:-${begun:-0}}" "$replicas"
+}
+
+# The same with the newest volume that is left of a lost quorum. Which one that is, and whether it may be taken, the program says.
+newest_in() { sed -n 's/^\([^ ]*\) (\([0-9a-f]*\), .*: its volume has the newest data that is left\. .*/\1 \2/p' <<<"$1"; } # POD MEMBER-ID
+ask_for_newest() { usher rescue ${gone:+--gone="$gone"} 2>&1 </dev/null | plain; }
+
+# Behind a cut network each side takes the other for gone: who can be asked from here has to say the same.
+all_agree() { # POD that was asked, ITS ANSWER
+    local name said
+    for name in $(pods_of new); do
+        { [ "$name" != "$1" ] && enter "$name"; } || continue
+        said=$(ask_for_newest)
+        [ "$(newest_in "$said")" = "$(newest_in "$2")" ] && continue
+        say "But $name says:"
+        say "$said"
+        fail "the pods do not agree, so the network between them may be cut. Nothing was changed" 3
+    done
+}
+
+download_newest_volume() {
+    local said newest
+    said=$(ask_for_newest)
+    say "$said"
+    newest=$(newest_in "$said")
+    [ -n "$newest" ] || exit 3
+    all_agree "$pod" "$said"
+    enter "${newest% *}" || fail "${newest% *} is no pod that runs here: give the same command the --context, --namespace and --set of that one" 3
+    [ -z "$dry" ] || { say "This was a dry run: nothing was changed."; exit 0; }
+    what=$to_set-rescued-$(date +%Y%m%d-%H%M%S).db
+    say "  downloading the database on the volume of $pod to $what"
+    take_snapshot "$what" "${newest#* }" --from-volume || fail "the download is incomplete. Nothing was changed"
+}

@@ -1,0 +1,194 @@
+# `kubectl usher restore` and `rescue`.
+# `etcd-usher restore` checks, writes one request into the set record, and verifies the result; the agents carry the request out. This part only
+# finds a pod to run it in, and acts on the fields of its JSON answer.
+answer='' told=''
+
+# Of the agent's last answer. A quote inside a value is escaped, so no value can pass for a key.
+field_of() { sed -n "s/.*\"$1\":\"\{0,1\}\([A-Za-z0-9._-]*\).*/\1/p" <<<"$answer"; }
+
+own_command() { printf 'kubectl usher %s%s --context %s%s --set %s' "$*" "$(printed_kubectl_flags)" "$to" "${to_space:+ -n $to_space}" "$to_set"; }
+
+# A pod gets its keys for S3 when it starts. Those of today, which the next one gets, may be others.
+keys_of_today() {
+    local name secret key value where variables=''
+    for where in initContainers containers; do
+        variables="$variables{range .spec.template.spec.${where}[?(@.name==\"usher\")].env[*]}{.name} {.valueFrom.secretKeyRef.name} {.valueFrom.secretKeyRef.key}{\"\\n\"}{end}"
+    done
+    variables=$(get new "$variables") || return 1
+    while read -r name secret key; do
+        case $name/$key in AWS_*/?*) ;; *) continue ;; esac
+        value=$(new get secret "$secret" -o "go-template={{with .data}}{{with index . \"$key\"}}{{base64decode .}}{{end}}{{end}}" 2>/dev/null </dev/null) || return 1
+        say "$name = $value"
+    done <<<"$variables"
+}
+
+# A pod that was declared lost may still answer, but must not be the one that bootstraps.
+find_restore_pod() {
+    local name
+    for name in $(pods_of new); do
+        case ,$gone, in *,"$name",*) continue ;; esac
+        enter "$name" && return
+    done
+    return 1
+}
+
+await_restore_pod() {
+    local since=$SECONDS
+    until find_restore_pod; do
+        still_waiting $since "for a pod of $to_set whose container \"usher\" runs: $(line_of new get pods -o wide)
+  A pod whose volume was lost with its node stays Pending until its PersistentVolumeClaim and the pod are deleted." && since=$((SECONDS + 100))
+        sleep 1
+    done
+}
+
+# Sets `answer`, and shows the agent's text unless it is the same as last time. False if no whole answer came.
+call_restore() { # FLAGS...; standard input is passed on
+    answer=$(new exec -i "$pod" -c "$container" -- etcd-usher restore --output=json ${gone:+--gone="$gone"} "$@" 2>"$scratch/stderr")
+    local text
+    text=$(plain <"$scratch/stderr" | sed '/^command terminated with exit code/d')
+    case $answer in '{"step":'*'}') ;; *) answer='' ;; esac
+    [ "$(field_of reason)" != restore-old-agent ] || return 0
+    [ -z "$text" ] || [ "$text" = "$told" ] || say "$text"
+    told=$text
+    [ -n "$answer" ]
+}
+
+# The pods may hold older credentials than their Secret does by now.
+ask_with_source() { # FLAGS...
+    local keys
+    set -- "$@" ${allow_older:+"$allow_older"} ${again:+"$again"}
+    case $what in
+        '') call_restore "$@" "${action:---from-volume}" </dev/null ;;
+        s3://*) keys=$(keys_of_today) || keys=''; call_restore "$@" ${keys:+--s3-credentials=-} "$what" < <(say "$keys") ;;
+        file:/*) call_restore "$@" "$what" </dev/null ;;
+        *) say "uploading $what to $pod"; call_restore "$@" - <"$what" ;;
+    esac
+}
+
+# Repeating a request is harmless, except with --again. The agent may name another pod to ask: the one with the newest volume.
+ask_agent() { # FLAGS...
+    local try next redirected=''
+    for try in 1 2 3 4; do
+        if ! ask_with_source "$@"; then
+            [ -z "$again" ] || break
+            await_restore_pod
+            continue
+        fi
+        next=$(field_of pod)
+        { [ "$(field_of step)" = elsewhere ] && [ -z "$redirected" ]; } || return 0
+        enter "$next" || fail "cannot run a command in $next. If its volume is lost for good, add --gone=$next" 3
+        redirected=yes
+        say "continuing in $pod"
+    done
+    fail "no answer from etcd-usher in $pod. $state"
+}
+
+# Exits unless the agent's answer lets the restore go on.
+heed_answer() {
+    case $(field_of step) in
+        confirm | wait | pause | done) ;;
+        fail) exit 1 ;;
+        *)
+            [ "${what#file:}" = "$what" ] || [ ! -f "${what#file:}" ] || say "If you mean the file on this machine, leave out \"file:\"."
+            fail "refused ($(field_of reason)). Nothing was changed." 3
+            ;;
+    esac
+}
+
+confirm_restore() {
+    local reply
+    [ -t 0 ] || fail "there is no terminal to confirm on: add --yes. Nothing was changed." 2
+    printf 'Type "yes" to restore now: '
+    { read -r reply && [ "$reply" = yes ]; } || fail "not confirmed. Nothing was changed."
+}
+
+show_log_of() { # POD
+    [ -n "$1" ] || return 0
+    say "  still waiting. The last log lines of $1:"
+    { new logs "$1" -c usher --tail=1; new logs "$1" -c etcd --tail=1; } 2>&1 | plain | cut -c -1000 | sed 's/^/    /'
+}
+
+# An init container exits when its member starts, and takes our command with it: then another pod is asked.
+follow() {
+    local request since=$SECONDS
+    request=$(field_of request)
+    state="The restore continues without this command. To follow and verify it: $(own_command restore --wait)"
+    while [ "$(field_of step)" = wait ] && [ -z "$dry" ]; do
+        if [ $((SECONDS - since)) -ge 30 ]; then
+            show_log_of "$(field_of pod)"
+            since=$((SECONDS + 90))
+        fi
+        until call_restore </dev/null; do sleep 1; await_restore_pod; done
+        request=${request:-$(field_of request)}
+        case $(field_of request) in '' | "$request") ;; *) fail "another restore request has replaced this one: $(own_command restore --wait)" ;; esac
+    done
+    heed_answer
+    [ "$(field_of step)" != "done" ] || [ -n "$dry" ] || say "Done."
+}
+
+# Only pods can read and write the volumes.
+wake() {
+    local counts whole
+    counts=$(side new) || exit
+    whole=$(cut -d: -f2 <<<"$counts")
+    [ "${counts%%:*}" -eq 0 ] || return 0
+    { [ "$whole" -gt 0 ] && [ -z "$dry" ]; } ||
+        fail "$to_set has no pods, and only they can read its volumes. Scale it up first: $(line_of new scale statefulset "$to_set" --replicas=N)" 3
+    do_it new scale statefulset "$to_set" --replicas="$whole" || fail "kubectl says why"
+    state="$to_set was scaled up to $whole; nothing else was changed."
+}
+
+# Exit code 2 is the agent's own: it has no such command. A lost connection is no answer.
+knows_requests() {
+    usher restore --help >/dev/null 2>&1 </dev/null
+    [ $? -ne 2 ]
+}
+
+# No pod runs: a temporary one with the same settings checks the snapshot, before anything is scaled or deleted for it.
+check_in_errand() {
+    say "No pod of $to_set runs: checking the snapshot in the temporary pod $errand."
+    start_errand
+    container=usher pod=$errand
+    if knows_requests; then
+        ask_with_source --dry-run >/dev/null || fail "no answer from etcd-usher in $pod: $told"
+        [ "$(field_of snapshot_ok)" = true ] || { say "$told"; fail "refused ($(field_of reason)). Nothing was changed." 3; }
+        say "The snapshot is intact, and this etcd can restore it. The members are checked when their pods run."
+    fi
+    end_errand
+    [ -z "$dry" ] || { say "This was a dry run: nothing was changed."; exit 0; }
+}
+
+restore_command() {
+    local plan=''
+    check_restore_flags
+    trap interrupted TERM
+    state='Nothing was changed.'
+    side new >/dev/null || exit
+    make_scratch
+    if ! find_restore_pod; then
+        [ -z "$what" ] || check_in_errand
+        wake
+        await_restore_pod
+    fi
+    knows_requests || { restore_old_pods; return; }
+    case $action in
+        --wait) answer='{"step":"wait"}' dry=''; follow; return ;;
+        --cancel) ask_agent ${dry:+--dry-run}; heed_answer; return ;;
+    esac
+    if [ -z "$yes" ] || [ -n "$dry" ]; then
+        ask_agent ${dry:+--dry-run}
+        [ "$(field_of reason)" != restore-old-agent ] || { restore_old_pods; return; }
+        heed_answer
+        [ "$(field_of step)" = confirm ] || { follow; return; }
+        [ -z "$dry" ] || return 0
+        plan=$(field_of plan)
+        confirm_restore
+    fi
+    state="The restore may have been requested already. Run the same command again: it requests it only once."
+    ask_agent --yes ${plan:+--expect-plan="$plan"}
+    [ "$(field_of reason)" != restore-old-agent ] || { restore_old_pods; return; }
+    heed_answer
+    follow
+}
+
+rescue_command() { restore_command; }

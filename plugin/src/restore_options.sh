@@ -1,0 +1,75 @@
+# The flags of `restore` and `rescue`.
+what='' gone='' action='' allow_older='' again=''
+
+restore_common_help() {
+    cat <<'TEXT'
+  --gone POD,...               members that are down and whose volumes are lost for good: do not wait for them
+  --allow-older                during an outage, accept a source that is not the newest
+  --again                      restore even if this cluster was restored from the same source
+  --join                       stop this site, and join the cluster that another site restores
+  --wait                       follow a restore that was requested before, and verify it
+  --cancel                     withdraw a restore whose members are still stopping
+  -y, --yes                    do not ask for confirmation
+  --dry-run                    run all checks, and change nothing
+TEXT
+    target_help
+}
+
+restore_help() {
+    cat <<TEXT
+usage: kubectl usher restore --from SNAPSHOT [-n NAMESPACE] [FLAGS]
+       kubectl usher restore --join | --wait | --cancel [-n NAMESPACE] [FLAGS]
+
+Replaces the cluster with a snapshot. It checks everything before a member stops. After an interruption, the same command resumes or verifies.
+
+flags:
+  --from SNAPSHOT              a file on this machine, s3://BUCKET/PREFIX for the newest there, or file:PATH in the pods
+$(restore_common_help)
+
+examples:
+  kubectl usher restore --from etcd.db -n prod --dry-run
+  kubectl usher restore --from s3://backups/etcd -n prod
+TEXT
+}
+
+rescue_help() {
+    cat <<TEXT
+usage: kubectl usher rescue [-n NAMESPACE] [FLAGS]
+
+Replaces the cluster with the data on its newest remaining volume, when the quorum is lost for good.
+
+flags:
+$(restore_common_help)
+
+examples:
+  kubectl usher rescue -n prod --dry-run
+  kubectl usher rescue -n prod --gone etcd-1,etcd-2
+TEXT
+}
+
+restore_flag() { # FLAG VALUE
+    case $1 in
+        --from) what=$2 ;;
+        --gone) gone=$gone${gone:+,}$2 ;;
+        --allow-older) allow_older=$1 ;;
+        --again) again=$1 ;;
+        --join | --wait | --cancel) action=$action$1 ;;
+        *) target_flag "$@" ;;
+    esac
+}
+
+rescue_unlisted_flags() { say '  --from SNAPSHOT   (only for restore)'; }
+rescue_flag() {
+    [ "$1" != --from ] || fail "rescue finds out by itself what to take; \`kubectl usher restore --from\` takes a snapshot" 2
+    restore_flag "$@"
+}
+
+check_restore_flags() {
+    case $command/${what:+from}/$action in
+        restore//) fail "--from is needed: a file here, s3://BUCKET/PREFIX, or file:PATH in the pods" 2 ;;
+        restore/from/ | rescue// | *//--join | *//--wait | *//--cancel) ;;
+        *) fail "give only one of --from, --join, --wait and --cancel" 2 ;;
+    esac
+    case $what in '' | s3://* | file:/*) ;; *) [ -f "$what" ] || fail "$what: no such file here. Name a snapshot file on this machine, s3://BUCKET/PREFIX, or file:/PATH in the pods" 2 ;; esac
+    to=$(current_context) || exit
+}

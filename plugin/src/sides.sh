@@ -1,0 +1,51 @@
+# The StatefulSets that a command works on: "old" is the source of a migration, "new" its target. Other commands use only "new".
+from='' to='' from_space='' to_space='' from_set=etcd to_set=etcd
+
+old() { kubectl --context "$from" ${from_space:+--namespace "$from_space"} "$@"; }
+new() { kubectl --context "$to" ${to_space:+--namespace "$to_space"} "$@"; }
+set_of() { [ "$1" = old ] && printf %s "$from_set" || printf %s "$to_set"; }
+line_of() { # the line of kubectl as a person types it
+    local side=$1 context=$from space=$from_space
+    shift
+    [ "$side" = old ] || { context=$to space=$to_space; }
+    printf 'kubectl%s --context %s%s %s' "$(printed_kubectl_flags)" "$context" "${space:+ -n $space}" "$*"
+}
+do_it() { # carries out what it shows
+    say "  $(line_of "$@")"
+    [ -n "$dry" ] || "$@" >/dev/null
+}
+get() { "$1" get statefulset "$(set_of "$1")" --ignore-not-found -o "jsonpath=$2"; }
+
+# REPLICAS:WHOLE:agent|plain. What the side is when it is whole stands on the StatefulSet, from the first step on.
+side() {
+    local side=$1 answer replicas whole names kind=plain
+    answer=$(get "$side" '{.spec.replicas} {.metadata.annotations.etcd-usher\.io/members} / {.spec.template.spec.containers[*].name} {.spec.template.spec.initContainers[*].name}') ||
+        fail "the $side side cannot be read: kubectl says why. Nothing was changed" 1
+    [ -n "$answer" ] || fail "the $side side has no StatefulSet $(set_of "$side"). $(missing "$side")" 3
+    names=" ${answer#* / } "
+    read -r replicas whole <<TEXT
+${answer%% / *}
+TEXT
+    case $names in *' usher '*) kind=agent ;; esac
+    printf '%s:%s:%s' "$replicas" "${whole:-0}" "$kind"
+}
+missing() {
+    if [ "$1" = new ]; then
+        say "Install it first, with 0 members and the old side's endpoints: docs/migrate-between-clusters.md, \"The new side\""
+    else
+        say "Name it with --from-set"
+    fi
+}
+
+part() { get new "{.spec.template.spec.$1}"; }
+of_usher() { # a field of its usher container, wherever that stands
+    local value
+    value=$(part "initContainers[?(@.name==\"usher\")].$1")
+    [ -n "$value" ] || value=$(part "containers[?(@.name==\"usher\")].$1")
+    printf %s "$value"
+}
+
+pods_of() { # SIDE; those that end are no longer asked
+    "$1" get pods -o 'jsonpath={range .items[?(@.status.phase!="Succeeded")]}{.metadata.ownerReferences[0].name}/{.metadata.name}/{.metadata.deletionTimestamp}{"\n"}{end}' |
+        sed -n "s|^$(set_of "$1")/\(.*\)/$|\1|p"
+}

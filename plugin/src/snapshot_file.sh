@@ -1,0 +1,21 @@
+# Downloads snapshots, and checks them on this machine.
+sha256() {
+    { command -v sha256sum >/dev/null && sha256sum; } || { command -v shasum >/dev/null && shasum -a 256; } || openssl dgst -sha256 -r
+}
+
+# `kubectl exec` can lose the end of a large file, and end with 0. The last 32 bytes of a whole snapshot are the SHA-256 of the rest.
+is_whole() { # FILE
+    local bytes
+    bytes=$(wc -c <"$1") && [ "$bytes" -gt 32 ] &&
+        [ "$(head -c $((bytes - 32)) "$1" | sha256 | cut -c-64)" = "$(tail -c 32 "$1" | od -An -v -tx1 | tr -d ' \n')" ]
+}
+take_snapshot() { # FILE [MEMBER FLAG]
+    local try file=$1
+    shift
+    for try in 1 2 3; do
+        usher snapshot - "$@" >"$file.part" && is_whole "$file.part" && mv "$file.part" "$file" && return
+        [ "$try" = 3 ] || say "  the snapshot did not come whole; trying again"
+    done
+    rm -f "$file.part"
+    return 1
+}

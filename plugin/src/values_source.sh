@@ -1,0 +1,98 @@
+# Reads the source StatefulSet for `kubectl usher values`: its pod template, its etcd settings and its Secrets.
+is_etcd() { # CONTAINER=IMAGE
+    local image=${1#*=}
+    image=${image##*/}
+    case ${1%%=*}/$image in
+        usher/* | usher-init/* | */etcd-usher* | */etcd-druid* | */etcdbr*) return 1 ;;
+        etcd/* | */etcd:* | */etcd@* | */etcd) return 0 ;;
+    esac
+    return 1
+}
+container_of() { # what `containers` of a set says: the one that is etcd's
+    local one
+    for one in $1; do
+        is_etcd "$one" && { say "$one"; return; }
+    done
+    return 1
+}
+
+find_source_set() {
+    sets=$(old get statefulsets -o 'jsonpath={range .items[*]}{.metadata.name}{range .spec.template.spec.containers[*]} {.name}={.image}{end}{"\n"}{end}' 2>&1) ||
+        fail "the StatefulSets of $from cannot be read: ${sets##*$'\n'}" 3
+    where="namespace ${from_space:-$(kubectl config view -o "jsonpath={.contexts[?(@.name==\"$from\")].context.namespace}")}"
+    [ "$where" != "namespace " ] || where="namespace default"
+    running='' container='' is_there=''
+    while read -r name containers; do
+        [ -n "$name" ] || continue
+        [ "${set:-$name}" = "$name" ] || continue
+        is_there=yes
+        found=$(container_of "$containers") && running="$running $name" container=$found
+    done <<<"$sets"
+    running=${running# }
+    case $running/$set/$is_there in
+        /?*/yes) fail "the StatefulSet $set runs no etcd" 3 ;;
+        /?*/) fail "there is no StatefulSet $set in the $where of $from" 3 ;;
+        //*) fail "no StatefulSet in the $where of $from runs etcd: name another namespace with -n" 3 ;;
+        *' '*) fail "several StatefulSets in the $where of $from run etcd: name one with --from-set (${running// /, })" 3 ;;
+    esac
+    set=$running image=${container#*=} container=${container%%=*}
+}
+
+# All that is read of it, at once: parts with their names, and after each its lines.
+template() { while read -r name path; do printf '{"\\n@%s\\n"}%s' "$name" "$path"; done; }
+read_all() {
+    old get statefulset "$set" -o "jsonpath=$(paths | template)"
+}
+paths() {
+    local own=".spec.template.spec.containers[?(@.name==\"$container\")]"
+    local usher=".spec.template.spec['initContainers','containers'][?(@.name==\"usher\")]"
+    cat <<TEXT
+facts {.metadata.namespace}|{.spec.serviceName}|{.spec.replicas}|{.spec.ordinals.start}|{.spec.volumeClaimTemplates[0].metadata.name}|{.spec.volumeClaimTemplates[0].spec.resources.requests.storage}|{.spec.volumeClaimTemplates[0].spec.storageClassName}
+resources {$own.resources}
+words {range $own.command[*]}{@}{"\n"}{end}{range $own.args[*]}{@}{"\n"}{end}
+env {range $own.env[*]}{.name}={.value}{"\n"}{end}
+maps {range $own.envFrom[*]}{.configMapRef.name}{"\n"}{end}
+password {$own.env[?(@.name=="ETCD_ROOT_PASSWORD")].valueFrom.secretKeyRef.name}|{$own.env[?(@.name=="ETCD_ROOT_PASSWORD")].valueFrom.secretKeyRef.key}
+mounts {range .spec.template.spec.containers[*].volumeMounts[*]}{.mountPath}={.name}{"\n"}{end}{range .spec.template.spec.initContainers[*].volumeMounts[*]}{.mountPath}={.name}{"\n"}{end}
+volumes {range .spec.template.spec.volumes[*]}{.name}={.secret.secretName}{"\n"}{end}
+usher {$usher.image}|{$usher.env[?(@.name=="USHER_USER")].value}|{$usher.env[?(@.name=="USHER_PASSWORD_FILE")].value}
+TEXT
+}
+value_part() { awk -v name="@$1" '/^@[a-z]+$/ { inside = $0 == name; next } inside && $0 != ""' <<<"$all"; }
+
+as_flags() { sed -n 's/^ETCD_\([A-Z0-9_]*=\)/\1/p' | awk -F= '{ name = tolower($1); gsub(/_/, "-", name); print name substr($0, length($1) + 1) }'; }
+from_words() { # also of a script: --flag=value, and --flag value
+    tr -d "\"'" | tr -s ' \t\134' '\n' | awk '
+        /^--?[a-z]/ { if (flag != "") print flag "=true"; flag = $0; sub(/^--?/, "", flag); if (flag ~ /=/) { print flag; flag = "" }; next }
+        flag != "" { print flag "=" $0; flag = "" }
+        END { if (flag != "") print flag "=true" }'
+}
+setting() { sed -n "s/^$1=//p" <<<"$settings" | tail -1; }
+
+secret_of() { # FILE
+    local mount path volume='' longest=0
+    while read -r mount; do
+        path=${mount%%=*}
+        path=${path%/}
+        case $1 in "$path"/*) [ ${#path} -le $longest ] || { longest=${#path} volume=${mount#*=}; } ;; esac
+    done <<<"$mounts"
+    [ -z "$volume" ] || sed -n "s/^$volume=//p" <<<"$volumes" | head -1
+}
+
+read_source_set() {
+    all=$(read_all 2>&1) || fail "the StatefulSet $set cannot be read: ${all##*$'\n'}" 3
+    IFS='|' read -r space service replicas start claim size class <<<"$(value_part facts)"
+    first=$set-${start:-0}
+    # Another name than the old one: under it the new members are known on the old side, and the old ones here.
+    case $set in *-b) new=${set%-b} ;; *) new=${set:0:38}-b ;; esac
+    # FLAG=VALUE, one on each line; the last of several counts.
+    settings=$(
+        for map in $(value_part maps); do
+            # shellcheck disable=SC2016 # variables of the template
+            old get configmap "$map" -o 'go-template={{range $name, $value := .data}}{{$name}}={{$value}}{{"\n"}}{{end}}' 2>/dev/null
+        done | as_flags
+        value_part env | as_flags
+        value_part words | from_words
+    )
+    mounts=$(value_part mounts) volumes=$(value_part volumes)
+}
