@@ -11,15 +11,17 @@ void facts_json_put_restore(const struct join_facts *facts, json_t *root)
     int64_t backup_at_s = record != NULL ? record->snapshot.at_s : 0;
     char restored[ID_TEXT_BYTES];
 
-    if (!has_request && backup_at_s == 0 && facts->snapshot.bytes == 0 && !facts->volume.is_stopped_for_restore)
+    if (!has_request && backup_at_s == 0 && facts->snapshot.bytes == 0 && !facts->volume.is_stopped_for_restore &&
+        !facts->is_cluster_restored && !cluster_id_is_known(facts->restored.cluster))
         return;
     id_to_hex(facts->restored.cluster.value, restored);
     json_object_set_new(root, "restore-facts",
-                        json_pack("{s:o*, s:I, s:b, s:I, s:o, s:i, s:i, s:i, s:s*}", "request",
+                        json_pack("{s:o*, s:I, s:b, s:I, s:o, s:i, s:i, s:i, s:b, s:b, s:s*}", "request",
                                   has_request ? restore_request_new(&record->restore) : NULL, "backup-time", (json_int_t)backup_at_s,
                                   "stopped", (int)facts->volume.is_stopped_for_restore, "snapshot-bytes", (json_int_t)facts->snapshot.bytes,
                                   "snapshot-version", foreign_text(facts->snapshot.version), "snapshot-auth", (int)facts->snapshot.has_auth,
-                                  "credentials", (int)facts->has_credentials, "tool", (int)facts->restore_tool, "restored-cluster",
+                                  "credentials", (int)facts->has_credentials, "tool", (int)facts->restore_tool, "cluster-is-restored",
+                                  (int)facts->is_cluster_restored, "record-is-denied", (int)facts->is_record_denied, "restored-cluster",
                                   cluster_id_is_known(facts->restored.cluster) ? restored : NULL));
 }
 
@@ -39,6 +41,8 @@ bool facts_json_take_restore(const json_t *root, struct set_record *record, stru
         return true;
     record->snapshot.at_s = json_integer_value(json_object_get(object, "backup-time"));
     out->volume.is_stopped_for_restore = json_is_true(json_object_get(object, "stopped"));
+    out->is_cluster_restored = json_is_true(json_object_get(object, "cluster-is-restored"));
+    out->is_record_denied = json_is_true(json_object_get(object, "record-is-denied"));
     out->snapshot.bytes = json_integer_value(json_object_get(object, "snapshot-bytes"));
     out->snapshot.has_auth = (enum tri)read_enum(object, "snapshot-auth", TRI_YES);
     out->has_credentials = (enum tri)read_enum(object, "credentials", TRI_YES);

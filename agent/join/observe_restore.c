@@ -128,6 +128,8 @@ void observe_restored_cluster(struct usher *usher)
     struct join_facts *facts = &usher->facts;
 
     facts->restored.cluster = (struct cluster_id){0};
+    facts->is_cluster_restored = usher->record.state == RECORD_UNREADABLE && cluster_view_was_restored(&usher->view);
+    facts->is_record_denied = usher->record.state == RECORD_UNREADABLE && usher->record_problem.exit == USHER_EXIT_REFUSED;
     if (set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING && restore_request_joins(&usher->record.restore))
         find_successor(usher, usher->record.cluster);
     else if (usher->record.state == RECORD_UNREADABLE && another_cluster_answers(usher, facts->wal.cluster))

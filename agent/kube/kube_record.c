@@ -208,9 +208,13 @@ bool kube_record_read(struct kube_record *store, struct deadline deadline, struc
         return false;
     if (!kube_call(store->client, "GET", path, NULL, deadline, &reply, err)) {
         if (reply.is_missing)
-            return usher_error_set(err, "the ConfigMap %s does not exist in namespace %s; the chart makes it, without data", store->name,
-                                   store->client->namespace);
-        return usher_error_wrap(err, "set record in ConfigMap %s", store->name);
+            usher_error_set(err, "the ConfigMap %s does not exist in namespace %s; the chart makes it, without data", store->name,
+                            store->client->namespace);
+        else
+            usher_error_wrap(err, "set record in ConfigMap %s", store->name);
+        if (err != NULL && (reply.is_missing || reply.status == 403))
+            err->exit = USHER_EXIT_REFUSED;
+        return false;
     }
     is_read = kube_record_from_json(reply.body, out, err);
     if (is_read)

@@ -57,6 +57,23 @@ static void old_quorum_answers(void)
     bench_endpoint(bench, 0xe0, BENCH_CLUSTER, ENDPOINT_SERVING);
 }
 
+/* As agent/join/observe_restore.c derives it. */
+static void answers_at(uint64_t revision, uint64_t raft_index)
+{
+    struct endpoint_view *endpoint;
+
+    bench->view = (struct cluster_view){.live = LIVE_REACHABLE, .cluster.value = BENCH_CLUSTER};
+    bench_member(bench, 0xe0, 1);
+    endpoint = bench_endpoint(bench, 0xe0, BENCH_CLUSTER, ENDPOINT_SERVING);
+    endpoint->revision = revision;
+    endpoint->raft_index = raft_index;
+    bench->facts.is_cluster_restored = cluster_view_was_restored(&bench->view);
+    bench->facts.record_unread_ms = 3600 * 1000;
+}
+
+static void restored_cluster_answers(void) { answers_at(12, 10); }
+static void original_cluster_answers(void) { answers_at(11, 10); }
+static void record_is_denied(void) { bench->facts.is_record_denied = true; }
 static void given_endpoint_is_foreign(void) { bench_endpoint(bench, 0xe0, BENCH_OTHER_CLUSTER, ENDPOINT_SERVING); }
 
 static const struct row {
@@ -70,6 +87,15 @@ static const struct row {
      {other_site_serves, unreadable_record},
      JOIN_WAIT,
      REASON_RECORD_NOT_READABLE},
+    {"R0 an empty volume joins no restored cluster without the record",
+     {empty_volume, unreadable_record, restored_cluster_answers},
+     JOIN_WAIT,
+     REASON_RECORD_NOT_READABLE},
+    {"it joins any other cluster", {empty_volume, unreadable_record, original_cluster_answers}, JOIN_ADD, REASON_ADD_LEARNER},
+    {"it joins if the record is forbidden",
+     {empty_volume, unreadable_record, restored_cluster_answers, record_is_denied},
+     JOIN_ADD,
+     REASON_ADD_LEARNER},
     {"data of a superseded restore", {begun, third_cluster, earlier_nonce}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
     {"the same, later", {begun_by_another, recorded, third_cluster, earlier_nonce}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
     {"foreign data", {begun_by_another, recorded, third_cluster}, JOIN_REFUSE, REASON_FOREIGN_CLUSTER},

@@ -67,6 +67,17 @@ const struct endpoint_view *cluster_view_leader(const struct cluster_view *view)
     return leader;
 }
 
+bool cluster_view_was_restored(const struct cluster_view *view)
+{
+    for (size_t i = 0; view->live == LIVE_REACHABLE && i < view->endpoint_count; i++) {
+        const struct endpoint_view *endpoint = &view->endpoints[i];
+        if (cluster_id_equals(endpoint->cluster, view->cluster) && endpoint->state == ENDPOINT_SERVING && endpoint->raft_index > 0 &&
+            endpoint->revision > endpoint->raft_index + 1)
+            return true;
+    }
+    return false;
+}
+
 uint64_t cluster_view_revision(const struct cluster_view *view, struct cluster_id cluster)
 {
     uint64_t highest = 0;

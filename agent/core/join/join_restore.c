@@ -88,13 +88,26 @@ bool join_bootstraps_restore(const struct join_facts *facts)
            strcmp(facts->record->restore.slot, facts->settings.slot_name) == 0;
 }
 
+/* Only the record says whether a restored cluster is this set's. It may be unrecorded and about to be superseded, or be another site's. A
+ * set that has no access to its record takes no part in restores. */
+static bool would_join_restored_cluster(const struct join_facts *facts)
+{
+    return facts->wal.state == WAL_NONE && facts->is_cluster_restored && !facts->is_record_denied &&
+           our_entry_find(facts).state != OUR_ENTRY_NOT_STARTED;
+}
+
+/* We have confirmed a stop, or another agent has replaced our cluster: two such members would revive the old one. */
+static bool would_revive_old_cluster(const struct join_facts *facts)
+{
+    return facts->volume.is_stopped_for_restore || cluster_id_is_known(facts->restored.cluster);
+}
+
 bool join_follows_restore(const struct join_facts *facts, struct join_decision *out)
 {
     enum restore_phase phase = set_record_restore_phase(facts->record);
 
-    /* We have confirmed a stop, or another agent has replaced our cluster: two such members would revive the old one. */
-    if ((facts->volume.is_stopped_for_restore || cluster_id_is_known(facts->restored.cluster)) &&
-        (facts->record == NULL || facts->record->state < RECORD_EMPTY) && facts->settings.has_set_record) {
+    if ((facts->record == NULL || facts->record->state < RECORD_EMPTY) && facts->settings.has_set_record &&
+        (would_revive_old_cluster(facts) || would_join_restored_cluster(facts))) {
         *out = join_wait(REASON_RECORD_NOT_READABLE, RESTORE_AGAIN_MS);
         return true;
     }

@@ -10,7 +10,8 @@
 struct record_store {
     void *self;      /* borrowed; NULL functions = no set record is configured */
     int64_t keep_ms; /* while we wait, what was read is good for so long: an API server is not asked at every turn */
-    /* True: *out filled (state EMPTY, CLAIMED or CLUSTER). False: it could not be read (err), which is never "empty". */
+    /* True: *out filled (state EMPTY, CLAIMED or CLUSTER). False: it could not be read (err), which is never "empty". err->exit is
+     * USHER_EXIT_REFUSED if the store answered that the record is forbidden or does not exist. */
     bool (*read)(void *self, struct deadline deadline, struct set_record *out, struct usher_error *err);
     /* Compare-and-swap by record->version. False: not written; *out_conflict = somebody else wrote first: read again. After any other
      * failure the outcome is unknown: read again, too. */

@@ -88,6 +88,10 @@ bool cluster_view_is_older(const struct cluster_view *view, uint64_t applied_ind
 /* Did anything answer, or take a connection? Not known and not asked is neither yes nor no: LIVE_NO_QUORUM may stand for that alone. */
 bool cluster_view_anybody_lives(const struct cluster_view *view);
 
+/* True if the cluster with the quorum is known to come from a snapshot. Each revision takes a Raft entry, and a restore keeps the revision
+ * but starts a new log: only then is the revision above the Raft index. False means unknown, since the index can catch up. */
+bool cluster_view_was_restored(const struct cluster_view *view);
+
 /* The highest revision that a member of `cluster` reports; 0 without a quorum. */
 uint64_t cluster_view_revision(const struct cluster_view *view, struct cluster_id cluster);
 
