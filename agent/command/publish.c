@@ -154,6 +154,7 @@ static void fill_restore(const struct sidecar *sidecar, struct snapshot *out)
     out->restore.phase = set_record_restore_phase(record);
     out->restore.bootstraps = set_record_is_restoring(record) && !restore_request_joins(&record->restore);
     out->restore.is_stopped = out->restore.phase == RESTORE_PHASE_STOPPING && ours != NULL && ours->has_stopped;
+    out->restore.min_revision = record->restore.min_revision;
     out->restore.replaced_count = record->replaced_count;
     memcpy(out->restore.replaced, record->replaced, sizeof out->restore.replaced);
     if (advice != NULL && advice[0] != '\0')

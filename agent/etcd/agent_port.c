@@ -326,9 +326,11 @@ static void take_last_data(const json_t *told, struct last_data *out)
 
 static void take_restore(const json_t *restore, struct told_volume *out)
 {
+    json_int_t min_revision = json_integer_value(json_object_get(restore, "min_revision"));
     const json_t *id;
     size_t i;
 
+    out->min_revision = min_revision > 0 && min_revision < INT64_MAX / 2 ? (uint64_t)min_revision : 0;
     out->takes_requests = json_is_object(restore);
     out->bootstraps = json_is_true(json_object_get(restore, "bootstraps"));
     out->is_stopped = json_is_true(json_object_get(restore, "is_stopped"));

@@ -44,8 +44,8 @@ static bool withdraw(struct usher *usher, const struct join_decision *decision, 
     return true;
 }
 
-/* This site may have missed a restore. A member that could not read the record may have joined that cluster, and would be refused as foreign. */
-static bool join_restored(struct usher *usher, struct set_record *record)
+/* This site may have missed a restore, so it takes over the other site's replaced clusters and its lower bound for revisions. */
+static bool join_restored(struct usher *usher, struct set_record *record, struct usher_error *err)
 {
     const struct world *world = usher->world;
     const char *address = usher->facts.restored.address;
@@ -53,19 +53,24 @@ static bool join_restored(struct usher *usher, struct set_record *record)
 
     if (world->told_volumes != NULL)
         world->told_volumes(world->self, &address, 1, deadline_in_ms(ASK_MS), &successor);
-    for (size_t i = 0; i < successor.replaced_count && cluster_id_equals(successor.cluster, usher->facts.restored.cluster); i++)
+    if (!cluster_id_equals(successor.cluster, usher->facts.restored.cluster))
+        return usher_error_set(err, "the agent at %s no longer answers for the restored cluster", address);
+    for (size_t i = 0; i < successor.replaced_count; i++)
         (void)set_record_note_replaced(record, successor.replaced[i]);
-    return set_record_join_restored(record, usher->facts.restored.cluster, address);
+    return set_record_join_restored(record, successor.cluster, address, successor.min_revision) ||
+           usher_error_set(err, "the restore request is no longer pending");
 }
 
 static bool begin(struct usher *usher, struct usher_error *err)
 {
     struct set_record *record = apply_record_edit(usher);
-    bool is_edited = restore_request_joins(&record->restore) ? join_restored(usher, record)
-                                                             : set_record_begin_restore(record, usher->settings->restore_bump);
 
-    if (!is_edited)
+    if (restore_request_joins(&record->restore)) {
+        if (!join_restored(usher, record, err))
+            return false;
+    } else if (!set_record_begin_restore(record, usher->settings->restore_bump)) {
         return usher_error_set(err, "the restore request is no longer pending");
+    }
     if (!apply_record_swap(usher, deadline_never(), err))
         return false;
     usher_event(usher, false, "RestoreStarted",

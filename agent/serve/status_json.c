@@ -361,6 +361,7 @@ static void put_restore(struct document *document, json_t *root, const struct sn
     put(document, restore, "phase", json_string(restore_phase_name(snapshot->restore.phase)));
     put(document, restore, "bootstraps", json_boolean(snapshot->restore.bootstraps));
     put(document, restore, "is_stopped", json_boolean(snapshot->restore.is_stopped));
+    put(document, restore, "min_revision", json_integer((json_int_t)snapshot->restore.min_revision));
     put(document, restore, "replaced_clusters", replaced);
     put(document, root, "restore", restore);
 }

@@ -42,6 +42,7 @@ static void tell_volume(const struct snapshot *status, struct told_volume *out)
     out->has_agent = out->takes_requests = true;
     out->is_stopped = status->restore.is_stopped;
     out->bootstraps = status->restore.bootstraps;
+    out->min_revision = status->restore.min_revision;
     out->replaced_count = status->restore.replaced_count;
     memcpy(out->replaced, status->restore.replaced, sizeof out->replaced);
     if (status->last_data.applied_index > 0)

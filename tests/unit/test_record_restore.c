@@ -129,14 +129,16 @@ static void a_site_joins_the_restored_cluster(void **state)
 
     (void)state;
     scene_request(bench, "");
-    assert_false(set_record_begin_restore(record, SCENE_BUMP) || set_record_join_restored(record, old, "http://east:2379"));
+    assert_false(set_record_begin_restore(record, SCENE_BUMP) || set_record_join_restored(record, old, "http://east:2379", 0));
     assert_int_equal(set_record_successor(record, old).value, old.value);
     assert_true(!set_record_note_replaced(record, old) && set_record_note_replaced(record, missed) &&
                 !set_record_note_replaced(record, missed));
-    assert_true(set_record_join_restored(record, restored, "http://east:2379"));
+    assert_true(set_record_join_restored(record, restored, "http://east:2379", 9000));
+    assert_int_equal(record->restore.min_revision, 9000);
     assert_true(set_record_replaced(record, missed));
-    assert_true(set_record_restore_phase(record) == RESTORE_PHASE_JOINING && record->has_others && record->endpoint_count == 1);
+    assert_true(set_record_restore_phase(record) == RESTORE_PHASE_JOINING && record->has_others && record->endpoint_count == 4);
     assert_string_equal(record->endpoints[0], "http://east:2379");
+    assert_string_equal(record->endpoints[3], "http://pod-2:2379");
     assert_int_equal(set_record_successor(record, old).value, restored.value);
     assert_int_equal(set_record_successor(record, unrelated).value, unrelated.value);
 }

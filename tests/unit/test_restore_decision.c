@@ -276,6 +276,10 @@ static void the_request_holds_what_was_decided(void **state)
     bench->record.restore.min_revision = 7000;
     restore_request_of(&facts, SCENE_BUMP, &request);
     assert_int_equal(request.min_revision, 7000 + SCENE_BUMP);
+    told[EAST] = (struct told_volume){.has_agent = true, .is_empty = true, .min_revision = 9000};
+    (void)decide();
+    restore_request_of(&facts, SCENE_BUMP, &request);
+    assert_int_equal(request.min_revision, 9000 + SCENE_BUMP);
     free(bench);
 }
 

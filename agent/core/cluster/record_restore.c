@@ -201,15 +201,27 @@ bool set_record_note_replaced(struct set_record *record, struct cluster_id clust
     return true;
 }
 
-bool set_record_join_restored(struct set_record *record, struct cluster_id restored, const char *address)
+/* The other sites join at their old addresses. Until a member of ours reads the new member list, a later restore must ask them there. */
+static void remember_after_join(struct set_record *record, const char *address)
+{
+    const struct restore_request *request = &record->restore;
+
+    record->endpoint_count = 1;
+    copy_cut(record->endpoints[0], sizeof record->endpoints[0], address);
+    for (size_t i = 0; i < request->old_endpoint_count && record->endpoint_count < REMEMBERED_MAX; i++)
+        if (!url_equals(request->old_endpoints[i], address))
+            memcpy(record->endpoints[record->endpoint_count++], request->old_endpoints[i], URL_BYTES);
+}
+
+bool set_record_join_restored(struct set_record *record, struct cluster_id restored, const char *address, uint64_t min_revision)
 {
     if (set_record_restore_phase(record) != RESTORE_PHASE_STOPPING || !restore_request_joins(&record->restore) ||
         !cluster_id_differs(restored, record->cluster) || set_record_forgot(record, restored) || !give_up(record))
         return false;
     record->cluster = restored;
     record->has_others = true;
-    record->endpoint_count = 1;
-    copy_cut(record->endpoints[0], sizeof record->endpoints[0], address);
+    record->restore.min_revision = higher(record->restore.min_revision, min_revision);
+    remember_after_join(record, address);
     claim(record);
     return true;
 }

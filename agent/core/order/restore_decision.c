@@ -305,11 +305,12 @@ struct restore_decision restore_decide_cancel(const struct restore_facts *facts)
     return step(STEP_DONE, REASON_RESTORE_WITHDRAWN, NULL);
 }
 
-/* The last restore's minimum counts too: every trace of the cluster that it created may be lost. */
+/* The last restore's minimum counts too, at any site: every trace of the cluster that it created may be lost. */
 static uint64_t highest_revision(const struct restore_facts *facts)
 {
     uint64_t highest = facts->local->record->restore.min_revision;
 
+    highest = facts->members.min_revision > highest ? facts->members.min_revision : highest;
     highest = facts->live_revision > highest ? facts->live_revision : highest;
     highest = facts->chosen.revision > highest ? facts->chosen.revision : highest;
     for (size_t i = 0; i < facts->sources.count; i++)

@@ -137,9 +137,11 @@ void restore_members_gather(const struct set_record *record, const struct cluste
     size_t listed = is_live ? list->count : volumes->listed_count;
 
     out->list.count = 0;
+    out->min_revision = 0;
     out->is_incomplete = out->is_replaced_elsewhere = false;
     for (size_t i = 0; i < answers->count; i++) {
         const struct told_volume *volume = &answers->volumes[i];
+        out->min_revision = volume->min_revision > out->min_revision ? volume->min_revision : out->min_revision;
         out->is_replaced_elsewhere |=
             told_volume_replaced(volume, record->cluster) || (volume->bootstraps && !set_record_has_id(record, volume->member));
     }

@@ -166,8 +166,9 @@ struct snapshot {
 
     struct { /* from the set record, as last read */
         enum restore_phase phase;
-        bool bootstraps; /* a member of this set is to bootstrap the restored cluster, which is not recorded yet */
-        bool is_stopped; /* this member has confirmed the stop of its etcd to a pending request */
+        bool bootstraps;       /* a member of this set is to bootstrap the restored cluster, which is not recorded yet */
+        bool is_stopped;       /* this member has confirmed the stop of its etcd to a pending request */
+        uint64_t min_revision; /* the next restore starts above it; 0 = none */
         size_t replaced_count;
         struct cluster_id replaced[FORGOTTEN_MAX];
     } restore;

@@ -45,8 +45,9 @@ bool set_record_begin_restore(struct set_record *record, uint64_t bump);
 /* Before set_record_join_restored(): another site has replaced `cluster`, so data of it is archived here too. Nothing is dropped for it from
  * a list that is nearly full. */
 bool set_record_note_replaced(struct set_record *record, struct cluster_id cluster);
-/* STOPPING, for a request that joins: gives up the cluster and records `restored`, which answers at the client URL `address`. */
-bool set_record_join_restored(struct set_record *record, struct cluster_id restored, const char *address);
+/* STOPPING, for a request that joins: gives up the cluster and records `restored`, which answers at the client URL `address`. `min_revision` is
+ * that of the other site's record: our next restore starts above it, even if no member of ours has joined by then. */
+bool set_record_join_restored(struct set_record *record, struct cluster_id restored, const char *address, uint64_t min_revision);
 /* For the permit restore=: as set_record_replace(), and raises min_revision to `bump` above `highest_revision` and all that is recorded. */
 bool set_record_begin_permitted_restore(struct set_record *record, uint64_t highest_revision, uint64_t bump);
 /* Keeps min_revision within `bump` / 2 of the running cluster's revision, which takes few writes. So a later restore exceeds it even if

@@ -14,14 +14,15 @@ struct told_volume {
     struct cluster_id cluster;
     struct member_id member; /* whose data it holds; 0 = nobody's, or nobody answers */
     char slot[NAME_BYTES];
-    bool is_empty;       /* the member never had any data there */
-    bool has_quorum;     /* its etcd had one a moment ago */
-    int64_t quorum_at_s; /* when it last had one, in seconds since 1970; 0 = not since its agent started */
-    bool has_agent;      /* an agent answered, with or without a member */
-    bool takes_requests; /* that agent supports restore requests */
-    bool is_stopped;     /* it has confirmed the stop of its etcd to a pending request */
-    bool bootstraps;     /* its set is about to bootstrap a restored cluster, and has not recorded it yet */
-    int64_t free_bytes;  /* on its volume; 0 = not reported */
+    bool is_empty;         /* the member never had any data there */
+    bool has_quorum;       /* its etcd had one a moment ago */
+    int64_t quorum_at_s;   /* when it last had one, in seconds since 1970; 0 = not since its agent started */
+    bool has_agent;        /* an agent answered, with or without a member */
+    bool takes_requests;   /* that agent supports restore requests */
+    bool is_stopped;       /* it has confirmed the stop of its etcd to a pending request */
+    bool bootstraps;       /* its set is about to bootstrap a restored cluster, and has not recorded it yet */
+    int64_t free_bytes;    /* on its volume; 0 = not reported */
+    uint64_t min_revision; /* the lower bound for revisions in its set record; 0 = none */
     size_t replaced_count;
     struct cluster_id replaced[FORGOTTEN_MAX]; /* the clusters that restores of its set have replaced */
     struct last_data data;

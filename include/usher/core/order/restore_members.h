@@ -25,6 +25,7 @@ struct member_facts {
 struct restore_members {
     struct member_list list; /* a member known only by its slot or URL has a made-up ID */
     struct member_facts of[MEMBERS_MAX];
+    uint64_t min_revision;      /* the highest lower bound for revisions that an agent of any site has in its set record */
     bool is_replaced_elsewhere; /* an agent of another set has replaced the cluster, or is about to */
     bool is_incomplete;         /* there are more than MEMBERS_MAX */
 };
