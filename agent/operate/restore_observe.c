@@ -81,19 +81,16 @@ static bool is_our_pod(const struct restore_run *run, const char *slot, const ch
     return pod.answer == API_FOUND;
 }
 
-/* A member that joined just before the quorum was lost is not in the record. Taken for another site's, it would block every restore. */
-static void recognize_unrecorded_members(struct restore_run *run)
+/* Only for members that the record does not name, since each takes a call to the API server. */
+static void recognize_our_pods(const struct restore_run *run, bool out[ASKED_VOLUMES_MAX])
 {
-    struct restore_members *members = &run->facts.members;
+    const struct usher *usher = &run->order->usher;
 
-    for (size_t i = 0; i < members->list.count; i++)
-        for (size_t k = 0; k < run->asked.count && !members->of[i].is_ours; k++) {
-            const struct told_volume *volume = &run->asked.volumes[k];
-            if (member_id_equals(volume->member, members->list.members[i].id) && is_our_pod(run, volume->slot, run->asked.urls[k])) {
-                members->of[i].is_ours = true;
-                memcpy(members->list.members[i].name, volume->slot, NAME_BYTES);
-            }
-        }
+    for (size_t i = 0; i < run->asked.count; i++) {
+        const struct told_volume *volume = &run->asked.volumes[i];
+        out[i] = member_id_is_known(volume->member) && !set_record_has_id(&usher->record, volume->member) &&
+                 (member_id_equals(volume->member, usher->facts.wal.member) || is_our_pod(run, volume->slot, run->asked.urls[i]));
+    }
 }
 
 static bool mark_gone(struct restore_run *run, const char *word, struct usher_error *err)
@@ -143,13 +140,15 @@ bool restore_observe(struct restore_run *run, struct usher_error *err)
 {
     struct usher *usher = &run->order->usher;
     struct restore_facts *facts = &run->facts;
-    struct agent_answers answers = {.urls = run->asked.urls, .volumes = run->asked.volumes};
+    bool our_pods[ASKED_VOLUMES_MAX] = {false};
+    struct agent_answers answers = {.urls = run->asked.urls, .volumes = run->asked.volumes, .is_our_pod = our_pods};
 
     facts->local = &usher->facts;
     observe_files(run);
     restore_observe_cluster(run);
     observe_volumes(usher, &run->asked);
     add_own_answer(run);
+    recognize_our_pods(run, our_pods);
     answers.count = run->asked.count;
     facts->live_revision = cluster_view_revision(&usher->view, usher->record.cluster);
     facts->volumes.live = facts->live_revision > 0 ? LIVE_REACHABLE : LIVE_NO_QUORUM;
@@ -158,7 +157,6 @@ bool restore_observe(struct restore_run *run, struct usher_error *err)
     restore_sources_gather(&facts->volumes, &usher->record, &facts->sources);
     for (size_t i = 0; i < run->backup_count; i++)
         restore_sources_add(&facts->sources, &run->backups[i]);
-    recognize_unrecorded_members(run);
     ask_about_silent_pods(run);
     for (size_t i = 0; i < usher->settings->gone_count; i++)
         if (!mark_gone(run, usher->settings->gone[i], err))

@@ -17,6 +17,7 @@ static struct told_volume told[AGENTS];
 static const char *const urls[AGENTS] = {"http://pod-0:2379", "http://pod-1:2379", "http://pod-2:2379", "http://east:2379"};
 static enum member_presence by_api[AGENTS];
 static bool is_gone[AGENTS];
+static const bool our_pods[AGENTS] = {true, true, true, false};
 
 static void tell(size_t n, uint64_t revision)
 {
@@ -52,7 +53,7 @@ static void set_scene(void)
 /* As operate/restore_observe.c does. */
 static struct restore_decision decide(void)
 {
-    const struct agent_answers answers = {AGENTS, urls, told};
+    const struct agent_answers answers = {AGENTS, urls, told, our_pods};
 
     facts.live_revision = cluster_view_revision(&bench->view, bench->record.cluster);
     facts.volumes.live = bench->view.live;
@@ -142,6 +143,8 @@ static void foreign_snapshot(void) { facts.chosen.cluster.value = 0xc9, facts.ch
 static void foreign_endpoint(void) { bench_endpoint(bench, 9, 0xc9, ENDPOINT_SERVING); }
 static void third_is_full(void) { told[2].free_bytes = SCENE_BYTES; }
 static void third_has_not_joined(void) { bench->record.slot_count = 2; }
+static void third_has_rejoined(void) { third_is_silent(), tell(2, SCENE_REVISION), told[2].member.value = 0xb2; }
+static void namesake_answers(void) { tell(EAST, SCENE_REVISION), bench_set(told[EAST].slot, NAME_BYTES, "pod-2"); }
 static void replaced_elsewhere(void) { told[EAST] = (struct told_volume){.replaced_count = 1, .replaced = {bench->record.cluster}}; }
 
 static void restored(void)
@@ -188,6 +191,9 @@ static const struct row {
     {"an unread volume gets time", {third_is_unread, impatient}, STEP_WAIT, REASON_RESCUE_UNREAD},
     {"an unread volume", {third_is_unread}, STEP_REFUSE, REASON_RESCUE_UNREAD},
     {"an unread volume that is given up", {third_is_unread, third_is_gone}, PASSES},
+    {"a pod whose new member is not recorded", {third_has_rejoined}, PASSES},
+    {"a pod that is not recorded at all", {third_is_equal, third_has_not_joined}, PASSES},
+    {"a pod of the same name at another site", {third_is_silent, namesake_answers}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
     {"an old agent, before staging", {healthy, third_is_old, unstaged}, STEP_REFUSE, REASON_RESTORE_OLD_AGENT},
     {"an old agent without data", {third_is_old}, PASSES},
     {"an etcd without an agent", {healthy, second_has_no_agent}, STEP_REFUSE, REASON_RESTORE_OLD_AGENT},

@@ -129,6 +129,43 @@ static void add_given_up(const struct set_record *record, const struct cluster_v
     }
 }
 
+/* A member that joined just before the quorum was lost is not in the record: its slot is missing, or still names its predecessor. */
+static bool is_unrecorded(const struct set_record *record, const struct agent_answers *answers, size_t index)
+{
+    const struct told_volume *volume = &answers->volumes[index];
+
+    return answers->is_our_pod[index] && member_id_is_known(volume->member) && cluster_id_equals(volume->cluster, record->cluster) &&
+           !set_record_has_id(record, volume->member);
+}
+
+static struct member_id member_in_slot(const struct set_record *record, const struct record_slot *slot, const struct agent_answers *answers)
+{
+    for (size_t i = 0; i < answers->count; i++)
+        if (is_unrecorded(record, answers, i) && strcmp(answers->volumes[i].slot, slot->name) == 0)
+            return answers->volumes[i].member;
+    return slot->id;
+}
+
+static void add_our_slots(const struct set_record *record, const struct cluster_view *view, const struct member_list *list,
+                          const struct agent_answers *answers, struct restore_members *out)
+{
+    for (size_t i = 0; i < record->slot_count; i++) {
+        const struct record_slot *slot = &record->slots[i];
+        struct member_id id = member_in_slot(record, slot, answers);
+        if (slot->has_left || !add_slot(out, slot->name, member_list_find(list, id), id))
+            continue;
+        out->of[out->list.count - 1].is_empty = slot->is_empty;
+        judge_last(out, record->cluster, view, answers);
+    }
+    for (size_t i = 0; i < answers->count; i++) {
+        const struct told_volume *volume = &answers->volumes[i];
+        const struct member *listed = member_list_find(list, volume->member);
+        if (is_unrecorded(record, answers, i) && listed != NULL && restore_members_find(out, volume->slot) == out->list.count &&
+            add_slot(out, volume->slot, listed, volume->member))
+            judge_last(out, record->cluster, view, answers);
+    }
+}
+
 void restore_members_gather(const struct set_record *record, const struct cluster_view *view, const struct rescue_facts *volumes,
                             const struct agent_answers *answers, struct restore_members *out)
 {
@@ -149,15 +186,11 @@ void restore_members_gather(const struct set_record *record, const struct cluste
         add_given_up(record, view, answers, out);
         return;
     }
-    for (size_t i = 0; i < record->slot_count; i++) {
-        const struct record_slot *slot = &record->slots[i];
-        if (slot->has_left || !add_slot(out, slot->name, member_list_find(list, slot->id), slot->id))
-            continue;
-        out->of[out->list.count - 1].is_empty = slot->is_empty;
-        judge_last(out, record->cluster, view, answers);
-    }
+    add_our_slots(record, view, list, answers, out);
     for (size_t i = 0; i < listed; i++) {
-        struct member *member = set_record_has_id(record, list->members[i].id) ? NULL : add(out, &list->members[i], list->members[i].id);
+        struct member_id id = list->members[i].id;
+        struct member *member =
+            set_record_has_id(record, id) || member_list_find(&out->list, id) != NULL ? NULL : add(out, &list->members[i], id);
         if (member == NULL)
             continue;
         if (restore_members_find(out, member->name) < out->list.count) /* --gone=etcd-0 means our own pod */

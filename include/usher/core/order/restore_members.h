@@ -35,6 +35,7 @@ struct agent_answers {
     size_t count;
     const char *const *urls;
     const struct told_volume *volumes;
+    const bool *is_our_pod; /* it is known to be the pod of that name in our StatefulSet: other sites have pods of the same names */
 };
 
 /* Lists the record's slots, then the members of other sites: from the member list of `view` or `volumes`, or from the record's endpoints
