@@ -31,6 +31,8 @@ static const struct row {
     {"HFEEE", "39000", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_MAY_RETURN, 2}, /* another cluster's data says nothing of this one */
     {"HEh", "305", LIVE_NO_QUORUM, ORDER_READ, REASON_RESCUE_NEWEST,
      3}, /* a learner may have more than the last voter, and is no part of a quorum */
+    {"Hs", "30", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_MAY_RETURN, 2}, /* the learner may have been promoted since */
+    {"Hh", "33", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_NOT_NEEDED, 0},
     {"HEs", "300", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_MAY_RETURN, 3},
     {"EEE", "000", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_NOTHING_LEFT, 0},
     {"EOE", "000", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_UNREAD,

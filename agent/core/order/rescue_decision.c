@@ -143,13 +143,17 @@ static struct member_id find_highest(const struct rescue_facts *facts)
     return newest;
 }
 
+/* A listed learner may have been promoted since its agent last read the list, so the quorum must exist either way. */
 static bool has_its_volumes(const struct rescue_facts *facts)
 {
-    size_t voters = member_list_voter_count(&facts->list), here = 0;
+    size_t voters = member_list_voter_count(&facts->list), voters_here = 0, listed_here = 0;
 
-    for (size_t i = 0; i < facts->list.count; i++)
-        here += facts->fates[i] == VOLUME_HERE && !facts->is_given_up[i] && !facts->list.members[i].is_learner ? 1 : 0;
-    return voters > 0 && here >= quorum_size(voters);
+    for (size_t i = 0; i < facts->listed_count; i++) {
+        bool is_here = facts->fates[i] == VOLUME_HERE && !facts->is_given_up[i];
+        listed_here += is_here ? 1 : 0;
+        voters_here += is_here && !facts->list.members[i].is_learner ? 1 : 0;
+    }
+    return voters > 0 && voters_here >= quorum_size(voters) && listed_here >= quorum_size(facts->listed_count);
 }
 
 struct order_decision rescue_decide(const struct rescue_facts *facts)
