@@ -126,7 +126,8 @@ void rules_changed_voters(const struct sim_cluster *cluster, const char *what)
     }
     if (voters == 0)
         rules_broken("I3: the last voter was removed");
-    if (with_data <= voters / 2)
+    /* A disaster can take a volume while the change is on its way to the leader. */
+    if (with_data <= voters / 2 && !(sim_has_restores && sim_now_ms() - last_fault_ms <= FRESH_MS))
         rules_broken("I3: after %s only %zu of %zu voters have data", what, with_data, voters);
     if (linked <= voters / 2 && sim_now_ms() - last_fault_ms > FRESH_MS)
         rules_broken("I3: after %s only %zu of %zu voters are up", what, linked, voters);
