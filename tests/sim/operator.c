@@ -24,7 +24,7 @@ static struct {
     int64_t read_at_ms; /* 0 = none */
     struct plugin_call call;
     int64_t unadvised_since_ms;
-    bool is_told_to_return;
+    bool is_told_to_return, is_told_to_add_endpoints;
     char permit[64]; /* that a pod whose volume is lost asks for; "" = none */
 } advice[SETS];
 static bool wants_rollback, is_busy;
@@ -98,6 +98,8 @@ void operator_reads(int slot, const char *text)
 
     if (slot >= 0 && strstr(text, "to return to that cluster, set --bootstrap=never") != NULL)
         advice[pod_set(slot) - sim_pods.sets].is_told_to_return = true;
+    if (slot >= 0 && strstr(text, "If they run at other addresses, add one to --endpoints") != NULL)
+        advice[pod_set(slot) - sim_pods.sets].is_told_to_add_endpoints = true;
     if (slot >= 0 && permit != NULL)
         snprintf(advice[pod_set(slot) - sim_pods.sets].permit, sizeof advice[0].permit, "replace=%.*s",
                  (int)strcspn(permit + strlen(REPLACE_PERMIT), "}"), permit + strlen(REPLACE_PERMIT));
@@ -290,6 +292,20 @@ static void add_serving_endpoints(const struct sim_set *site)
     }
 }
 
+/* A site whose record has outdated endpoints cannot find the cluster that another site serves. */
+static void reconnect_site(const struct sim_set *site)
+{
+    static int64_t connected_at_ms[SETS];
+    size_t at = (size_t)(site - sim_pods.sets);
+
+    if (!advice[at].is_told_to_add_endpoints || is_serving(site) || site_is_outdated(site) || !some_site_serves() || !is_visible(site))
+        connected_at_ms[at] = sim_now_ms();
+    if (sim_now_ms() - connected_at_ms[at] < 2 * MANUAL_AFTER_MS)
+        return;
+    advice[at].is_told_to_add_endpoints = false;
+    add_serving_endpoints(site);
+}
+
 /* The restore has been requested, and does not get on. */
 static void heed_wait(struct plugin_call *call, const struct plugin_answer *answer)
 {
@@ -448,6 +464,7 @@ void operator_run(void *argument)
             unblock_pods(&sim_pods.sets[i]);
             give_permit(&sim_pods.sets[i]);
             return_to_cluster(&sim_pods.sets[i]);
+            reconnect_site(&sim_pods.sets[i]);
         }
         for (int64_t i = 0, first = chance_between(0, SETS - 1); i < SETS; i++)
             if (is_visible(&sim_pods.sets[(first + i) % SETS]) && choose_call(&sim_pods.sets[(first + i) % SETS], &call))

@@ -9,7 +9,7 @@
     X(203, RECORD_NOT_READABLE, "record-not-readable", "J16", "the set record cannot be read, so nobody knows whether a cluster exists",   \
       "make the set record readable")                                                                                                      \
     X(204, RECORD_HAS_CLUSTER, "record-has-cluster", "J16", "this set had a cluster before, and no member of it answers",                  \
-      "start the members that have data: this pod then joins them by itself")                                                              \
+      "start the members that have data: this pod then joins them by itself. If they run at other addresses, add one to --endpoints")      \
     X(205, CLAIMED_BY_OTHER, "claimed-by-other", "J16", "another volume than this one has claimed the right to create the cluster",        \
       "start the pod that claimed it, with its volume. If that volume is lost, allow the claim to be forgotten")                           \
     X(207, VOLUME_HAS_TRACE, "volume-has-trace", "J16", "this volume has been part of a cluster before, so it may not create one",         \
