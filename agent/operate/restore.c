@@ -18,7 +18,7 @@
 #include "usher/join/observe.h"
 
 /* An agent reports its volume after LAST_DATA_AFTER_MS without a quorum, in its next iteration. */
-enum { PATIENCE_MS = LAST_DATA_AFTER_MS + 8000, AGAIN_MS = 500, WRITE_TRIES = 5 };
+enum { PATIENCE_MS = LAST_DATA_AFTER_MS + 8000, AGAIN_MS = 500 };
 
 static enum usher_exit end_with(const struct restore_run *run, struct restore_decision decision, enum usher_exit exit,
                                 struct usher_error *err)
@@ -153,7 +153,7 @@ static bool check_and_request(struct restore_run *run, struct usher_error *err)
     struct usher_error write_problem = {0};
     bool was_confirmed = false, had_quorum = false;
 
-    for (unsigned tries = 0; tries < WRITE_TRIES; tries++) {
+    for (unsigned tries = 0; tries < RESTORE_WRITE_TRIES; tries++) {
         bool is_settled = settle(run, &decision, err);
         if (tries > 0 && (!is_settled || record->state == RECORD_UNREADABLE))
             break;
@@ -262,21 +262,29 @@ static enum usher_exit restore(struct restore_run *run, struct usher_error *err)
 static enum usher_exit cancel(struct restore_run *run, struct usher_error *err)
 {
     struct usher *usher = &run->order->usher;
+    struct usher_error write_problem = {0};
 
-    for (unsigned tries = 0; tries < WRITE_TRIES; tries++) {
-        struct restore_decision decision;
-        if (!restore_observe(run, err))
+    for (unsigned tries = 0; tries < RESTORE_WRITE_TRIES; tries++) {
+        bool is_observed = restore_observe(run, err);
+        struct restore_decision decision = restore_decide_cancel(&run->facts);
+        bool is_withdrawn = set_record_restore_phase(&usher->record) == RESTORE_PHASE_WITHDRAWN;
+        if (tries > 0 && !is_withdrawn && (!is_observed || usher->record.state == RECORD_UNREADABLE))
+            break;
+        if (tries == 0 && !is_observed)
             return end_with_error(run, REASON_RESTORE_UNREACHABLE, err);
-        decision = restore_decide_cancel(&run->facts);
         if (decision.step == STEP_REFUSE)
             return end_with(run, decision, USHER_EXIT_REFUSED, err);
         if (usher->settings->is_dry_run)
             return restore_finish(run, &decision, "the restore can be cancelled. This was a dry run", USHER_EXIT_DONE, err);
         if (!set_record_withdraw_restore(apply_record_edit(usher), "it was cancelled by the user") ||
-            apply_record_swap(usher, deadline_never(), err))
+            apply_record_swap(usher, deadline_never(), &write_problem))
             return restore_finish(run, &decision, reason_sentence(decision.reason), USHER_EXIT_DONE, err);
     }
-    usher_error_wrap(err, "the restore was not cancelled, and the members stay stopped");
+    /* A write that failed may have been applied, so this must not end as a refusal either. */
+    usher_error_set(err,
+                    "the cancellation was not confirmed, and the members may still be stopped" TEXT_SEEN "%.1000s" TEXT_NEXT
+                    "run the same command again",
+                    write_problem.text);
     return restore_finish(run, &(struct restore_decision){STEP_FAIL, REASON_RECORD_NOT_READABLE, NULL}, err->text, USHER_EXIT_FAILED, err);
 }
 

@@ -8,6 +8,8 @@
 #include "usher/operate/order.h"
 #include "usher/store/store.h"
 
+enum { RESTORE_WRITE_TRIES = 5 }; /* of a compare-and-swap on the set record */
+
 /* Several MB, of which little is written: allocate it with calloc. */
 struct restore_run {
     struct order *order;
@@ -20,6 +22,7 @@ struct restore_run {
     size_t backup_count; /* the newest snapshots in the backup locations, listed once */
     struct restore_source backups[4];
     struct restore_progress progress;
+    struct set_record verified;        /* the record on which a success was decided */
     char write_problem[PROBLEM_BYTES]; /* etcd's answer to a write that it did not accept */
 };
 

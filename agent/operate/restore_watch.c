@@ -99,14 +99,23 @@ static struct restore_decision decide(struct restore_run *run)
     return restore_follow(progress);
 }
 
-/* Best effort: if it is not written, the next run verifies again. */
+/* The member that joined last is writing the record at about this time, so conflicts are usual. If all tries fail, the next run verifies again. */
 static void note_verified(struct restore_run *run)
 {
     struct usher *usher = &run->order->usher;
 
-    if (!usher->settings->is_dry_run && set_record_note_verified(apply_record_edit(usher)) &&
-        apply_record_swap(usher, deadline_never(), NULL))
-        usher_event(usher, false, "RestoreComplete", "the restored cluster has all its voters, and accepts writes");
+    run->verified = usher->record;
+    for (unsigned tries = 0; tries < RESTORE_WRITE_TRIES && !usher->settings->is_dry_run; tries++) {
+        if (tries > 0)
+            observe_record(usher);
+        if (strcmp(usher->record.restore.id, run->verified.restore.id) != 0 || !set_record_note_verified(apply_record_edit(usher)))
+            break;
+        if (apply_record_swap(usher, deadline_never(), NULL)) {
+            usher_event(usher, false, "RestoreComplete", "the restored cluster has all its voters, and accepts writes");
+            break;
+        }
+    }
+    usher->record = run->verified; /* the result describes what was verified, whatever a later read returned */
 }
 
 enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err)

@@ -2,7 +2,8 @@
 import signal
 
 import pytest
-from bed.client import read_keys
+from bed.bed import unless_refused
+from bed.client import call, read_keys
 from bed.process import wait_until
 from bed.restore import (COMPLETE, Cluster, archives_of, assert_replaced, deploy_fixture, is_archived, log_of, nothing_changes,  # noqa: F401
                          printed_command, put, put_on_disk, save_snapshot, staged_files)
@@ -166,3 +167,48 @@ def test_superseded_when_the_bootstrap_volume_is_lost(bed, deploy, pod_returns):
         west.wait_ready()
     assert_replaced(original, pods, has=["kept"], lacks=["later"])
     assert west.request["id"] != abandoned and is_archived(pods[1], "later")
+
+
+def test_success_is_recorded_despite_a_conflict(bed, deploy):
+    west, snapshot, _ = start_with_snapshot(deploy, bed.set(1))
+    west.api.answer_write_of("verified", 409, is_stored=False)
+    assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == COMPLETE
+    assert west.request["state"] == "verified" and not west.api.write_faults
+    assert "Nothing was changed now" in west.kubectl.usher("restore", "--from", snapshot, "--yes").output
+
+
+@pytest.mark.slow
+def test_a_cancellation_whose_answer_is_lost_is_not_a_refusal(bed, deploy):
+    """A refusal promises that nothing has changed."""
+    west, snapshot, original = start_with_snapshot(deploy, bed.set(2))
+    run, frozen = start_restore_that_cannot_stop(west, snapshot)
+
+    def fail_reads():
+        west.api.mood = lambda path: (503, {}) if "configmaps" in path else None
+    west.api.answer_write_of("withdrawn", 504, is_stored=True)
+    west.api.when_request_is("withdrawn", fail_reads)
+    unconfirmed = west.kubectl.usher("restore", "--cancel")
+    assert unconfirmed.outcome == (1, "record-not-readable") and "run the same command again" in unconfirmed.output
+    west.api.mood = lambda path: None
+    assert west.kubectl.usher("restore", "--cancel").outcome == (0, "restore-withdrawn")
+    frozen.signal(signal.SIGCONT)
+    wait_until(lambda: not frozen.is_running, "it acts on the SIGTERM that it got while it was frozen")
+    assert_old_cluster_continues(west, original)
+
+
+@pytest.mark.slow
+def test_an_empty_volume_joins_a_restored_cluster_only_with_the_record(bed, deploy):
+    pods = bed.set(3)
+    west = deploy(pods).start()
+    for number in range(100):  # etcd 3.4 cannot raise revisions
+        put(pods[0], f"key-{number}")
+    assert west.kubectl.usher("restore", "--from", save_snapshot(west, "snapshot.db"), "--yes").outcome == COMPLETE
+    west.lose_nodes(pods[2])
+    lost, = (member for member in bed.members(pods[0]) if member["peerURLs"] == [pods[2].peer])
+    wait_until(lambda: unless_refused(lambda: call(pods[0].client, "/v3/cluster/member/remove", {"ID": lost["ID"]})), "the member is removed")
+    west.api.mood = lambda path: (503, {}) if "configmaps" in path else None
+    west.replace_volumes(pods[2])
+    wait_until(lambda: len(log_of(pods[2], "record-not-readable")) > 1, "the pod waits for more than 10 s")
+    assert len(bed.members(pods[0])) == 2
+    west.api.mood = lambda path: (403, {}) if "configmaps" in path else None
+    wait_until(lambda: len(bed.members(pods[0])) == 3, "without access to the record it joins")

@@ -41,7 +41,7 @@ class ApiServer(KubeApi):
 
     def __init__(self, stateful_set, address):
         super().__init__(stateful_set, ip=address)
-        self.stateful_set, self.lock, self.triggers = stateful_set, threading.RLock(), {}
+        self.stateful_set, self.lock, self.triggers, self.write_faults = stateful_set, threading.RLock(), {}, {}
         self.config_map = {"kind": "ConfigMap", "apiVersion": "v1", "metadata": {"name": RECORD, "resourceVersion": "1"}, "data": {}}
         self.server.socket.do_handshake_on_connect = False  # or one slow client would hold up all others
         self.server.handle_error = lambda *_: None  # killed agents reset their connections
@@ -56,7 +56,17 @@ class ApiServer(KubeApi):
         """Runs `action` once: after the restore request was stored with this state, and before any agent can read that."""
         self.triggers[state] = action
 
+    def answer_write_of(self, state, code, is_stored):
+        """The next write of a restore request with this state gets this status code."""
+        self.write_faults[state] = code, is_stored
+
     def _replace(self, config_map):
+        state = json.loads(config_map["data"].get("restore", "{}")).get("state")
+        code, is_stored = self.write_faults.pop(state, (None, True))
+        answer = self._store(config_map) if is_stored else None
+        return answer if code is None else (code, {"kind": "Status", "code": code})
+
+    def _store(self, config_map):
         with self.lock:
             if config_map["metadata"]["resourceVersion"] != self.config_map["metadata"]["resourceVersion"]:
                 return 409, {"kind": "Status", "reason": "Conflict", "code": 409}
