@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "s3_sign.h"
+#include "s3_xml.h"
 #include "store_parts.h"
 #include "usher/host/text_parts.h"
 
@@ -20,44 +21,6 @@ void s3_encode(const char *text, const char *also_kept, struct bounded_text *out
                         strchr("-._~", byte) != NULL || strchr(also_kept, byte) != NULL;
         bounded_text_printf(out, is_plain ? "%c" : "%%%02X", byte);
     }
-}
-
-/* The few that XML has; what else stands behind a & stays as it is. */
-static char decode(const char **at)
-{
-    static const struct {
-        const char *entity;
-        char means;
-    } entities[] = {{"&amp;", '&'}, {"&lt;", '<'}, {"&gt;", '>'}, {"&quot;", '"'}, {"&apos;", '\''}, {"&#34;", '"'}, {"&#39;", '\''}};
-
-    for (size_t i = 0; i < sizeof entities / sizeof entities[0]; i++)
-        if (strncmp(*at, entities[i].entity, strlen(entities[i].entity)) == 0) {
-            *at += strlen(entities[i].entity);
-            return entities[i].means;
-        }
-    return *(*at)++;
-}
-
-bool s3_element(const char **at, const char *name, char *out, size_t out_bytes)
-{
-    char opens[64], closes[64];
-    const char *from, *to;
-    size_t used = 0;
-
-    snprintf(opens, sizeof opens, "<%s>", name);
-    snprintf(closes, sizeof closes, "</%s>", name);
-    from = strstr(*at, opens);
-    to = from != NULL ? strstr(from, closes) : NULL;
-    if (to == NULL)
-        return false;
-    for (from += strlen(opens); from < to && used + 1 < out_bytes; used++) {
-        out[used] = decode(&from);
-        if ((unsigned char)out[used] < ' ' || out[used] == '\x7f')
-            out[used] = ' ';
-    }
-    out[used] = '\0';
-    *at = to + strlen(closes);
-    return true;
 }
 
 /* --- what libcurl calls ------------------------------------------------------------------------------------------------------------------ */

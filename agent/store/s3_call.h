@@ -73,9 +73,6 @@ bool s3_call_rejects_condition(const struct s3_call *call); /* the server does n
 
 /* For a query: %XX for all but letters, digits and -._~ */
 void s3_encode(const char *text, const char *also_kept, struct bounded_text *out);
-/* The text of the next element with this name, from *at on, which then stands behind it: its entities decoded, control characters as blanks, cut where it does not fit.
- * False: there is none. */
-bool s3_element(const char **at, const char *name, char *out, size_t out_bytes);
 
 /* Why it failed, in the server's own words, what that means and what to do, into err; always false. `place` is what the call is about. */
 bool s3_call_explain(const struct s3_call *call, const struct store_place *place, struct usher_error *err);

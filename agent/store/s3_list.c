@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "s3.h"
+#include "s3_xml.h"
 #include "usher/host/text_parts.h"
 
 enum {
@@ -28,23 +29,6 @@ struct listing {
 };
 
 static bool element_of(const char *xml, const char *name, char *out, size_t out_bytes) { return s3_element(&xml, name, out, out_bytes); }
-
-/* Copies the next element `name` as it is, so that a search for its children cannot run into its successor. */
-static bool next_element(const char **at, const char *name, char out[ELEMENT_BYTES])
-{
-    char opens[32], closes[32];
-    const char *from, *to;
-
-    snprintf(opens, sizeof opens, "<%s>", name);
-    snprintf(closes, sizeof closes, "</%s>", name);
-    from = strstr(*at, opens);
-    to = from != NULL ? strstr(from, closes) : NULL;
-    if (to == NULL)
-        return false;
-    snprintf(out, ELEMENT_BYTES, "%.*s", (int)(to - from), from);
-    *at = to;
-    return true;
-}
 
 static int64_t read_time(const char *text)
 {
@@ -80,7 +64,7 @@ static bool visit_all(struct listing *listing, const char *page, bool are_folder
 {
     char element[ELEMENT_BYTES];
 
-    while (next_element(&page, are_folders ? "CommonPrefixes" : "Contents", element))
+    while (s3_element_raw(&page, are_folders ? "CommonPrefixes" : "Contents", element, sizeof element))
         if (!visit(listing, element, are_folders, err))
             return false;
     return true;
