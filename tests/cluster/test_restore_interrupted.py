@@ -1,5 +1,7 @@
 """A restore that is interrupted, cancelled or withdrawn either completes or leaves the old cluster running, and the plugin reports which."""
+import re
 import signal
+from pathlib import Path
 
 import pytest
 from bed.bed import unless_refused
@@ -212,3 +214,18 @@ def test_an_empty_volume_joins_a_restored_cluster_only_with_the_record(bed, depl
     assert len(bed.members(pods[0])) == 2
     west.api.mood = lambda path: (403, {}) if "configmaps" in path else None
     wait_until(lambda: len(bed.members(pods[0])) == 3, "without access to the record it joins")
+
+
+@pytest.mark.slow
+def test_a_restore_is_undone_from_the_archive(bed, deploy):
+    """With the command of the manual."""
+    pods = bed.set(2)
+    west, snapshot, original = start_with_snapshot(deploy, pods)
+    assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == COMPLETE
+    mistaken = assert_replaced(original, pods, lacks=["later"])
+    manual = (Path(__file__).parents[2] / "docs/operations.md").read_text()
+    path = re.search(r"etcd-usher restore /var/lib/etcd/ARCHIVE/(\S+) --yes", manual)[1]
+    undone = west.exec(pods[1], "restore", archives_of(pods[1])[0] / path, "--yes")
+    assert undone.returncode == 0, undone.stderr
+    assert_replaced(mistaken, pods, has=["kept", "later"], lacks=["accepted"])
+    assert all(len(archives_of(pod)) == 2 and is_archived(pod, "later") for pod in pods)
