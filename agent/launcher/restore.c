@@ -148,8 +148,8 @@ bool restore_snapshot(const struct launch_plan *plan, const char *program, const
     is_done = lock >= 0 && flock(lock, LOCK_EX) == 0 &&
               (is_there(places.done) || make_data(plan, program, &places, stop_signal, out_is_final)) && move_into_place(plan, &places);
     if (!is_done && !*out_is_final) /* errno is 0 where the tool failed: it has printed its own error */
-        say("the snapshot was not restored, and no empty cluster is founded: ", errno != 0 ? strerror(errno) : "etcd's restore tool failed",
-            END);
+        say("the snapshot was not restored, and no empty cluster is bootstrapped: ",
+            errno != 0 ? strerror(errno) : "etcd's restore tool failed", END);
     if (lock >= 0)
         close(lock);
     return is_done;

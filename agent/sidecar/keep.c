@@ -23,7 +23,7 @@ enum { REMOVAL_LATE_MS = 15 * 1000 };
 
 struct memory {
     uint64_t list_digest;                 /* of the list that notes and record were last brought up to */
-    int64_t listed_since_ms;              /* after a removal that we asked for, and nobody asks any more; 0 = there was none */
+    int64_t listed_since_ms;              /* when our member was first seen listed after an abandoned removal; 0 = never */
     struct cluster_id given_up;           /* of our data, as the record said when it was last read */
     struct cluster_id restore_is_over_in; /* a sidecar outlives a restore, and sees one cluster after another */
     bool archives_are_thin;

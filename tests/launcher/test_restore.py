@@ -123,7 +123,7 @@ def test_a_tool_that_fails_founds_nothing(volume):
     make_tool(volume, "echo 'Error: expected sha256' >&2; exit 1")
     for _ in range(2):
         result = run(volume, "etcd")
-        assert result.returncode == 1 and "no empty cluster is founded" in result.stderr and result.stdout == ""
+        assert result.returncode == 1 and "no empty cluster is bootstrapped" in result.stderr and result.stdout == ""
         assert not (volume / "data/member").exists()
     assert "expected sha256" in (volume / "plan/etcd-end").read_text()
     make_tool(volume)
