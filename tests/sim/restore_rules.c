@@ -40,6 +40,7 @@ static struct copy { /* a member's data on a volume */
     int slot;
     const struct sim_cluster *cluster;
     struct member_id id;
+    bool was_recorded;
 } copies[REMOVED_MAX];
 static size_t copy_count;
 
@@ -91,7 +92,7 @@ void restore_rules_started(int slot, const struct sim_cluster *cluster, struct m
     for (size_t i = 0; i < copy_count; i++)
         if (member_id_equals(copies[i].id, id))
             return;
-    copies[copy_count++] = (struct copy){slot, cluster, id};
+    copies[copy_count++] = (struct copy){.slot = slot, .cluster = cluster, .id = id};
 }
 
 void restore_rules_volume_lost(int slot)
@@ -121,12 +122,15 @@ static void check_backups(const struct request *request, const struct pod_comman
                          backups[i]->name, etcd_revision(backups[i]->data));
 }
 
-/* A volume whose member was removed, for example by a scale-down, is no longer part of the cluster. */
+/* A volume whose member was removed, for example by a scale-down, is no longer part of the cluster. One that was scaled away before the set
+ * record could be written is unknown to every agent (docs/operations.md, Limits of a restore). */
+static bool counts(const struct copy *copy) { return !etcd_was_removed(copy->id) && (pod_is_wanted(copy->slot) || copy->was_recorded); }
+
 static void check_volumes(const struct request *request)
 {
     for (const struct copy *copy = copies; copy < copies + copy_count; copy++) {
         struct sim_data data = {etcd_cluster(copy->cluster->id), *etcd_applied(copy->id)};
-        if (!etcd_was_removed(copy->id) && (history_of(copy->cluster)->gone_slots & 1u << copy->slot) == 0 && is_passed_over(request, data))
+        if (counts(copy) && (history_of(copy->cluster)->gone_slots & 1u << copy->slot) == 0 && is_passed_over(request, data))
             rules_broken("R1: revision %" PRIu64 " is restored without consent, although the volume of slot %d has %" PRIu64,
                          etcd_revision(request->source), copy->slot, etcd_revision(data));
     }
@@ -169,6 +173,8 @@ void restore_rules_record_written(const struct side *side, const struct set_reco
     const struct restore_request *written = &after->restore;
     bool is_new = strcmp(before->restore.id, written->id) != 0;
 
+    for (struct copy *copy = copies; copy < copies + copy_count; copy++)
+        copy->was_recorded |= set_record_has_id(before, copy->id) || set_record_has_id(after, copy->id);
     if (side->command != NULL)
         side->command->record_writes++;
     if (is_new)
