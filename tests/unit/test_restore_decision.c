@@ -126,6 +126,8 @@ static void third_is_in_init(void) { told[2] = (struct told_volume){0}; }
 static void third_is_unread(void) { tell(2, 0), told[2].data = (struct last_data){0}; }
 static void third_is_old(void) { told[2].takes_requests = false; }
 static void second_has_no_agent(void) { told[1] = (struct told_volume){0}; }
+static void second_is_equal(void) { tell(1, SCENE_REVISION); }
+static void third_is_lost(void) { third_is_silent(), third_is_gone(); }
 static void third_is_equal(void) { tell(2, SCENE_REVISION); }
 static void only_third_has_data(void) { lose(0), tell(2, SCENE_REVISION); }
 static void all_lost(void) { lose(0); }
@@ -211,6 +213,10 @@ static const struct row {
     {"a full volume elsewhere", {healthy, third_is_full}, STEP_REFUSE, REASON_RESTORE_NO_SPACE},
     {"--join needs our own members", {join, east_is_listed, third_is_silent}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
     {"rescue", {rescue}, PASSES},
+    {"rescue of a quorum that a lost pod has stopped",
+     {rescue, second_is_equal, pending, third_is_lost},
+     STEP_REFUSE,
+     REASON_RESTORE_IN_PROGRESS},
     {"rescue stages our volume", {rescue, unstaged}, STEP_STAGE, REASON_RESCUE_NEWEST},
     {"rescue in another pod", {rescue, only_third_has_data}, STEP_ELSEWHERE, REASON_RESCUE_NEWEST},
     {"rescue with a quorum", {rescue, healthy}, STEP_REFUSE, REASON_RESCUE_NOT_NEEDED},

@@ -202,6 +202,8 @@ static struct restore_decision choose_volume(const struct restore_facts *facts)
 
     if (has_quorum(facts))
         return refuse(REASON_RESCUE_NOT_NEEDED);
+    if (rescue.reason == REASON_RESCUE_NOT_NEEDED && set_record_restore_phase(facts->local->record) == RESTORE_PHASE_STOPPING)
+        return refuse(REASON_RESTORE_IN_PROGRESS); /* the volumes of a quorum are there: --cancel starts them again */
     if (!is_given_up(facts) && (rescue.reason == REASON_RESCUE_NOT_NEEDED || rescue.reason == REASON_VERIFY_TWO_CLUSTERS))
         return refuse(rescue.reason);
     for (size_t i = 0; i < facts->members.list.count; i++) {
