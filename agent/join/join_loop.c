@@ -71,14 +71,17 @@ static void warn_of_founder(const struct join_settings *settings)
                  settings->bootstrap_once_name);
 }
 
-/* Each decision once: while etcd's container is not there yet, a sidecar decides the same twice a second. */
+/* Each decision once: while etcd's container is not there yet, a sidecar decides the same twice a second. A refusal is repeated once if it
+ * can name a permit only later. */
 static void say_decision(struct usher *usher, const struct join_decision *decision)
 {
     enum log_level level = decision->action == JOIN_REFUSE ? LOG_LEVEL_ERROR : LOG_LEVEL_INFO;
+    bool has_permit = decision->would_help.kind != PERMIT_UNKNOWN;
 
-    if (usher->last_said == decision->reason)
+    if (usher->last_said == decision->reason && (usher->last_said_had_permit || !has_permit))
         return;
     usher->last_said = decision->reason;
+    usher->last_said_had_permit = has_permit;
     log_line(level, reason_name(decision->reason), "%s: %s", join_action_name(decision->action), usher->message);
     if (decision->action == JOIN_REFUSE)
         usher_event(usher, true, "JoinRefused", usher->message);

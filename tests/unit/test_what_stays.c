@@ -77,6 +77,24 @@ static void a_refusal_does_not_look_for_ten_seconds_again(void **state)
     }
 }
 
+static void a_refusal_is_repeated_once_it_can_name_a_permit(void **state)
+{
+    struct join_turn turn = {0};
+    struct usher_error err = {0};
+    unsigned events;
+
+    fake.record.slots[0].id.value = 0x99; /* the record does not prove that the member is ours */
+    a_refusal_does_not_look_for_ten_seconds_again(state);
+    events = fake.events;
+    fake.gauges_unread = fake.shows_connected = false;
+    for (int i = 0; i < 5; i++) {
+        assert_true(join_turn(&usher, &turn, &err) && turn.decision.reason == REASON_LOST_UNPROVEN);
+        fake.jumped_ms += 1000;
+    }
+    assert_int_equal(turn.decision.would_help.kind, PERMIT_REPLACE);
+    assert_int_equal(fake.events, events + 1);
+}
+
 static void data_that_cannot_be_read_any_more_does_not_change_who_we_are(void **state)
 {
     const char *wal = scratch_path("%s/member/wal", fake.settings.data_dir);
@@ -102,6 +120,7 @@ int main(void)
         TEST(of_two_permits_in_the_file_the_other_stays),
         TEST(the_plan_waits_for_the_note_that_the_nonce_is_used),
         TEST(a_refusal_does_not_look_for_ten_seconds_again),
+        TEST(a_refusal_is_repeated_once_it_can_name_a_permit),
         TEST(data_that_cannot_be_read_any_more_does_not_change_who_we_are),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

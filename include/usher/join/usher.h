@@ -52,6 +52,7 @@ struct usher {
     bool is_held;                            /* the last decision waits, refuses or holds etcd back: nothing is urgent */
     enum reason facts_saved_for;             /* the decision that facts.json in the plan directory shows */
     enum reason last_said;                   /* the last decision that was logged; UNKNOWN after a wait */
+    bool last_said_had_permit;               /* that message named a permit that would help */
     int64_t record_unread_since_ms;          /* -1 = it was read, or never tried */
     int64_t looking_since_ms;                /* the state that J3 and J14 look at; -1 = none */
     int64_t our_removal_at_ms;               /* our last REMOVE of an entry of ours; -1 = none */
