@@ -1,4 +1,5 @@
 /* The facts for restore_decide(): this member, the set record, the cluster, and the other agents. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -19,6 +20,32 @@ void restore_observe_cluster(struct restore_run *run)
         order->known_count = 0;
     order->facts.cluster = recorded;
     order_look(order);
+}
+
+void restore_observe_set(const struct restore_run *run, struct stateful_set_facts *out)
+{
+    const struct world *world = run->order->world;
+    const struct stateful_set_facts named = stateful_set_named(run->order->settings->join.slot_name);
+
+    *out = named;
+    out->answer = API_UNKNOWN;
+    if (world->read_set != NULL)
+        world->read_set(world->self, named.name, deadline_in_ms(API_READ_MS), out, NULL);
+    memcpy(out->name, named.name, sizeof out->name);
+}
+
+/* If the API does not answer, the last answer stays. */
+static void observe_wanted_pods(struct restore_run *run)
+{
+    struct wanted_pods *wanted = &run->wanted;
+    struct stateful_set_facts set;
+
+    restore_observe_set(run, &set);
+    if (set.answer != API_FOUND)
+        return;
+    for (wanted->count = 0; (int64_t)wanted->count < set.replicas && wanted->count < MEMBERS_MAX; wanted->count++)
+        if (snprintf(wanted->names[wanted->count], NAME_BYTES, "%s-%" PRId64, set.name, set.start + (int64_t)wanted->count) >= NAME_BYTES)
+            return;
 }
 
 /* In an init container no agent answers on the network, yet this very container will follow the request. */
@@ -153,7 +180,9 @@ bool restore_observe(struct restore_run *run, struct usher_error *err)
     facts->live_revision = cluster_view_revision(&usher->view, usher->record.cluster);
     facts->volumes.live = facts->live_revision > 0 ? LIVE_REACHABLE : LIVE_NO_QUORUM;
     rescue_gather(answers.volumes, answers.count, &usher->record, &facts->volumes);
-    restore_members_gather(&usher->record, &usher->view, &facts->volumes, &answers, &facts->members);
+    if (facts->live_revision == 0 && facts->volumes.listed_count == 0)
+        observe_wanted_pods(run);
+    restore_members_gather(&usher->record, &usher->view, &facts->volumes, &answers, &run->wanted, &facts->members);
     restore_sources_gather(&facts->volumes, &usher->record, &facts->sources);
     for (size_t i = 0; i < run->backup_count; i++)
         restore_sources_add(&facts->sources, &run->backups[i]);

@@ -18,6 +18,7 @@ struct restore_run {
     struct store *store;                         /* of the source, unless that is standard input or a volume */
     char folder[STORE_TEXT_BYTES];
     struct asked_volumes asked;
+    struct wanted_pods wanted;
     struct restore_facts facts;
     size_t backup_count; /* the newest snapshots in the backup locations, listed once */
     struct restore_source backups[4];
@@ -29,6 +30,8 @@ struct restore_run {
 /* -- restore_observe.c -- */
 /* Polls the recorded cluster; the record is read first. */
 void restore_observe_cluster(struct restore_run *run);
+/* Our StatefulSet; out->answer is API_UNKNOWN on machines, or if the API does not answer. */
+void restore_observe_set(const struct restore_run *run, struct stateful_set_facts *out);
 /* Refreshes run->facts. False, with a usage error, if --gone names no member. */
 USHER_MUST_CHECK bool restore_observe(struct restore_run *run, struct usher_error *err);
 

@@ -13,17 +13,12 @@ enum { AGAIN_MS = 250, JSON_WAIT_MS = 3000, PAUSE_AFTER_MS = 10 * 1000, WRITE_MS
 
 static void find_unwanted(struct restore_run *run)
 {
-    const struct world *world = run->order->world;
     const struct restore_request *request = &run->order->usher.record.restore;
-    struct stateful_set_facts set = stateful_set_named(run->order->settings->join.slot_name);
-    char name[NAME_BYTES];
+    struct stateful_set_facts set;
 
-    memcpy(name, set.name, sizeof name);
-    set.answer = API_UNKNOWN;
-    if (world->read_set != NULL)
-        world->read_set(world->self, name, deadline_in_ms(API_READ_MS), &set, NULL);
+    restore_observe_set(run, &set);
     for (size_t i = 0; i < request->member_count; i++) {
-        int64_t ordinal = stateful_set_ordinal(name, request->members[i].slot);
+        int64_t ordinal = stateful_set_ordinal(set.name, request->members[i].slot);
         run->progress.is_unwanted[i] =
             set.answer == API_FOUND && ordinal >= 0 && (ordinal < set.start || ordinal >= set.start + set.replicas);
     }

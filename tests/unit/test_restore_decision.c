@@ -17,6 +17,7 @@ static struct told_volume told[AGENTS];
 static const char *const urls[AGENTS] = {"http://pod-0:2379", "http://pod-1:2379", "http://pod-2:2379", "http://east:2379"};
 static enum member_presence by_api[AGENTS];
 static bool is_gone[AGENTS];
+static const struct wanted_pods wanted = {3, {"pod-0", "pod-1", "pod-2"}};
 static const bool our_pods[AGENTS] = {true, true, true, false};
 
 static void tell(size_t n, uint64_t revision)
@@ -58,7 +59,7 @@ static struct restore_decision decide(void)
     facts.live_revision = cluster_view_revision(&bench->view, bench->record.cluster);
     facts.volumes.live = bench->view.live;
     rescue_gather(told, AGENTS, &bench->record, &facts.volumes);
-    restore_members_gather(&bench->record, &bench->view, &facts.volumes, &answers, &facts.members);
+    restore_members_gather(&bench->record, &bench->view, &facts.volumes, &answers, &wanted, &facts.members);
     restore_sources_gather(&facts.volumes, &bench->record, &facts.sources);
     for (size_t i = 0; i < facts.members.list.count && i < AGENTS; i++) {
         facts.members.of[i].is_gone |= is_gone[i];
@@ -195,6 +196,11 @@ static const struct row {
     {"an unread volume that is given up", {third_is_unread, third_is_gone}, PASSES},
     {"a pod whose new member is not recorded", {third_has_rejoined}, PASSES},
     {"a pod that is not recorded at all", {third_is_equal, third_has_not_joined}, PASSES},
+    {"a wanted pod that is unrecorded and silent",
+     {all_lost, third_is_silent, third_has_not_joined},
+     STEP_REFUSE,
+     REASON_RESTORE_UNREACHABLE},
+    {"the same with an empty volume", {all_lost, third_has_not_joined}, PASSES},
     {"a pod of the same name at another site", {third_is_silent, namesake_answers}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
     {"an old agent, before staging", {healthy, third_is_old, unstaged}, STEP_REFUSE, REASON_RESTORE_OLD_AGENT},
     {"an old agent without data", {third_is_old}, PASSES},

@@ -166,8 +166,21 @@ static void add_our_slots(const struct set_record *record, const struct cluster_
     }
 }
 
+/* A pod that the record does not know may have joined all the same, while the record could not be written, or before it was emptied. */
+static void add_wanted(const struct set_record *record, const struct cluster_view *view, const struct agent_answers *answers,
+                       const struct wanted_pods *wanted, struct restore_members *out)
+{
+    for (size_t i = 0; i < wanted->count; i++) {
+        bool is_recorded = false;
+        for (size_t k = 0; k < record->slot_count; k++)
+            is_recorded |= strcmp(record->slots[k].name, wanted->names[i]) == 0;
+        if (!is_recorded && add_slot(out, wanted->names[i], NULL, (struct member_id){0}))
+            judge_last(out, record->cluster, view, answers);
+    }
+}
+
 void restore_members_gather(const struct set_record *record, const struct cluster_view *view, const struct rescue_facts *volumes,
-                            const struct agent_answers *answers, struct restore_members *out)
+                            const struct agent_answers *answers, const struct wanted_pods *wanted, struct restore_members *out)
 {
     bool is_live = view->live == LIVE_REACHABLE && cluster_id_equals(view->cluster, record->cluster);
     const struct member_list *list = is_live ? &view->list : &volumes->list;
@@ -197,6 +210,8 @@ void restore_members_gather(const struct set_record *record, const struct cluste
             member->name[0] = '\0';
         judge_last(out, record->cluster, view, answers);
     }
+    if (listed == 0)
+        add_wanted(record, view, answers, wanted, out);
     if (listed == 0 && record->has_others)
         add_by_url(record, view, answers, out);
 }

@@ -38,10 +38,16 @@ struct agent_answers {
     const bool *is_our_pod; /* it is known to be the pod of that name in our StatefulSet: other sites have pods of the same names */
 };
 
+/* The pods that the StatefulSet wants; none if that is unknown. */
+struct wanted_pods {
+    size_t count;
+    char names[MEMBERS_MAX][NAME_BYTES];
+};
+
 /* Lists the record's slots, then the members of other sites: from the member list of `view` or `volumes`, or from the record's endpoints
- * if no list is left. The caller adds is_gone, and refines PRESENCE_SILENT with what the Kubernetes API says. */
+ * if no list is left. Only then are the wanted pods added that the record does not know. The caller adds is_gone, and refines PRESENCE_SILENT with what the Kubernetes API says. */
 void restore_members_gather(const struct set_record *record, const struct cluster_view *view, const struct rescue_facts *volumes,
-                            const struct agent_answers *answers, struct restore_members *out);
+                            const struct agent_answers *answers, const struct wanted_pods *wanted, struct restore_members *out);
 
 /* The index of this set's member in that slot, or list.count. */
 size_t restore_members_find(const struct restore_members *members, const char *slot);
