@@ -97,6 +97,8 @@ bool apply_plan(struct usher *usher, const struct join_decision *decision, struc
     if (plan->is_new && decision->reason == REASON_FOUND_FROM_SNAPSHOT)
         fill_restore(usher, plan);
     snprintf(plan->message, sizeof plan->message, "%s", usher->message[0] != '\0' ? usher->message : reason_sentence(decision->reason));
+    if (usher->settings->render_config && is_for_trial(decision->reason) && !plan_write_config_variables(usher->settings, environ, err))
+        return false;
     if (plan->state == PLAN_START && !fill_initial_cluster(usher, decision->action, decision->target, plan))
         return usher_error_set(err,
                                "--initial-cluster would be longer than %d bytes, our entry is not in the list, or a peer URL in the list "

@@ -6,13 +6,15 @@
 #include <string.h>
 
 #include "config_settings.h"
+#include "usher/core/join/trial_words.h"
 #include "usher/host/text_file.h"
 #include "usher/join/plan.h"
 
-enum { VARIABLE_BYTES = 128, CONFIG_MODE = 0640 };
+enum { VARIABLE_BYTES = 128, CONFIG_MODE = 0640, VARIABLES_BYTES = 60 * 1024 };
 
-/* Every problem is told at once. */
-static bool put_environment(json_t *root, const struct settings *settings, char *const environment[], struct usher_error *err)
+/* Reports all problems at once. `out_used_or_null` receives the variables that went into `root`, each followed by a zero byte. */
+static bool put_environment(json_t *root, const struct settings *settings, char *const environment[], struct bounded_text *out_used_or_null,
+                            struct usher_error *err)
 {
     struct etcd_version etcd = version_parse(settings->etcd_version);
     struct usher_error problem, problems = {0};
@@ -21,11 +23,15 @@ static bool put_environment(json_t *root, const struct settings *settings, char 
     for (; *environment != NULL; environment++) {
         const char *equals = strchr(*environment, '=');
         char variable[VARIABLE_BYTES];
+        enum config_field field;
         if (equals == NULL || strncmp(*environment, "ETCD_", 5) != 0 || equals - *environment >= VARIABLE_BYTES)
             continue;
         snprintf(variable, sizeof variable, "%.*s", (int)(equals - *environment), *environment);
         problem = (struct usher_error){0};
-        if (config_put(root, variable, equals + 1, etcd, &problem) == CONFIG_REFUSED && length + 1 < sizeof problems.text)
+        field = config_put(root, variable, equals + 1, etcd, &problem);
+        if (field == CONFIG_WRITTEN && out_used_or_null != NULL)
+            (void)bounded_text_add(out_used_or_null, *environment, strlen(*environment) + 1); /* the caller checks for an overflow */
+        if (field == CONFIG_REFUSED && length + 1 < sizeof problems.text)
             length += (size_t)snprintf(problems.text + length, sizeof problems.text - length, "%s%s", length > 0 ? "\n" : "", problem.text);
     }
     if (length == 0)
@@ -39,10 +45,29 @@ static bool put_environment(json_t *root, const struct settings *settings, char 
 bool plan_check_etcd_config(const struct settings *settings, char *const environment[], struct usher_error *err)
 {
     json_t *root = settings->render_config ? json_object() : NULL;
-    bool is_good = root == NULL || put_environment(root, settings, environment, err);
+    bool is_good = root == NULL || put_environment(root, settings, environment, NULL, err);
 
     json_decref(root);
     return is_good;
+}
+
+bool plan_write_config_variables(const struct settings *settings, char *const environment[], struct usher_error *err)
+{
+    json_t *root = json_object();
+    struct bounded_text used;
+    char path[PATH_BYTES + 32];
+    bool is_done;
+
+    if (root == NULL)
+        return usher_error_set(err, "out of memory");
+    snprintf(path, sizeof path, "%s/" ETCD_CONFIG_VARIABLES_FILE, settings->plan_dir);
+    bounded_text_init(&used, VARIABLES_BYTES);
+    is_done = put_environment(root, settings, environment, &used, err) &&
+              (used.overflowed ? text_file_remove(path, err)
+                               : text_file_write(path, bounded_text_c(&used), used.length_bytes, CONFIG_MODE, false, err));
+    bounded_text_done(&used);
+    json_decref(root);
+    return is_done;
 }
 
 static void put_urls(json_t *root, const char *key, const struct url_list *urls)
@@ -69,7 +94,7 @@ bool plan_write_etcd_config(const struct settings *settings, const struct plan *
 
     if (root == NULL)
         return usher_error_set(err, "cannot render etcd.json");
-    if (!put_environment(root, settings, environment, err)) {
+    if (!put_environment(root, settings, environment, NULL, err)) {
         json_decref(root);
         return false;
     }

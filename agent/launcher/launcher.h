@@ -92,8 +92,14 @@ bool try_etcd(const struct launch_plan *plan, char **argv, const volatile sig_at
 /* On a machine nobody waits for a plan before `init`: where there is no data yet, etcd is tried at once, as the variables have it. */
 void try_etcd_before_init(char **argv);
 #define TRIAL_FOLDER ".usher-trial"
-/* False: this etcd cannot start, and the reason was said. */
-bool rewrite_for_trial(const struct launch_plan *plan, char **words, const char *folder);
+enum trial_setup {
+    TRIAL_NOT_POSSIBLE = 0, /* a limit of the launcher, which says nothing about etcd */
+    TRIAL_READY,
+    TRIAL_CANNOT_START, /* a listen address cannot be bound; the reason was printed */
+};
+enum trial_setup rewrite_for_trial(const struct launch_plan *plan, char **words, const char *folder);
+/* Replaces all ETCD_* variables with those from which the agent will render the config file. False if it has not published them. */
+bool load_config_variables(void);
 
 /* "leave evaluate exec-hook" to the sidecar, at most limit_ms. Its exit code, or -1 when nobody answered. Prints progress and verdict. */
 int control_leave(long limit_ms);

@@ -1,30 +1,36 @@
-/* etcd's own settings for a start that nobody notices: alone, in folders of its own, behind ports of the loopback interface that nobody knows. All else stays
- * as it is, since any of it may be what keeps this etcd from starting. The real ports are only bound for a moment. */
+/* Rewrites etcd's settings for the trial start: a single member, in temporary directories, on ephemeral loopback ports. Every other setting is
+ * kept, because any of them may be what prevents this etcd from starting. The real ports are only bound and released. */
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "launcher.h"
+#include "usher/core/join/trial_words.h"
 
-enum { HOST_BYTES = 128 };
+enum { HOST_BYTES = 128, ADDRESSES_MAX = 64 };
 
-/* "http://HOST:PORT" as an address to bind. False: etcd takes no names there, save localhost. */
-static bool read_address(const char *url, size_t length, struct sockaddr_storage *out, socklen_t *out_length)
+struct listeners {
+    size_t count;
+    const char *addresses[ADDRESSES_MAX]; /* the distinct HOST:PORT of all listen URLs so far */
+    bool reuses_ports;                    /* --socket-reuse-port */
+};
+
+/* Parses "HOST:PORT". False if the host is neither an IP address nor localhost, which etcd rejects too. */
+static bool read_address(const char *host, struct sockaddr_storage *out, socklen_t *out_length)
 {
-    const char *host = strstr(url, "://") + 3, *end = url + length, *colon = end;
+    const char *colon = strrchr(host, ':');
     struct sockaddr_in *four = (struct sockaddr_in *)out;
     struct sockaddr_in6 *six = (struct sockaddr_in6 *)out;
+    size_t host_length = colon != NULL ? (size_t)(colon - host) : 0;
     char text[HOST_BYTES];
-    size_t host_length;
     in_port_t port;
 
-    while (colon > host && *colon != ':')
-        colon--;
-    host_length = (size_t)(colon - host);
-    if (colon == host || host_length >= sizeof text)
+    if (host_length == 0 || host_length >= sizeof text)
         return false;
     memcpy(text, host, host_length);
     text[host_length] = '\0';
@@ -41,55 +47,129 @@ static bool read_address(const char *url, size_t length, struct sockaddr_storage
     return inet_pton(AF_INET, strcmp(text, "localhost") == 0 ? "127.0.0.1" : text, &four->sin_addr) == 1;
 }
 
-static bool can_bind(const char *url, size_t length, const char *flag)
+static bool can_bind(const struct listeners *listeners, const char *url, const char *host, const char *flag)
 {
     struct sockaddr_storage address;
-    char text[WORDS_BYTES] = "";
     socklen_t address_length;
     int fd, one = 1, problem = 0;
 
-    memcpy(text, url, length < sizeof text ? length : sizeof text - 1);
-    if (!read_address(url, length, &address, &address_length)) {
-        if (memchr(url, '%', length) != NULL) /* an IPv6 address with its interface: etcd knows it */
+    if (!read_address(host, &address, &address_length)) {
+        if (strchr(host, '%') != NULL) /* an IPv6 address with a zone is not checked */
             return true;
-        say("expected IP in URL for binding (", text, ") of --", flag, END);
+        say("expected IP in URL for binding (", url, ") of --", flag, END);
         return false;
     }
     fd = socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return true;
-    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) != 0 || bind(fd, (const struct sockaddr *)&address, address_length) != 0)
+    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) == 0 &&
+        (!listeners->reuses_ports || setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &one, sizeof one) == 0) &&
+        bind(fd, (const struct sockaddr *)&address, address_length) != 0)
         problem = errno;
     close(fd);
     if (problem == 0)
         return true;
-    say("cannot listen at ", text, " of --", flag, ": ", strerror(problem), END);
+    say("cannot listen at ", url, " of --", flag, ": ", strerror(problem), END);
     return false;
 }
 
-/* Tries each port of this flag, and puts one of our own in its place. What is no URL of etcd's is left for it to refuse. */
-static bool move_ports(char **words, const char *flag, const char *variable, bool is_always)
+/* etcd identifies a listener by the text of its address, and rejects some combinations on one address (gRPC and HTTP, for example). So equal
+ * addresses stay equal, and different ones stay different: the n-th becomes 127.0.0.n:0. NULL if there are too many. */
+static const char *loopback_for(struct listeners *listeners, const char *host)
 {
-    const char *urls = etcd_says(words, flag, variable);
-    bool is_secure = urls != NULL && strstr(urls, "https://") != NULL;
+    size_t index = 0;
+    char digits[3] = "";
 
-    if (urls == NULL && !is_always)
-        return true;
-    for (const char *at = urls; at != NULL && *at != '\0';) {
-        size_t length = strcspn(at, ",");
-        bool is_http = strncmp(at, "http://", 7) == 0 || strncmp(at, "https://", 8) == 0;
-        if (!is_http && strncmp(at, "unix", 4) != 0)
-            return true;
-        if (is_http && !can_bind(at, length, flag))
-            return false;
-        at += length + (at[length] == ',' ? 1 : 0);
-    }
-    return replace_setting(words, &(struct etcd_setting){flag, variable, is_secure ? "https://127.0.0.1:0" : "http://127.0.0.1:0"});
+    while (index < listeners->count && strcmp(listeners->addresses[index], host) != 0)
+        index++;
+    if (index == ADDRESSES_MAX)
+        return NULL;
+    if (index == listeners->count)
+        listeners->addresses[listeners->count++] = host;
+    digits[0] = (char)('0' + (index + 1) / 10);
+    digits[1] = (char)('0' + (index + 1) % 10);
+    return join3("127.0.0.", digits + (digits[0] == '0' ? 1 : 0), ":0");
 }
 
-bool rewrite_for_trial(const struct launch_plan *plan, char **words, const char *folder)
+/* The replacement for one listen URL. A malformed URL is returned unchanged, for etcd to reject in its own words. */
+static enum trial_setup move_url(struct listeners *listeners, char *url, const char *flag, const char **out_url)
 {
-    static const char nowhere[] = "http://127.0.0.1:1"; /* stands in its own member list, and nobody dials it */
+    bool is_unix = strncasecmp(url, "unix://", 7) == 0 || strncasecmp(url, "unixs://", 8) == 0;
+    bool is_http = strncasecmp(url, "http://", 7) == 0 || strncasecmp(url, "https://", 8) == 0;
+    const char *host = is_unix || is_http ? strstr(url, "://") + 3 : "", *loopback;
+
+    *out_url = url;
+    if (!is_unix && (!is_http || strchr(host, '/') != NULL))
+        return TRIAL_READY;
+    if (is_http && !can_bind(listeners, url, host, flag))
+        return TRIAL_CANNOT_START;
+    loopback = loopback_for(listeners, host);
+    *out_url = loopback != NULL ? join3(url[4] == ':' ? "http://" : "https://", loopback, "") : NULL;
+    return *out_url != NULL ? TRIAL_READY : TRIAL_NOT_POSSIBLE;
+}
+
+/* etcd exits if a setting is given both as a flag and as a variable. The trial has to fail in the same way. */
+static bool override(char **words, const struct etcd_setting *setting)
+{
+    const char *variable = getenv(setting->variable);
+    bool was_set = variable != NULL && variable[0] != '\0';
+
+    return setting->value != NULL && replace_setting(words, setting) && (!was_set || setenv(setting->variable, setting->value, 1) == 0);
+}
+
+/* etcd ignores blanks around each URL of a list. */
+static char *trim(char *text)
+{
+    size_t length = strlen(text);
+
+    while (length > 0 && strchr(" \t\r\n", text[length - 1]) != NULL)
+        text[--length] = '\0';
+    return text + strspn(text, " \t\r\n");
+}
+
+/* `setting->value` is etcd's default, or "" if it has none. The default ports are not checked: `ask-version` may not have been given the flags. */
+static enum trial_setup move_listeners(struct listeners *listeners, char **words, const struct etcd_setting *setting)
+{
+    const char *urls = etcd_says(words, setting->flag, setting->variable), *moved = "";
+    char *rest;
+
+    if (urls == NULL && setting->value[0] != '\0') {
+        const char *loopback = loopback_for(listeners, setting->value);
+        moved = loopback != NULL ? join3("http://", loopback, "") : NULL;
+    } else if (urls == NULL || urls[0] == '\0') {
+        return TRIAL_READY;
+    } else if ((rest = join3(urls, "", "")) == NULL) {
+        return TRIAL_NOT_POSSIBLE;
+    } else {
+        while (rest != NULL && moved != NULL) {
+            const char *url;
+            enum trial_setup setup = move_url(listeners, trim(strsep(&rest, ",")), setting->flag, &url);
+            if (setup != TRIAL_READY)
+                return setup;
+            moved = join3(moved, url, rest != NULL ? "," : "");
+        }
+    }
+    return override(words, &(struct etcd_setting){setting->flag, setting->variable, moved}) ? TRIAL_READY : TRIAL_NOT_POSSIBLE;
+}
+
+/* Its value is not parsed: a check that is too lenient cannot refuse a working etcd. */
+static bool mentions_reuse_port(char **words)
+{
+    for (size_t i = 1; words[i] != NULL; i++)
+        if (strstr(words[i], "-socket-reuse-port") != NULL)
+            return true;
+    return getenv("ETCD_SOCKET_REUSE_PORT") != NULL;
+}
+
+enum trial_setup rewrite_for_trial(const struct launch_plan *plan, char **words, const char *folder)
+{
+    static const char nowhere[] = "http://127.0.0.1:1"; /* appears only in its own member list, and is never dialed */
+    static const struct etcd_setting listen_flags[] = {
+        {"listen-peer-urls", "ETCD_LISTEN_PEER_URLS", "localhost:2380"},
+        {"listen-client-urls", "ETCD_LISTEN_CLIENT_URLS", "localhost:2379"},
+        {"listen-client-http-urls", "ETCD_LISTEN_CLIENT_HTTP_URLS", ""},
+        {"listen-metrics-urls", "ETCD_LISTEN_METRICS_URLS", ""},
+    };
     bool tells_clients = etcd_says(words, "advertise-client-urls", "ETCD_ADVERTISE_CLIENT_URLS") != NULL ||
                          etcd_says(words, "listen-client-urls", "ETCD_LISTEN_CLIENT_URLS") == NULL;
     const struct etcd_setting all[] = {
@@ -101,12 +181,48 @@ bool rewrite_for_trial(const struct launch_plan *plan, char **words, const char 
         {"wal-dir", "ETCD_WAL_DIR", plan->wal_dir[0] != '\0' ? join3(plan->wal_dir, TRIAL_FOLDER, "") : ""},
         {"advertise-client-urls", "ETCD_ADVERTISE_CLIENT_URLS", tells_clients ? nowhere : ""},
     };
+    struct listeners listeners = {.reuses_ports = mentions_reuse_port(words)};
+    enum trial_setup setup = TRIAL_READY;
 
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
-        if (all[i].value == NULL || (all[i].value[0] != '\0' && !replace_setting(words, &all[i])))
+        if (all[i].value == NULL || (all[i].value[0] != '\0' && !override(words, &all[i])))
+            return TRIAL_NOT_POSSIBLE;
+    for (size_t i = 0; i < sizeof listen_flags / sizeof listen_flags[0] && setup == TRIAL_READY; i++)
+        setup = move_listeners(&listeners, words, &listen_flags[i]);
+    return setup;
+}
+
+static bool unset_etcd_variables(void)
+{
+    for (size_t i = 0; environ[i] != NULL;) {
+        char *name;
+        if (strncmp(environ[i], "ETCD_", 5) != 0 || strchr(environ[i], '=') == NULL) {
+            i++;
+            continue;
+        }
+        name = join3(environ[i], "", "");
+        if (name == NULL)
             return false;
-    return move_ports(words, "listen-peer-urls", "ETCD_LISTEN_PEER_URLS", true) &&
-           move_ports(words, "listen-client-urls", "ETCD_LISTEN_CLIENT_URLS", true) &&
-           move_ports(words, "listen-client-http-urls", "ETCD_LISTEN_CLIENT_HTTP_URLS", false) &&
-           move_ports(words, "listen-metrics-urls", "ETCD_LISTEN_METRICS_URLS", false);
+        name[strcspn(name, "=")] = '\0';
+        if (unsetenv(name) != 0)
+            return false;
+    }
+    return true;
+}
+
+bool load_config_variables(void)
+{
+    static char text[LAUNCH_FILE_BYTES + 1]; /* putenv() keeps pointers into it */
+    char path[4096];
+    int fd = path_in_plan_directory(ETCD_CONFIG_VARIABLES_FILE, path) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    ssize_t length = fd >= 0 ? read(fd, text, LAUNCH_FILE_BYTES) : -1;
+
+    if (fd >= 0)
+        close(fd);
+    if (length < 0 || length == LAUNCH_FILE_BYTES || !unset_etcd_variables())
+        return false;
+    for (char *variable = text; variable < text + length; variable += strlen(variable) + 1)
+        if (putenv(variable) != 0)
+            return false;
+    return true;
 }

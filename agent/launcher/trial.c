@@ -58,8 +58,17 @@ static int open_notify(char out_name[16])
     return -1;
 }
 
+/* With a config file etcd ignores its flags and variables. The file does not exist before the member is added, so the trial uses the variables
+ * that it will be rendered from. Before `init` there is no plan, and those are our own, since both run in one unit. */
+static bool use_config_variables(const struct launch_plan *plan, char **words)
+{
+    words[1] = NULL;
+    return (plan->state[0] == '\0' || load_config_variables()) && unsetenv("ETCD_CONFIG_FILE") == 0;
+}
+
 static _Noreturn void become_tried(const struct launch_plan *plan, char **argv, const char *folder, const char *notify, int out)
 {
+    enum trial_setup setup;
     const char *config;
     char **words;
 
@@ -70,12 +79,17 @@ static _Noreturn void become_tried(const struct launch_plan *plan, char **argv, 
         _exit(CANNOT_TRY);
     words = words_of(argv);
     config = words != NULL ? etcd_says(words, "config-file", "ETCD_CONFIG_FILE") : NULL;
-    if (config != NULL && etcd_config_is_planned(config, plan_directory()))
-        _exit(CANNOT_TRY); /* it is written with the start plan */
-    if (words == NULL || !rewrite_words(plan, words))
+    if (config != NULL && etcd_config_is_planned(config, plan_directory())) {
+        if (!use_config_variables(plan, words))
+            _exit(CANNOT_TRY);
+        if (!rewrite_words(plan, words))
+            _exit(EXIT_FAILED); /* not final: the agent's variables can change while we wait */
+    } else if (words == NULL || !rewrite_words(plan, words)) {
         _exit(EXIT_REFUSED);
-    if (!rewrite_for_trial(plan, words, folder))
-        _exit(EXIT_FAILED);
+    }
+    setup = rewrite_for_trial(plan, words, folder);
+    if (setup != TRIAL_READY)
+        _exit(setup == TRIAL_CANNOT_START ? EXIT_FAILED : CANNOT_TRY);
     execvp(words[0], words);
     say("cannot start ", words[0], ": ", strerror(errno), END);
     _exit(EXIT_FAILED);
@@ -191,14 +205,15 @@ bool try_etcd(const struct launch_plan *plan, char **argv, const volatile sig_at
     return verdict != VERDICT_REFUSED;
 }
 
-/* As the usher's own settings have it: its variables go before etcd's. */
-static const char *setting(const char *ours, const char *etcds, const char *usual)
+/* The value that `init` will use: its own variable, else etcd's. If neither is set, `init` may get it as a flag that we cannot see; then etcd's
+ * flag is assumed to agree with it. */
+static const char *setting(char **argv, const char *ours, const struct etcd_setting *etcds)
 {
     const char *value = getenv(ours);
 
     if (value == NULL || value[0] == '\0')
-        value = getenv(etcds);
-    return value != NULL && value[0] != '\0' ? value : usual;
+        value = etcd_says(argv, etcds->flag, etcds->variable);
+    return value != NULL && value[0] != '\0' ? value : etcds->value;
 }
 
 void try_etcd_before_init(char **argv)
@@ -208,11 +223,12 @@ void try_etcd_before_init(char **argv)
     char path[TEXT_BYTES];
 
     plan_clear(&plan);
-    plan.data_dir = setting("USHER_DATA_DIR", "ETCD_DATA_DIR", "");
-    plan.wal_dir = setting("USHER_WAL_DIR", "ETCD_WAL_DIR", "");
-    plan.name = setting("USHER_NAME", "ETCD_NAME", "default");
-    plan.peer_urls = setting("USHER_PEER_URL", "ETCD_INITIAL_ADVERTISE_PEER_URLS", "");
-    plan.client_urls = setting("USHER_CLIENT_URL", "ETCD_ADVERTISE_CLIENT_URLS", "");
+    plan.data_dir = setting(argv, "USHER_DATA_DIR", &(struct etcd_setting){"data-dir", "ETCD_DATA_DIR", ""});
+    plan.wal_dir = setting(argv, "USHER_WAL_DIR", &(struct etcd_setting){"wal-dir", "ETCD_WAL_DIR", ""});
+    plan.name = setting(argv, "USHER_NAME", &(struct etcd_setting){"name", "ETCD_NAME", "default"});
+    plan.peer_urls =
+        setting(argv, "USHER_PEER_URL", &(struct etcd_setting){"initial-advertise-peer-urls", "ETCD_INITIAL_ADVERTISE_PEER_URLS", ""});
+    plan.client_urls = setting(argv, "USHER_CLIENT_URL", &(struct etcd_setting){"advertise-client-urls", "ETCD_ADVERTISE_CLIENT_URLS", ""});
     if (plan.data_dir[0] != '\0' && join(path, plan.data_dir, "/member") && access(path, F_OK) != 0)
         (void)try_etcd(&plan, argv, &no_signal);
     else if (path_in_plan_directory(ETCD_TRIAL_FILE, path))

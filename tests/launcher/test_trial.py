@@ -42,8 +42,25 @@ def test_one_that_comes_up(bed):  # noqa: F811
     assert (verdict, words) == ("works", "")
     seen = dict(line.split("=", 1) for line in (bed / "env").read_text().splitlines() if "=" in line)
     assert seen["ETCD_INITIAL_CLUSTER"] == "pod-0=http://127.0.0.1:1" and seen["ETCD_INITIAL_CLUSTER_STATE"] == "new"
-    assert seen["ETCD_DATA_DIR"] == f"{bed}/data/.usher-trial" and seen["ETCD_LISTEN_PEER_URLS"] == seen["ETCD_LISTEN_METRICS_URLS"] == "http://127.0.0.1:0"
-    assert (bed / "args").read_text().split() == ["--listen-client-urls=https://127.0.0.1:0", "--snapshot-count=7"]
+    assert seen["ETCD_DATA_DIR"] == f"{bed}/data/.usher-trial" and seen["ETCD_LISTEN_PEER_URLS"] == "http://127.0.0.1:0"
+    assert seen["ETCD_LISTEN_METRICS_URLS"] == "http://127.0.0.3:0"
+    assert (bed / "args").read_text().split() == ["--listen-client-urls=https://127.0.0.2:0", "--snapshot-count=7"]
+
+
+@pytest.mark.parametrize("given, tried", [
+    ("http://127.0.0.1:3379, HTTPS://127.0.0.1:3378", "http://127.0.0.2:0,https://127.0.0.3:0"),
+    ("http://127.0.0.1:3379,https://127.0.0.1:3379", "http://127.0.0.2:0,https://127.0.0.2:0"),
+    ("unix://socket:0,unixs://other:0", "http://127.0.0.2:0,https://127.0.0.3:0"),
+    ("typo,http://127.0.0.1:3379", "typo,http://127.0.0.2:0"),
+])
+def test_no_real_port_is_opened(bed, given, tried):  # noqa: F811
+    ask(bed, "exit 1", f"--listen-client-urls={given}", "--listen-client-http-urls=")
+    assert (bed / "args").read_text().split() == [f"--listen-client-urls={tried}", "--listen-client-http-urls="]
+
+
+def test_config_file_without_published_variables(bed):  # noqa: F811
+    """An older agent does not publish them, and the launcher's own are not those of the file."""
+    assert ask(bed, "exit 1", f"--config-file={bed}/plan/etcd.json")[0] == "unknown"
 
 
 @pytest.mark.parametrize("script, words", [

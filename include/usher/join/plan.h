@@ -31,6 +31,9 @@ USHER_MUST_CHECK bool plan_save_facts(const struct settings *settings, const str
 USHER_MUST_CHECK bool plan_remember_removed(const struct settings *settings, struct usher_error *err);
 bool plan_was_removed(const struct settings *settings);
 
+/* --render-config: publishes the variables that the config file will contain, for the trial start (trial_words.h). If they are too long,
+ * nothing is published and the trial is skipped. */
+USHER_MUST_CHECK bool plan_write_config_variables(const struct settings *settings, char *const environment[], struct usher_error *err);
 /* --render-config: a complete etcd config file from the ETCD_* settings of this container's environment; enable-grpc-gateway on, because
  * etcd 3.4 turns it off with a config file. Settings that lack etcd's own are refused when they are read. */
 USHER_MUST_CHECK bool plan_write_etcd_config(const struct settings *settings, const struct plan *plan, char *const environment[],

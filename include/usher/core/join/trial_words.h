@@ -10,6 +10,8 @@
 #define ETCD_TRIAL_WORKS "works"
 #define ETCD_TRIAL_FAILS "fails"
 #define ETCD_TRIAL_UNKNOWN "unknown" /* it could not be tried, or showed nothing in time */
+/* With --render-config: the ETCD_* variables that the config file will contain, each as NAME=VALUE and a zero byte. The trial uses them. */
+#define ETCD_CONFIG_VARIABLES_FILE "etcd-config-variables"
 /* Where the launcher says that it starts etcd; the sidecar takes it away when it sees it serve. A launcher that finds it writes the last words of the next
  * one into ETCD_END_FILE. */
 #define ETCD_STARTS_FILE "etcd-starts"
