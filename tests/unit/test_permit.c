@@ -30,6 +30,8 @@ static const struct row rows[] = {
     {"archive=pod-0", PERMIT_ARCHIVE, 0, NULL, false, false},
     {" start=a0 ,\n drop=b1\n", PERMIT_DROP, 0xb1, NULL, true, false},
     {" start=a0 ,\n drop=b1\n", PERMIT_START, 0xa0, NULL, true, false},
+    {"start=a0\ndrop=b1\n", PERMIT_START, 0xa0, NULL, true, false},
+    {"start=a0\r\n\r\ndrop=b1", PERMIT_DROP, 0xb1, NULL, true, false},
     {"forget=00ff00ff", PERMIT_FORGET, 0, "00ff00ff", true, false},
     {"forget=00ff00ff", PERMIT_FORGET, 0xff00ff, NULL, true, false},
     {"rescue=1", PERMIT_RESCUE, 1, NULL, true, false},

@@ -43,11 +43,11 @@ static bool parse_entry(const char *entry, size_t length, enum permit_source sou
 void permit_list_parse(struct permit_list *list, const char *text, enum permit_source source)
 {
     while (*text != '\0') {
-        size_t length = strcspn(text, ",");
+        size_t length = strcspn(text, ",\n");
         const char *entry = text, *end = text + length;
         struct permit permit = {.kind = PERMIT_UNKNOWN};
 
-        text += length + (text[length] == ',' ? 1 : 0);
+        text += length + (text[length] != '\0' ? 1 : 0);
         while (entry < end && is_blank(*entry))
             entry++;
         while (end > entry && is_blank(end[-1]))
