@@ -166,6 +166,19 @@ static void another_member_at_our_address_is_told_once_and_does_not_count(void *
     assert_int_equal(said_after(3, "what answers at --local-endpoint is not our member"), 2);
 }
 
+static void unreadable_data_is_not_reported_as_a_wrong_endpoint(void **state)
+{
+    (void)state;
+    scratch_lay_member(fake.settings.data_dir);
+    assert_int_equal(unlink(scratch_path("%s/member/snap/db", fake.settings.data_dir)), 0);
+    sidecar.turn.standing.start_is_settled = false;
+    sidecar.turn.id.value = 0;
+    assert_int_equal(said_after(3, "the data directory cannot be read"), 1);
+    assert_int_equal(log_bench_count("member/snap/db is missing"), 1);
+    assert_int_equal(log_bench_count("is not our member"), 0);
+    assert_false(sidecar.turn.own.answered);
+}
+
 static void an_etcd_that_does_not_listen_where_we_knock_is_told_once(void **state)
 {
     int lock;
@@ -194,6 +207,7 @@ int main(void)
         TEST(a_bad_version_is_told_once),
         TEST(who_is_refused_twice_is_told),
         TEST(another_member_at_our_address_is_told_once_and_does_not_count),
+        TEST(unreadable_data_is_not_reported_as_a_wrong_endpoint),
         TEST(an_etcd_that_does_not_listen_where_we_knock_is_told_once),
     };
     return cmocka_run_group_tests_name("sidecar_look", tests, NULL, NULL);
