@@ -14,7 +14,7 @@ struct word_table {
     static const struct word_table name = {sizeof name##_list / sizeof name##_list[0], name##_list}
 
 USHER_WORDS(words_tri, "unknown", "no", "yes");
-USHER_WORDS(words_place, "unknown", "good", "missing", "not-mounted", "wal-elsewhere");
+USHER_WORDS(words_place, "unknown", "good", "missing", "not-mounted", "wal-elsewhere", "wal-is-mount");
 USHER_WORDS(words_wal, "unknown", "none", "ids", "remains", "torn", "unreadable");
 USHER_WORDS(words_log, "unknown", "for-all", "up-to-3.6", "up-to-3.5");
 USHER_WORDS(words_live, "unknown", "unreachable", "no-quorum", "reachable");

@@ -61,6 +61,23 @@ def test_a_volume_that_is_too_small_lets_others_pass(bed):
     volume.holder.kill()
 
 
+@pytest.mark.skipif(not can_mount(), reason="needs root and mount namespaces")
+def test_a_wal_directory_that_is_a_mount_point(bed):
+    """etcd could never create its WAL, so the pod neither bootstraps nor joins. The advice works."""
+    pods = bed.set(2, leave="asked")
+    for number, pod in enumerate(pods):
+        disk = pod.folder / "wal-disk"
+        disk.mkdir()
+        pod.wrap = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" "$0" && exec "$@"', disk]
+        pod.new_life()
+        refused = pod.init(f"--wal-dir={disk}")
+        assert refused.returncode == 3 and "wal-is-mount" in refused.stderr and f"mounted at {disk}" in refused.stderr, refused
+        assert number == 0 or len(bed.members(pods[0])) == 1
+        pod.flags["wal-dir"] = disk / "wal"
+        pod.start_and_wait()
+    bed.check(pods)
+
+
 def test_a_quota_below_the_database(bed):
     """Joined like this, the new member would stop all writes of the cluster with its first entry. Told with both numbers, and joined with the others' quota."""
     pods = bed.set(2, leave="asked")

@@ -105,6 +105,7 @@ static enum join_action action_of(enum reason reason)
     case REASON_DATA_DIR_MISSING:
     case REASON_DATA_DIR_NOT_MOUNTED:
     case REASON_WAL_ELSEWHERE:
+    case REASON_WAL_IS_MOUNT:
     case REASON_FOREIGN_CLUSTER:
     case REASON_FOREIGN_SLOT:
     case REASON_FORGOTTEN_CLUSTER:

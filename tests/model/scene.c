@@ -40,7 +40,7 @@ static const struct {
     [LIVES] = {"etcd-lives", 3},
     [PLAN] = {"plan", 2},
     [POD_REMOVED] = {"pod-removed", 2},
-    [PLACE] = {"place", 5},
+    [PLACE] = {"place", 6},
     [OUTSIDE] = {"outside", OUTSIDES},
     [SIBLING] = {"sibling", SIBLINGS},
     [MOVED] = {"moved", 2},
@@ -339,7 +339,8 @@ static void set_small(struct scene *scene, enum dimension dimension, unsigned va
 {
     static const enum gauge_verdict gauges[GAUGES] = {GAUGE_UNKNOWN, GAUGE_CONNECTED, GAUGE_DOWN, GAUGE_CONNECTED};
     static const enum rejoin_policy rejoins[] = {REJOIN_AT_START, REJOIN_ALWAYS, REJOIN_NEVER};
-    static const enum data_place places[] = {PLACE_GOOD, PLACE_UNKNOWN, PLACE_MISSING, PLACE_NOT_MOUNTED, PLACE_WAL_ELSEWHERE};
+    static const enum data_place places[] = {PLACE_GOOD,        PLACE_UNKNOWN,       PLACE_MISSING,
+                                             PLACE_NOT_MOUNTED, PLACE_WAL_ELSEWHERE, PLACE_WAL_IS_MOUNT};
     static const uint64_t clusters[] = {0, OUR_CLUSTER, OTHER_CLUSTER};
     static const int64_t since_ms[] = {-1, 500, 5000}, free_bytes[] = {-1, 1 << 30, DB_BYTES - 1};
     struct join_facts *facts = &scene->facts;

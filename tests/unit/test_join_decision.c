@@ -17,6 +17,7 @@ static void pod_removed(struct bench *b) { b->facts.pod_turned_removed = true; }
 static void pod_removed_always(struct bench *b) { pod_removed(b), b->facts.settings.rejoin = REJOIN_ALWAYS; }
 static void place_missing(struct bench *b) { b->facts.data_place = PLACE_MISSING; }
 static void place_unmounted(struct bench *b) { b->facts.data_place = PLACE_NOT_MOUNTED; }
+static void wal_is_mount(struct bench *b) { b->facts.data_place = PLACE_WAL_IS_MOUNT; }
 static void place_elsewhere(struct bench *b) { b->facts.data_place = PLACE_WAL_ELSEWHERE; }
 static void place_unknown(struct bench *b) { b->facts.data_place = PLACE_UNKNOWN; }
 static void wal_unknown(struct bench *b) { b->facts.wal.state = WAL_UNKNOWN; }
@@ -298,6 +299,7 @@ static const struct row rows[] = {
     ROW(etcd_unknown, WAIT, FACTS_INCOMPLETE),
     ROW(pod_removed, HOLD_REMOVED, POD_WAS_REMOVED),
     ROW(pod_removed_always, ADD, ADD_LEARNER),
+    ROW(wal_is_mount, REFUSE, WAL_IS_MOUNT),
     ROW(place_missing, REFUSE, DATA_DIR_MISSING),
     ROW(place_unmounted, REFUSE, DATA_DIR_NOT_MOUNTED),
     ROW(place_elsewhere, REFUSE, WAL_ELSEWHERE),

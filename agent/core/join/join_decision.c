@@ -109,6 +109,9 @@ static bool guard_data_place(const struct join_facts *facts, struct join_decisio
     case PLACE_WAL_ELSEWHERE:
         *out = join_refuse(REASON_WAL_ELSEWHERE);
         return true;
+    case PLACE_WAL_IS_MOUNT:
+        *out = join_refuse(REASON_WAL_IS_MOUNT);
+        return true;
     case PLACE_UNKNOWN:
         break;
     }

@@ -8,8 +8,10 @@
 
 #define USHER_ARCHIVE_PREFIX "usher-archive-"
 
-/* G3, save for PLACE_WAL_ELSEWHERE (wal_header.h). `needs_mount`: in Kubernetes both directories must be on mounted volumes (/proc/self/mountinfo: not the container's root mount). */
+/* G3, except PLACE_WAL_ELSEWHERE (wal_header.h) and PLACE_WAL_IS_MOUNT. `needs_mount`: in Kubernetes both directories must be on mounted volumes (/proc/self/mountinfo: not the container's root mount). */
 enum data_place data_dir_place(const char *data_dir, const char *wal_dir, bool needs_mount, char *out_detail, size_t detail_bytes);
+/* etcd creates a WAL by replacing the WAL directory, which fails for a mount point. If true, `out_detail` names the directory. */
+bool data_dir_wal_is_mount_point(const char *data_dir, const char *wal_dir, char *out_detail, size_t detail_bytes);
 int64_t data_dir_free_bytes(const char *data_dir); /* -1 unknown */
 /* What lies in member/snap: the database, or a snapshot on its way. 0: nothing, or not known. */
 int64_t data_dir_snap_bytes(const char *data_dir);

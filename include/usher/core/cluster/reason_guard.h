@@ -22,6 +22,8 @@
       "mount etcd's volumes at --data-dir and --wal-dir in this container, too")                                                           \
     X(107, WAL_ELSEWHERE, "wal-elsewhere", "G3", "a WAL lies one level away from the data directory: the path is probably wrong",          \
       "correct --data-dir or --wal-dir; move that WAL away if it is truly unrelated")                                                      \
+    X(171, WAL_IS_MOUNT, "wal-is-mount", "G3", "the WAL directory is a mount point, so etcd cannot create its WAL there",                  \
+      "set --wal-dir to a subdirectory of that volume, for both etcd and etcd-usher")                                                      \
     X(108, FOREIGN_CLUSTER, "foreign-cluster", "G4", "the data belongs to another cluster than expected: nothing is done to it",           \
       "attach the right volume. If you restored it, write its cluster's ID into the set record (docs/operations.md, Restore). If two "     \
       "clusters claim this set, look at both first (docs/operations.md, Two clusters)")                                                    \

@@ -51,6 +51,7 @@ enum data_place {
     PLACE_MISSING,       /* the data directory or its parent is not there */
     PLACE_NOT_MOUNTED,   /* in Kubernetes: not on a mounted volume */
     PLACE_WAL_ELSEWHERE, /* it is empty, and a *.wal lies one level up or down */
+    PLACE_WAL_IS_MOUNT,  /* there is no WAL yet, and the WAL directory is a mount point */
 };
 
 /* usher.json beside the data: what this very volume remembers. */
