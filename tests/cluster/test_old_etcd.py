@@ -29,7 +29,7 @@ def added(pod):
 
 
 @pytest.mark.one_version
-@pytest.mark.parametrize("machines", [(3, "3.3"), (1, "3.3")], indirect=True)
+@pytest.mark.parametrize("machines", [(3, "3.3")], indirect=True)
 def test_to_three_pods(bed, machines):
     """Under a client that writes to all of them. Each newcomer has a vote from its first moment on, so it was tried before, and the next one waits until it is in sync."""
     bed.version = "3.4"
@@ -46,6 +46,23 @@ def test_to_three_pods(bed, machines):
     print(f"{len(writer.acknowledged)} writes, the longest gap {grown:.3f} s while they joined, {writer.longest_gap:.3f} s in all")
     assert set(writer.acknowledged) <= read_keys(pods[2].client)
     bed.check(pods)
+
+
+@pytest.mark.one_version
+@pytest.mark.parametrize("machines", [(1, "3.3")], indirect=True)
+def test_a_single_member_is_upgraded_first(bed, machines):
+    """A second voter that it cannot reach would end its quorum permanently. After the advised upgrade the pod joins as a learner."""
+    bed.version = "3.4"
+    machine, = machines
+    pod, = bed.set(1, "east", join=machines, bootstrap="never")
+    pod.new_life()
+    refused = pod.init()
+    assert refused.returncode == 3 and "upgrade it in place to 3.4" in refused.stderr, refused
+    assert len(members(machine)) == 1
+    machine.etcd.stop()
+    start_again(machine, "3.4")
+    pod.start().wait_ready_restarting()
+    assert not added(pod) and names(bed, pod) == ["etcd-0", "vm-0"]
 
 
 @pytest.mark.slow

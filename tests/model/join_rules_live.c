@@ -106,6 +106,7 @@ static enum join_action action_of(enum reason reason)
     case REASON_DATA_DIR_NOT_MOUNTED:
     case REASON_WAL_ELSEWHERE:
     case REASON_WAL_IS_MOUNT:
+    case REASON_SINGLE_MEMBER_TOO_OLD:
     case REASON_FOREIGN_CLUSTER:
     case REASON_FOREIGN_SLOT:
     case REASON_FORGOTTEN_CLUSTER:

@@ -97,6 +97,7 @@ static void so_many_are_in_sync(struct bench *b, size_t count)
 static void three_are_in_sync(struct bench *b) { so_many_are_in_sync(b, 3); }
 static void two_are_in_sync(struct bench *b) { so_many_are_in_sync(b, 2); }
 static void there_is_only_one(struct bench *b) { so_many_are_in_sync(b, 1), b->view.list.count = 1; }
+static void there_are_two(struct bench *b) { so_many_are_in_sync(b, 2), b->view.list.count = 2; }
 
 static void our_own_removal(struct bench *b) { b->facts.since_our_removal_ms = 100; }
 static void etcd_is_tried(struct bench *b) { b->facts.etcd_is_tried = true; }
@@ -135,7 +136,8 @@ static const struct row rows[] = {
     {"etcd 3.3 takes it for a voter", members_of_3_3, REASON_ADD_VOTER, 0},
     {"and all three are a quorum of four", three_are_in_sync, REASON_ADD_VOTER, 0},
     {"and two are not", two_are_in_sync, REASON_VOTER_AWAY, 0},
-    {"and there is only one: its quorum waits in any case", there_is_only_one, REASON_ADD_VOTER, 0},
+    {"a single member of 3.3", there_is_only_one, REASON_SINGLE_MEMBER_TOO_OLD, 0},
+    {"two members of 3.3 can remove a third again", there_are_two, REASON_ADD_VOTER, 0},
     {"we took somebody out a moment ago", our_own_removal, REASON_REMOVAL_SPACING, 0},
     {"its etcd is tried just now", etcd_is_tried, REASON_ETCD_IS_TRIED, 0},
     {"its etcd was seen to start", etcd_starts, REASON_ADD_LEARNER, 0},
@@ -152,7 +154,9 @@ static void a_row_decides(void **state)
     row->bend(bench);
     decision = join_decide(&bench->facts);
     assert_string_equal(reason_name(decision.reason), reason_name(row->reason));
-    assert_int_equal(decision.action, row->reason == REASON_ADD_LEARNER || row->reason == REASON_ADD_VOTER ? JOIN_ADD : JOIN_WAIT);
+    assert_int_equal(decision.action, row->reason == REASON_ADD_LEARNER || row->reason == REASON_ADD_VOTER ? JOIN_ADD
+                                      : row->reason == REASON_SINGLE_MEMBER_TOO_OLD                        ? JOIN_REFUSE
+                                                                                                           : JOIN_WAIT);
     assert_int_equal(decision.target.value, row->target);
     assert_int_equal(decision.again_in_ms, decision.action == JOIN_WAIT ? bench_again_ms(&bench->facts, decision.reason) : 0);
     free(bench);

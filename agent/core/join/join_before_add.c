@@ -109,13 +109,20 @@ bool join_adds_a_voter(const struct join_facts *facts)
     return version_is_known(members.lowest) && !etcd_has(members.lowest, ETCD_HAS_LEARNERS);
 }
 
-/* A voter at birth counts from its ADD on, and is down until its etcd has all data: those who are in sync have to be a quorum without it. Of a lone member's cluster
- * it is one half, whatever we do. */
+/* A second voter is needed for the quorum as soon as it is added. If the existing member cannot connect to it, which cannot be tested in
+ * advance, there is no quorum to remove it again. */
+static bool single_voter_has_no_learners(const struct join_facts *facts, struct join_decision *out)
+{
+    if (member_list_voter_count(&facts->view->list) != 1 || !join_adds_a_voter(facts))
+        return false;
+    *out = join_about(join_refuse(REASON_SINGLE_MEMBER_TOO_OLD), (struct member_id){0}, facts->view->cluster);
+    return true;
+}
+
+/* A member that is added as a voter counts at once, and is down until its etcd has the data. The voters in sync must be a quorum without it. */
 static bool too_few_are_in_sync(const struct join_facts *facts, struct join_decision *out)
 {
-    size_t voters = member_list_voter_count(&facts->view->list);
-
-    return facts->sync_is_asked && voters > 1 && facts->voters_in_sync < quorum_size(voters + 1) &&
+    return facts->sync_is_asked && facts->voters_in_sync < quorum_size(member_list_voter_count(&facts->view->list) + 1) &&
            wait_for(facts, NULL, REASON_VOTER_AWAY, JOIN_AGAIN_SOON_MS, out);
 }
 
@@ -201,9 +208,9 @@ bool join_object_to_etcd(const struct join_facts *facts, struct join_decision *o
 bool join_object_to_add(const struct join_facts *facts, struct join_decision *out)
 {
     static objection *const objections[] = {
-        notes_are_unreadable,   we_may_not_add,         volume_is_too_small,  quota_is_too_small,  we_removed_just_now,
-        a_learner_is_before_us, own_url_is_unknown,     join_own_url_is_held, a_name_is_unknown,   a_member_is_elsewhere,
-        names_are_unclear,      join_object_to_v2_keys, join_object_to_etcd,  too_few_are_in_sync,
+        single_voter_has_no_learners, notes_are_unreadable,   we_may_not_add,         volume_is_too_small,  quota_is_too_small,
+        we_removed_just_now,          a_learner_is_before_us, own_url_is_unknown,     join_own_url_is_held, a_name_is_unknown,
+        a_member_is_elsewhere,        names_are_unclear,      join_object_to_v2_keys, join_object_to_etcd,  too_few_are_in_sync,
     };
 
     for (size_t i = 0; i < sizeof objections / sizeof objections[0]; i++)
