@@ -127,6 +127,39 @@ bool import_read_notes(struct import *import, struct usher_error *err)
     return is_read;
 }
 
+void import_completed_key(const char *how, char out[IMPORT_COMPLETED_KEY_BYTES])
+{
+    snprintf(out, IMPORT_COMPLETED_KEY_BYTES, IMPORT_COMPLETED "/%016" PRIx64, import_digest(0, how, strlen(how)));
+}
+
+bool import_read_completed(struct import *import, const char *how, struct usher_error *err)
+{
+    char key[IMPORT_COMPLETED_KEY_BYTES];
+    struct bounded_text question;
+    const json_t *entry;
+    json_t *reply = NULL;
+    bool is_read;
+
+    import_completed_key(how, key);
+    bounded_text_init(&question, 4 * sizeof key);
+    is_read = ((bounded_text_add_c(&question, "{\"key\":\"") && base64_add(&question, key, strlen(key)) &&
+                bounded_text_add_c(&question, "\"}")) ||
+               usher_error_set(err, "out of memory")) &&
+              import_ask(import, "/v3/kv/range", bounded_text_c(&question), &reply, err);
+    entry = json_array_get(json_object_get(reply, "kvs"), 0);
+    import->completed_index = 0;
+    if (is_read && entry != NULL) {
+        size_t bytes;
+        char *value = decode(json_object_get(entry, "value"), &bytes);
+        import->completed_index = value != NULL ? strtoull(value, NULL, 10) : 0;
+        is_read = import->completed_index != 0 || usher_error_set(err, "the key %s does not contain an index of the v2 API", key);
+        free(value);
+    }
+    json_decref(reply);
+    bounded_text_done(&question);
+    return is_read;
+}
+
 void import_delete_notes(struct import_batch *batch)
 {
     (void)bounded_text_add_c(&batch->steps, "{\"request_delete_range\":{\"key\":\"");

@@ -10,6 +10,10 @@
 
 /* Where the notes lie in v3, until the import has ended: this key says how it was begun, PLACE/KEY that a key was brought there, and how it was then. */
 #define IMPORT_PLACE "etcd-usher/import-v2"
+/* COMPLETED/DIGEST remains after an import has ended. DIGEST identifies its flags, and the value is the last index of the v2 API that it covers.
+ * It sorts after the notes, because older releases reject unknown keys among those. */
+#define IMPORT_COMPLETED "etcd-usher/imported-v2"
+enum { IMPORT_COMPLETED_KEY_BYTES = sizeof IMPORT_COMPLETED "/0123456789abcdef" };
 enum { IMPORT_HOW_BYTES = 4 * PATH_BYTES };
 
 /* A key by the name that it gets in v3. */
@@ -29,7 +33,8 @@ struct import_key {
 
 /* All that the v2 API has, hidden keys aside, in the order of the names. */
 struct import_tree {
-    uint64_t index; /* of the last change that is surely in it */
+    uint64_t index;            /* of the last change that is surely in it */
+    uint64_t last_write_index; /* the highest modifiedIndex of the keys below --prefix */
     int64_t read_at_ms;
     json_t *json;
     size_t count, capacity;
@@ -58,6 +63,7 @@ struct import {
     /* The revision of the key that says how, since this process wrote it. Whoever comes later writes it anew, and from then on nothing that this one does counts: what it read may be
      * older than what the other one has written. 0 = not yet. */
     uint64_t claim;
+    uint64_t completed_index; /* not 0: an import with these flags has already ended, at this index of the v2 API */
 };
 
 /* -1, 0, 1: in the order of etcd. */
@@ -118,6 +124,9 @@ USHER_MUST_CHECK bool import_ask(const struct import *import, const char *path, 
 USHER_MUST_CHECK bool import_grant(const struct import *import, int64_t ttl_s, int64_t *out_lease, struct usher_error *err);
 
 USHER_MUST_CHECK bool import_read_notes(struct import *import, struct usher_error *err);
+void import_completed_key(const char *how, char out[IMPORT_COMPLETED_KEY_BYTES]);
+/* Sets `completed_index`. */
+USHER_MUST_CHECK bool import_read_completed(struct import *import, const char *how, struct usher_error *err);
 /* All of them, in one step: the import has ended. */
 void import_delete_notes(struct import_batch *batch);
 void import_notes_done(struct import_notes *notes);
@@ -138,8 +147,8 @@ struct import_counts {
 USHER_MUST_CHECK bool import_pass(struct import *import, const char *how, struct import_counts *out_counts, struct usher_error *err);
 /* Compares every key of the last pass. */
 USHER_MUST_CHECK bool import_verify(struct import *import, struct import_counts *out_counts, struct usher_error *err);
-/* Takes all notes away. *out_is_done false: another run has the claim. */
-USHER_MUST_CHECK bool import_end(const struct import *import, bool *out_is_done, struct usher_error *err);
+/* Replaces all notes with the record of completion. *out_is_done false: another run has the claim. */
+USHER_MUST_CHECK bool import_end(const struct import *import, const char *how, bool *out_is_done, struct usher_error *err);
 /* False: another run has the claim, or has ended the import. */
 bool import_is_ours(const struct import *import);
 

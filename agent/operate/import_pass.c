@@ -381,6 +381,10 @@ bool import_pass(struct import *import, const char *how, struct import_counts *o
     if (!import_read_tree(import, err) || !import_read_notes(import, err))
         return false;
     out_counts->wanted = import->tree.count;
+    if (import->claim == 0 && import->notes.begun == 0 && !import_read_completed(import, how, err))
+        return false;
+    if (import->completed_index != 0) /* without the notes, a key that a v3 client deleted would look as if it had never been copied */
+        return true;
     if (!may_go_on(import, how, out_counts, err))
         return out_counts->is_disturbed || out_counts->is_taken_over;
     is_done = plan(import, &steps, &out_counts->kept, err);
@@ -423,15 +427,20 @@ bool import_verify(struct import *import, struct import_counts *out_counts, stru
     return is_read;
 }
 
-bool import_end(const struct import *import, bool *out_is_done, struct usher_error *err)
+bool import_end(const struct import *import, const char *how, bool *out_is_done, struct usher_error *err)
 {
     const struct import_name place = {IMPORT_PLACE, strlen(IMPORT_PLACE)};
+    const struct import_tree *tree = &import->tree;
+    char key[IMPORT_COMPLETED_KEY_BYTES], index[24];
     struct import_batch batch;
     bool is_run;
 
+    import_completed_key(how, key);
+    snprintf(index, sizeof index, "%" PRIu64, tree->last_write_index > tree->index ? tree->last_write_index : tree->index);
     import_batch_init(&batch);
     import_if_revision(&batch, false, &place, import->claim);
     import_delete_notes(&batch);
+    import_put(&batch, &(struct import_key){.name = {key, strlen(key)}, .value = index, .value_bytes = strlen(index)}, 0);
     is_run = import_run(import, &batch, out_is_done, NULL, err);
     import_batch_done(&batch);
     return is_run;

@@ -200,6 +200,9 @@ static bool make_keys(const struct import *import, struct import_tree *tree, str
     is_made = is_made && choose(settings, &list, err) &&
               (settings->transformer[0] != '\0' ? import_transform(import, list.nodes, list.count, tree, err)
                                                 : add_keys(settings, &list, tree) || usher_error_set(err, "out of memory"));
+    for (size_t i = 0; i < list.count; i++)
+        if (json_object_get(list.nodes[i].json, "value") != NULL && list.nodes[i].modified > tree->last_write_index)
+            tree->last_write_index = list.nodes[i].modified;
     free(list.nodes);
     if (is_made && tree->count > 0)
         qsort(tree->keys, tree->count, sizeof *tree->keys, compare_keys);

@@ -114,6 +114,23 @@ static enum usher_exit say_taken_over(const struct order *order)
     return USHER_EXIT_DONE;
 }
 
+static enum usher_exit say_completed(const struct import *import, const char *how, struct usher_error *err)
+{
+    char key[IMPORT_COMPLETED_KEY_BYTES];
+
+    if (import->tree.last_write_index <= import->completed_index) {
+        order_say(import->order, "this import is already complete; nothing was written");
+        return USHER_EXIT_DONE;
+    }
+    import_completed_key(how, key);
+    usher_error_set(err,
+                    "this import is already complete, but a client has written through the v2 API since; nothing was written" TEXT_NEXT
+                    "move that client to v3. To import again, which also brings back keys that v3 clients have deleted, first run "
+                    "`ETCDCTL_API=3 etcdctl del %s`",
+                    key);
+    return err->exit = USHER_EXIT_REFUSED;
+}
+
 static enum usher_exit follow(struct import *import, const char *how, struct usher_error *err)
 {
     struct order *order = import->order;
@@ -131,7 +148,7 @@ static enum usher_exit follow(struct import *import, const char *how, struct ush
         if (!import_read_index(import, &index, err) || index != import->tree.index) {
             if (!pass(import, how, deadline_never(), &counts, err)) /* an outage is waited for */
                 break;
-            if (counts.is_taken_over)
+            if (counts.is_taken_over || import->completed_index != 0)
                 return say_taken_over(order);
             written += counts.written;
             deleted += counts.deleted;
@@ -177,9 +194,11 @@ static enum usher_exit finish(struct import *import, const char *how, struct ush
 
     while (pass(import, how, deadline_in_ms(ORDER_PATIENCE_MS), &changes, err)) {
         bool is_quiet = is_verified && !changes.is_taken_over && changes.written + changes.deleted + changes.adopted == 0;
+        if (import->completed_index != 0)
+            return say_completed(import, how, err);
         if (is_quiet && import->claim != 0) {
             was_asked = true;
-            if (!import_end(import, &is_ended, err) && !try_elsewhere(import, &patience, err))
+            if (!import_end(import, how, &is_ended, err) && !try_elsewhere(import, &patience, err))
                 break;
         }
         if (is_ended || (is_quiet && import->claim == 0) || (was_asked && import->notes.begun == 0)) { /* the last: its answer was lost */
@@ -227,6 +246,8 @@ static enum usher_exit run_import(struct import *import, struct usher_error *err
     write_how(settings, how);
     if (!pass(import, how, deadline_in_ms(ORDER_PATIENCE_MS), &counts, err))
         return err->exit;
+    if (import->completed_index != 0)
+        return say_completed(import, how, err);
     order_say(order, "the v2 API has %zu keys for v3: %zu %s, %zu were there with the same value, %zu are gone since", counts.wanted,
               counts.written, settings->is_dry_run ? "would be written" : "written", counts.adopted, counts.deleted);
     if (settings->is_dry_run)

@@ -103,7 +103,8 @@ class Old:
 
     def v3_pairs(self):
         reply = self.v3("/kv/range", {"key": encode("\0"), "range_end": encode("\0")})
-        return {base64.b64decode(pair["key"]): pair for pair in reply.get("kvs", [])}
+        pairs = {base64.b64decode(pair["key"]): pair for pair in reply.get("kvs", [])}
+        return {key: pair for key, pair in pairs.items() if not key.startswith(b"etcd-usher/imported-v2/")}
 
     def v3_keys(self):
         return {key: base64.b64decode(pair.get("value", "")) for key, pair in self.v3_pairs().items()}
@@ -168,6 +169,21 @@ def test_as_etcdctl_migrate_does(bed, old):
     assert "lease" in cluster.v3_pairs()[b"made/short-folder/key"]
     told = cluster.import_v2("--writers-moved", "--prefix=/folder/", "--dest-prefix=new/")
     assert told.returncode == 0 and cluster.v3_keys() == {**theirs, **transformed, b"new/deep/er": b"1"}, told
+
+
+@pytest.mark.one_version
+def test_a_second_run_does_not_bring_back_deleted_keys(bed, old):
+    cluster = old("3.4", flags=("--enable-v2",))
+    cluster.v2("PUT", "/revoked", value="x")
+    assert cluster.import_v2("--writers-moved").returncode == 0
+    cluster.v3("/kv/deleterange", {"key": encode("/revoked")})
+    again = cluster.import_v2("--writers-moved")
+    assert again.returncode == 0 and "already complete" in again.stdout and not cluster.v3_keys(), again
+    cluster.v2("PUT", "/late", value="x")
+    again = cluster.import_v2("--writers-moved")
+    assert again.returncode == 3 and not cluster.v3_keys(), again
+    subprocess.run(re.search("`(.*)`", again.stderr)[1], shell=True, env={**os.environ, "ETCDCTL_ENDPOINTS": cluster.endpoints}, check=True, timeout=30)
+    assert cluster.import_v2("--writers-moved").returncode == 0 and set(cluster.v3_keys()) == {b"/late", b"/revoked"}
 
 
 @pytest.mark.one_version

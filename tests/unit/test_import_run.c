@@ -310,7 +310,11 @@ static void fill(void)
 
 static void assert_brought(const char *when)
 {
-    if (v3.count != v2.count + 1 || find(&v3, "of v3") == NULL)
+    size_t records = 0;
+
+    for (size_t i = 0; i < v3.count; i++)
+        records += strncmp(v3.pairs[i].key, "etcd-usher/imported-v2/", 23) == 0 ? 1 : 0;
+    if (v3.count - records != v2.count + 1 || find(&v3, "of v3") == NULL)
         fail_msg("%s: v3 has %zu keys, v2 %zu: %s%s", when, v3.count, v2.count, said, err.text);
     for (size_t i = 0; i < v2.count; i++) {
         const struct pair *pair = find(&v3, v2.pairs[i].key);
@@ -411,7 +415,28 @@ static void clean_up_slowly(void)
     was_killed = v2.count == 0 && waits > 2 * BROUGHT / 5;
 }
 
-/* Whoever starts it again by itself did not hear that it had ended, and the keys in v2 are deleted then. */
+static void a_completed_import_is_not_repeated(void **state)
+{
+    uint64_t revision;
+
+    (void)state;
+    fill();
+    assert_int_equal(run(true), USHER_EXIT_DONE);
+    drop(&v3, "/007", "");
+    drop(&v2, "/008", "");
+    v2.revision++;
+    revision = v3.revision;
+    for (int writers_moved = 0; writers_moved < 2; writers_moved++) {
+        assert_int_equal(run(writers_moved), USHER_EXIT_DONE);
+        assert_non_null(strstr(said, "already complete"));
+    }
+    write_v2("/late", "write");
+    assert_int_equal(run(true), USHER_EXIT_REFUSED);
+    assert_non_null(strstr(err.text, "a client has written through the v2 API since"));
+    assert_int_equal(v3.revision, revision);
+}
+
+/* Older releases left no record of completion. The import is started again, and then the keys in v2 are deleted. */
 static void begun_again_after_its_end(void **state)
 {
     size_t before;
@@ -419,6 +444,7 @@ static void begun_again_after_its_end(void **state)
     (void)state;
     fill();
     assert_int_equal(run(true), USHER_EXIT_DONE);
+    drop(&v3, "etcd-usher/imported-v2/", "etcd-usher/imported-v20");
     before = v3.count;
     in_between = clean_up_slowly;
     assert_int_equal(run(false), USHER_EXIT_TIMEOUT);
@@ -475,6 +501,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(killed_at_each_call, begin, scratch_remove),
         cmocka_unit_test_setup_teardown(each_answer_is_lost_once, begin, scratch_remove),
         cmocka_unit_test_setup_teardown(changes_are_followed, begin, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_completed_import_is_not_repeated, begin, scratch_remove),
         cmocka_unit_test_setup_teardown(begun_again_after_its_end, begin, scratch_remove),
         cmocka_unit_test_setup_teardown(nothing_is_written_where_one_key_is_in_the_way, begin, scratch_remove),
         cmocka_unit_test_setup_teardown(an_older_run_writes_no_more, begin, scratch_remove),
