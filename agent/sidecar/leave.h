@@ -1,4 +1,4 @@
-/* What leaving remembers: one duty of several files (leave.c, proof.c, dead_first.c, restart.c), which share this and nothing else. */
+/* What leaving remembers: one duty of several files (leave.c, proof.c, dead_first.c, restart.c, restart_text.c), which share this and nothing else. */
 #ifndef AGENT_SIDECAR_LEAVE_H
 #define AGENT_SIDECAR_LEAVE_H
 
@@ -10,6 +10,7 @@ struct heard_pod {
     struct member_id member; /* 0 = a free place */
     struct other_pod pod;
     int64_t gone_since_ms; /* NOT_FOUND since then */
+    bool is_unscheduled;
 };
 
 struct restart_care { /* a restart that would cost the quorum is held back */
@@ -19,6 +20,9 @@ struct restart_care { /* a restart that would cost the quorum is held back */
     int64_t others_end_since_ms; /* -1 = nobody else ends */
     struct heard_pod others[MEMBERS_MAX];
     char said[1024]; /* each new text once */
+    enum reason said_for;
+    int64_t say_again_at_ms;
+    unsigned events; /* RestartHeld */
 };
 
 /* Why the last question to the API brought nothing; zeroed = it was answered, or nobody knows. */
@@ -74,5 +78,9 @@ bool leaving_is_forbidden(const struct leaving *leaving);
 
 /* restart.c: the verdict is STAY; true = not yet, stopping now would cost the quorum. */
 bool leaving_holds_restart(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts);
+
+/* restart_text.c: the message for a HOLD, with the cause of each voter's absence and the remaining fault tolerance. Probes their peer URLs. */
+void restart_describe(const struct turn *turn, const struct restart_care *care, const struct restart_facts *facts,
+                      const struct restart_decision *decision, char *out, size_t out_bytes);
 
 #endif

@@ -1,16 +1,13 @@
 /* A restart that would cost the quorum is held back, and who leads hands the leadership over before it stops. */
-#include <stdio.h>
 #include <string.h>
 
 #include "leave.h"
 #include "usher/core/remove/leave_proof.h"
-#include "usher/host/bounded_text.h"
 #include "usher/host/log.h"
-#include "usher/host/text_parts.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/duty.h"
 
-enum { PODS_AGAIN_MS = 2000, POD_MS = 500, PODS_MS = 1000, MOVE_MS = 3000, LOOK_AGAIN_MS = 200, TEXT_BYTES = 8192 };
+enum { PODS_AGAIN_MS = 2000, POD_MS = 500, PODS_MS = 1000, MOVE_MS = 3000, LOOK_AGAIN_MS = 200, EVENTS_MAX = 3 };
 
 static void begin(struct restart_care *care, int64_t asked_since_ms)
 {
@@ -41,6 +38,7 @@ static void hear(struct heard_pod *heard, struct member_id member, const struct 
     if (pod->answer == API_NOT_FOUND && heard->pod.answer != API_NOT_FOUND)
         heard->gone_since_ms = now_ms;
     heard->member = member;
+    heard->is_unscheduled = pod->is_unscheduled;
     heard->pod = (struct other_pod){.answer = pod->answer, .is_ending = pod->answer == API_FOUND && pod->is_deleted, .ordinal = ordinal};
 }
 
@@ -59,24 +57,20 @@ static bool has_far_members(const struct turn *turn)
     return false;
 }
 
-/* Who was heard once comes back; of who was silent all the while nobody knows. */
-static void hear_far(struct heard_pod *heard, struct member_id member, const struct told_end *told, const char *our_set_uid, int64_t now_ms)
+/* An agent that does not answer takes nothing back. */
+static void hear_far(struct heard_pod *heard, struct member_id member, const struct told_end *told, const char *our_set_uid)
 {
-    if (heard == NULL || (!told->was_heard && heard->pod.answer != API_UNKNOWN))
+    if (heard == NULL || !told->was_heard)
         return;
     heard->member = member;
-    heard->gone_since_ms = now_ms;
-    if (told->was_heard)
-        heard->pod = (struct other_pod){.answer = API_FOUND,
-                                        .is_ending = told->end.is_ending,
-                                        .set_order = strcmp(told->end.set_uid, our_set_uid),
-                                        .ordinal = told->end.ordinal};
-    else
-        heard->pod = (struct other_pod){.answer = API_NOT_FOUND, .set_order = 1};
+    heard->pod = (struct other_pod){.answer = API_FOUND,
+                                    .is_ending = told->end.is_ending,
+                                    .set_order = strcmp(told->end.set_uid, our_set_uid),
+                                    .ordinal = told->end.ordinal};
 }
 
 /* The pods of other sets may be in other Kubernetes clusters: their etcd-ushers tell. */
-static void ask_far_pods(struct leaving *leaving, const struct turn *turn, int64_t now_ms)
+static void ask_far_pods(struct leaving *leaving, const struct turn *turn)
 {
     const struct world *world = turn->usher->world;
     const struct member_list *list = &turn->usher->view.list;
@@ -87,7 +81,7 @@ static void ask_far_pods(struct leaving *leaving, const struct turn *turn, int64
     world->told_ends(world->self, list, deadline_in_ms(PODS_MS), told);
     for (size_t i = 0; i < list->count; i++)
         if (is_far(turn, &list->members[i]))
-            hear_far(heard_of(&leaving->restart, list->members[i].id), list->members[i].id, &told[i], leaving->pod.set_uid, now_ms);
+            hear_far(heard_of(&leaving->restart, list->members[i].id), list->members[i].id, &told[i], leaving->pod.set_uid);
 }
 
 /* Of two pods that end at once each sees the other one healthy, and who is down may have nobody to make his pod: the API alone shows it. */
@@ -111,7 +105,7 @@ static void read_other_pods(struct leaving *leaving, const struct turn *turn, co
         hear(heard_of(care, list->members[i].id), list->members[i].id, &pod, stateful_set_ordinal(leaving->pod.set_name, slot->name),
              now_ms);
     }
-    ask_far_pods(leaving, turn, now_ms);
+    ask_far_pods(leaving, turn);
 }
 
 static void fill_others(struct leaving *leaving, const struct turn *turn, struct restart_facts *facts, int64_t now_ms)
@@ -135,50 +129,29 @@ static void fill_others(struct leaving *leaving, const struct turn *turn, struct
     facts->others_end_for_ms = is_any ? now_ms - care->others_end_since_ms : 0;
 }
 
-static void describe(const struct turn *turn, const struct restart_facts *facts, const struct restart_decision *decision,
-                     struct bounded_text *text)
-{
-    const struct member_list *list = &turn->usher->view.list;
-    size_t count = 0;
-
-    bounded_text_add_c(text, reason_sentence(decision->reason));
-    if (decision->voters == 0)
-        return;
-    bounded_text_add_c(text, TEXT_SEEN);
-    for (size_t i = 0; i < list->count; i++) {
-        char hex[ID_TEXT_BYTES];
-        if (!restart_waits_for(facts, i))
-            continue;
-        id_to_hex(list->members[i].id.value, hex);
-        bounded_text_printf(text, "%s%.100s (%s)", count++ == 0 ? "waiting for " : ", ", usher_name_of(turn->usher, &list->members[i]),
-                            hex);
-    }
-    bounded_text_printf(text, "%swithout us %zu of %zu voters would serve, and %zu are needed", count == 0 ? "" : "; ", decision->left,
-                        decision->voters, quorum_size(decision->voters));
-    if (strcmp(reason_remedy(decision->reason), "nothing") != 0)
-        bounded_text_printf(text, TEXT_NEXT "%s", reason_remedy(decision->reason));
-}
-
+/* Reports each new text once. The peer URLs are probed for the text alone, so it is refreshed only as often as the pods are read. */
 static void say(struct leaving *leaving, const struct turn *turn, const struct restart_facts *facts,
                 const struct restart_decision *decision)
 {
+    const struct world *world = turn->usher->world;
     struct restart_care *care = &leaving->restart;
-    struct bounded_text text;
     char words[sizeof care->said];
-    bool is_first = care->said[0] == '\0';
 
-    bounded_text_init(&text, TEXT_BYTES);
-    describe(turn, facts, decision, &text);
-    text_parts_fit(bounded_text_c(&text), words, sizeof words);
-    if (strcmp(care->said, words) != 0) {
-        memcpy(care->said, words, sizeof words);
-        turn_tell_asker(turn, care->said);
-        turn_note(turn, "hold", decision->reason, care->said);
-        log_line(LOG_LEVEL_WARN, reason_name(decision->reason), "hold: %s", care->said);
-        if (is_first && decision->reason == REASON_RESTART_QUORUM)
-            usher_event(turn->usher, true, "RestartHeld", care->said);
+    if (care->said_for == decision->reason && world->now_ms(world->self) < care->say_again_at_ms)
+        return;
+    restart_describe(turn, care, facts, decision, words, sizeof words);
+    care->said_for = decision->reason;
+    care->say_again_at_ms = world->now_ms(world->self) + PODS_AGAIN_MS;
+    if (strcmp(care->said, words) == 0)
+        return;
+    memcpy(care->said, words, sizeof words);
+    turn_tell_asker(turn, care->said);
+    turn_note(turn, "hold", decision->reason, care->said);
+    log_line(LOG_LEVEL_WARN, reason_name(decision->reason), "hold: %s", care->said);
+    if (decision->reason == REASON_RESTART_QUORUM && care->events < EVENTS_MAX) {
+        care->events++;
+        usher_event(turn->usher, true, "RestartHeld", care->said);
     }
-    bounded_text_done(&text);
 }
 
 static void move_leader(struct leaving *leaving, const struct turn *turn, const struct restart_decision *decision)
@@ -216,6 +189,7 @@ static struct restart_decision judge(struct leaving *leaving, const struct turn 
     leave->ordinal = leaving->pod.ordinal;
     read_other_pods(leaving, turn, restart, now_ms);
     restart->set_ends = stateful_set_ends(&leaving->set);
+    restart->is_orphaned = leaving->pod.answer == API_FOUND && leaving->pod.set_name[0] == '\0';
     fill_others(leaving, turn, restart, world->now_ms(world->self));
     return restart_decide(restart);
 }
@@ -229,6 +203,19 @@ static bool shows_its_end(struct leaving *leaving, const struct turn *turn)
     leaving_read_proof(leaving, turn);
     leaving->end_is_shown = leave_pod_is_deleted(&leaving->pod, turn->usher->settings->pod_uid) == TRI_YES;
     return leaving->end_is_shown;
+}
+
+static void say_released(const struct turn *turn, const struct restart_care *care, bool is_deadline_over)
+{
+    static const char expired[] =
+        "the grace period is ending, so etcd stops now; the cluster may have no quorum until more voters are back";
+
+    if (is_deadline_over) {
+        log_line(LOG_LEVEL_WARN, reason_name(care->said_for), "%s", expired);
+        usher_event(turn->usher, true, "RestartHoldExpired", expired);
+    } else {
+        log_info("this restart is held back no longer");
+    }
 }
 
 bool leaving_holds_restart(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts)
@@ -254,7 +241,7 @@ bool leaving_holds_restart(struct leaving *leaving, const struct turn *turn, con
         break;
     }
     if (leaving->restart.said[0] != '\0')
-        log_info("this restart is held back no longer");
+        say_released(turn, &leaving->restart, leave.is_deadline_over);
     leaving->restart.is_holding = false;
     return false;
 }

@@ -108,7 +108,9 @@ static void gone(struct bench *b, size_t at, int64_t for_ms)
     down(b, at), b->facts.others[at] = (struct other_pod){API_NOT_FOUND, false, (int64_t)at, for_ms, 0};
 }
 static void higher_is_gone_just_now(struct bench *b) { gone(b, 2, RESTART_GONE_MS - 1); }
-static void higher_is_gone(struct bench *b) { gone(b, 2, RESTART_GONE_MS); }
+static void higher_is_gone_for_long(struct bench *b) { gone(b, 2, 3600 * 1000); }
+static void orphan_is_gone_just_now(struct bench *b) { higher_is_gone_just_now(b), b->facts.is_orphaned = true; }
+static void higher_is_gone(struct bench *b) { gone(b, 2, RESTART_GONE_MS), b->facts.is_orphaned = true; }
 /* Of another set, which nobody makes for us to see: its etcd-usher tells, or is silent. */
 static void far(struct bench *b, int set_order)
 {
@@ -118,8 +120,8 @@ static void set_before_ours_ends(struct bench *b) { far(b, -1); }
 static void set_behind_ours_ends(struct bench *b) { far(b, 1); }
 static void set_behind_ours_ends_just_now(struct bench *b) { far(b, 1), b->facts.others_end_for_ms--; }
 static void set_before_ours_ends_in_order(struct bench *b) { far(b, -1), in_order(b), b->facts.others[0].ordinal = 7; }
-static void far_is_silent(struct bench *b) { gone(b, 0, RESTART_FAR_GONE_MS - 1), b->facts.others[0].set_order = 1; }
-static void far_is_gone(struct bench *b) { gone(b, 0, RESTART_FAR_GONE_MS), b->facts.others[0].set_order = 1; }
+static void far_is_silent_in_order(struct bench *b) { one_down(b), in_order(b), b->record.slot_count = 2; }
+static void far_is_silent_beside_an_orphan(struct bench *b) { one_down(b), b->record.slot_count = 2, b->facts.is_orphaned = true; }
 static void higher_is_gone_in_order(struct bench *b) { gone(b, 2, 0), in_order(b); }
 static void higher_stops_in_order(struct bench *b) { higher_ends_in_order(b), down(b, 2); }
 static void lower_is_gone_in_order(struct bench *b) { gone(b, 0, 0), in_order(b); }
@@ -127,8 +129,11 @@ static void higher_is_there_in_order(struct bench *b)
 {
     one_down(b), in_order(b), b->facts.others[2] = (struct other_pod){API_FOUND, false, 2, 0, 0};
 }
-static void gone_beside_one_that_may_come(struct bench *b) { add(b), add(b), gone(b, 4, RESTART_GONE_MS), down(b, 0); }
-static void gone_beside_a_learner(struct bench *b) { add(b), b->view.list.members[3].is_learner = true, gone(b, 2, RESTART_GONE_MS); }
+static void gone_beside_one_that_may_come(struct bench *b)
+{
+    add(b), add(b), gone(b, 4, RESTART_GONE_MS), down(b, 0), b->facts.is_orphaned = true;
+}
+static void gone_beside_a_learner(struct bench *b) { add(b), b->view.list.members[3].is_learner = true, higher_is_gone(b); }
 
 static void we_lead(struct bench *b) { b->leave.leader.value = 0xa0 + OURS; }
 static void we_lead_no_api(struct bench *b) { we_lead(b), b->leave.pod_is_deleted = TRI_UNKNOWN, b->facts.has_api = false; }
@@ -193,7 +198,9 @@ static const struct row {
     {"OrderedReady: a lower one ends, too, and is made first", lower_ends_in_order, RESTART_HOLD, REASON_RESTART_TURN, 0},
     {"OrderedReady: a higher one waits for us", higher_ends_in_order, RESTART_GO, REASON_UNKNOWN, 0},
     {"a pod is gone, and will be made", higher_is_gone_just_now, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
-    {"a pod is gone, and nobody makes it", higher_is_gone, RESTART_GO, REASON_UNKNOWN, 0},
+    {"a pod that the controller is slow to create", higher_is_gone_for_long, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
+    {"an orphaned pod has just gone", orphan_is_gone_just_now, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
+    {"an orphaned pod is not recreated", higher_is_gone, RESTART_GO, REASON_UNKNOWN, 0},
     {"OrderedReady: a higher one is gone until we have been", higher_is_gone_in_order, RESTART_GO, REASON_UNKNOWN, 0},
     {"OrderedReady: a higher one has stopped, and ends", higher_stops_in_order, RESTART_GO, REASON_UNKNOWN, 0},
     {"OrderedReady: a lower one is made next", lower_is_gone_in_order, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
@@ -204,8 +211,8 @@ static const struct row {
     {"a pod of another set ends, too, and waits for ours", set_behind_ours_ends, RESTART_GO, REASON_UNKNOWN, 0},
     {"a pod of another set ends, and may have been let go", set_behind_ours_ends_just_now, RESTART_HOLD, REASON_RESTART_TURN, 0},
     {"OrderedReady is a matter of one set", set_before_ours_ends_in_order, RESTART_HOLD, REASON_RESTART_TURN, 0},
-    {"another set's member is silent, perhaps for a restart", far_is_silent, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
-    {"a side that is gone is not waited for", far_is_gone, RESTART_GO, REASON_UNKNOWN, 0},
+    {"a voter of another site is down, and we are OrderedReady", far_is_silent_in_order, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
+    {"a voter of another site is down, and we are orphaned", far_is_silent_beside_an_orphan, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
     {"of five two may go at once", higher_of_five_ends, RESTART_GO, REASON_UNKNOWN, 0},
     {"we lead: to who has been rolled", we_lead, RESTART_MOVE_LEADER, REASON_RESTART_MOVE_LEADER, 0xa2},
     {"we lead, no API", we_lead_no_api, RESTART_MOVE_LEADER, REASON_RESTART_MOVE_LEADER, 0xa2},

@@ -66,8 +66,9 @@ static void it_waits_for_who_is_down_and_names_him(void **state)
         assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
     assert_string_equal(fake.last_event, "RestartHeld");
     assert_int_equal(fake.events, 1);
+    assert_non_null(strstr(fake.last_event_text, ". Seen: waiting for etcd-2 (3), which "));
     assert_non_null(
-        strstr(fake.last_event_text, ". Seen: waiting for etcd-2 (3); without us 1 of 3 voters would serve, and 2 are needed. Next: "));
+        strstr(fake.last_event_text, "2 of 3 voters are healthy, and 0 may fail; without this member 1 would remain, and 2 are needed"));
     comes_back(2);
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
 }
@@ -132,13 +133,55 @@ static void whatever_the_policy(void **state)
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
 }
 
-/* Its pod is gone, and the controller makes none: a quota, say, or a set that nobody looks after. */
-static void it_waits_for_no_pod_that_nobody_makes(void **state)
+/* A ResourceQuota or an admission webhook can delay a pod for any time. */
+static void it_waits_for_a_pod_that_is_created_late(void **state)
 {
     (void)state;
     goes_down(2);
     fake.other_pod.answer = API_NOT_FOUND;
+    assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
+    assert_non_null(strstr(fake.last_event_text, "etcd-2 (3), which has no pod;"));
+    assert_in_range(seconds_until_it_goes(), 50, 60);
+}
+
+static void orphaned_pods_do_not_wait_for_each_other(void **state)
+{
+    (void)state;
+    goes_down(2);
+    fake.other_pod.answer = API_NOT_FOUND;
+    fake.own_pod.set_name[0] = fake.own_pod.set_uid[0] = '\0';
     assert_in_range(seconds_until_it_goes(), 9, 13);
+}
+
+static enum reach peer_port;
+
+static void reach(void *self, const char *const *urls, size_t count, struct deadline deadline, enum reach *out)
+{
+    (void)self, (void)deadline;
+    assert_int_equal(count, 1);
+    assert_string_equal(urls[0], fake.view.list.members[2].peer_urls.url[0]);
+    out[0] = peer_port;
+}
+
+static void assert_held_because(const char *cause)
+{
+    fake.jumped_ms += 2001;
+    assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
+    assert_non_null(strstr(fake.last_event_text, cause));
+}
+
+static void the_cause_is_named_and_kept_current(void **state)
+{
+    (void)state;
+    fake.world.reach = reach;
+    goes_down(2);
+    fake.other_pod.is_unscheduled = true;
+    assert_held_because("has a Pending pod without a node");
+    fake.other_pod.is_unscheduled = false;
+    peer_port = REACH_NO_NAME;
+    assert_held_because("has no DNS record for http");
+    peer_port = REACH_SILENT;
+    assert_held_because("outdated DNS record) at http");
 }
 
 /* `kubectl delete namespace`: our pod's rights go first, and the StatefulSet cannot be asked about any more. */
@@ -213,14 +256,14 @@ static void nor_is_one_whose_pod_stays(void **state)
     assert_in_range(seconds_until_it_goes(), 1, 1); /* the turn in which our own end is shown */
 }
 
-/* Back from its restart, or gone with its side. */
-static void a_set_that_is_silent_is_waited_for_a_while(void **state)
+/* Its pod may be pulling an image or attaching a volume. */
+static void a_silent_site_is_waited_for_until_the_deadline(void **state)
 {
     (void)state;
     beside_another_set("", false);
     far_pod.was_heard = false;
     goes_down(2);
-    assert_in_range(seconds_until_it_goes(), 29, 33);
+    assert_in_range(seconds_until_it_goes(), 50, 60);
 }
 
 /* Heard once, it comes back: a restart takes as long as it takes. */
@@ -268,14 +311,16 @@ int main(void)
         TEST(a_set_that_is_stopped_is_not_held),
         TEST(of_two_that_end_at_once_one_waits),
         TEST(whatever_the_policy),
-        TEST(it_waits_for_no_pod_that_nobody_makes),
+        TEST(it_waits_for_a_pod_that_is_created_late),
+        TEST(orphaned_pods_do_not_wait_for_each_other),
+        TEST(the_cause_is_named_and_kept_current),
         TEST(nor_when_its_rights_are_gone),
         TEST(an_api_that_fails_takes_no_end_back),
         TEST(under_ordered_ready_the_lowest_goes_first),
         TEST(a_set_that_goes_first_is_waited_for),
         TEST(a_set_that_goes_later_is_not),
         TEST(nor_is_one_whose_pod_stays),
-        TEST(a_set_that_is_silent_is_waited_for_a_while),
+        TEST(a_silent_site_is_waited_for_until_the_deadline),
         TEST(one_that_was_heard_to_end_is_waited_for),
         TEST(the_leadership_goes_first),
         TEST(also_where_there_is_no_api),

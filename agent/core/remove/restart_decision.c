@@ -42,7 +42,7 @@ static bool is_missed(const struct restart_facts *facts, size_t index)
     return !facts->health.is_healthy[index] || (pod->is_ending && (goes_first(facts, pod) || facts->others_end_for_ms < RESTART_MOMENT_MS));
 }
 
-/* Does anybody make its pod while ours is still there? Yes as long as nothing speaks against it. */
+/* Can this voter come back while our pod still exists? Only facts speak against that, never the length of its absence. */
 static bool can_come(const struct restart_facts *facts, size_t index)
 {
     const struct other_pod *pod = &facts->others[index];
@@ -51,7 +51,7 @@ static bool can_come(const struct restart_facts *facts, size_t index)
         return true;
     if (pod->set_order == 0 && is_ordered(facts) && pod->ordinal > facts->leave->ordinal)
         return false;
-    return pod->answer != API_NOT_FOUND || pod->gone_for_ms < (pod->set_order == 0 ? RESTART_GONE_MS : RESTART_FAR_GONE_MS);
+    return !facts->is_orphaned || pod->answer != API_NOT_FOUND || pod->gone_for_ms < RESTART_GONE_MS;
 }
 
 bool restart_waits_for(const struct restart_facts *facts, size_t index)
@@ -135,6 +135,7 @@ static struct restart_decision judge_voters(const struct restart_facts *facts)
 
     if (ours == NULL || ours->is_learner)
         return (struct restart_decision){0};
+    hold.healthy = hold.voters;
     hold.left = back = hold.voters - 1;
     for (size_t i = 0; i < list->count; i++) {
         if (list->members[i].is_learner || !is_missed(facts, i))
@@ -143,6 +144,8 @@ static struct restart_decision judge_voters(const struct restart_facts *facts)
         back -= can_come(facts, i) ? 0 : 1;
         if (facts->health.is_healthy[i])
             hold.reason = REASON_RESTART_TURN;
+        else
+            hold.healthy--;
     }
     if (hold.left >= quorum_size(hold.voters))
         return hand_over(facts);

@@ -1,13 +1,11 @@
-/* May our etcd stop just now? Its pod comes back, so it keeps its seat; but until then a voter is missing, and a restart that meets a dead
- * colleague, or another restart, costs the quorum. So the pod's end is held back while etcd runs on, as long as the grace period allows; and who
- * leads hands the leadership over first.
+/* Decides whether our etcd may stop for a restart. The member stays in the list, so a voter is missing until the pod is back. If that would cost
+ * the quorum, the pod's termination is held, with etcd running, until it is safe or the grace period ends. It makes no difference which site
+ * the missing voters belong to, or how long they have been missing. A leader transfers the leadership before it stops.
  *
- * The members of other sets take their turns with ours, whatever Kubernetes cluster they are in: their etcd-ushers tell us when their pods end.
+ * Pods that terminate together take turns in an order that all of them agree on. Agents of other StatefulSets report their termination in /status.
  *
- * Held back is only what patience can mend, and only in Kubernetes, whose controller does not look at others: elsewhere a person stops etcd, and may
- * mean all of them. So: not a container that is restarted by itself (an etcd that hangs must be restartable), not a set that
- * is stopped as a whole, nobody without whom the quorum stands, and nobody where it cannot stand without him (one voter, or two). Nor does anybody wait
- * for a pod that nobody makes. */
+ * Nothing is held where waiting cannot help: outside Kubernetes, for a container restart (a hung etcd must be restartable), when the whole
+ * StatefulSet is stopped, with one or two voters, or when the missing pods cannot be created while ours exists. */
 #ifndef USHER_CORE_RESTART_DECISION_H
 #define USHER_CORE_RESTART_DECISION_H
 
@@ -15,7 +13,7 @@
 
 /* Another member's pod: of our set, as the API told of it last, or of another set, as its own etcd-usher did. Zeroed = nobody told. */
 struct other_pod {
-    enum api_answer answer; /* of another set: NOT_FOUND = silent since our end began */
+    enum api_answer answer; /* NOT_FOUND only for a pod of our set */
     bool is_ending;
     int64_t ordinal;
     int64_t gone_for_ms; /* NOT_FOUND: since that was heard first */
@@ -27,6 +25,7 @@ struct restart_facts {
     struct quorum_health health;
     bool has_api;                         /* there is a Kubernetes API that may tell, be it that it does not answer just now */
     bool set_ends;                        /* all of it: scaled to 0, deleted, gone */
+    bool is_orphaned;                     /* our pod has no StatefulSet, so no controller recreates the pods of our set */
     int64_t without_quorum_ms;            /* since our etcd last answered a quorum read; -1 = it never did */
     struct other_pod others[MEMBERS_MAX]; /* by index in the view's list */
     int64_t others_end_for_ms;            /* since the first of them was seen to end */
@@ -42,7 +41,7 @@ struct restart_decision {
     enum restart_action action;
     enum reason reason;
     struct member_id target;
-    size_t voters, left; /* HOLD: of so many, so many would serve without us */
+    size_t voters, healthy, left; /* HOLD: all voters, those that serve now (with us), and those that would remain if we stopped */
 };
 
 struct restart_decision restart_decide(const struct restart_facts *facts);
@@ -55,9 +54,7 @@ bool restart_waits_for(const struct restart_facts *facts, size_t index);
 enum { RESTART_ELECTION_MS = 10 * 1000 };
 /* Who was let go a moment before we saw his pod's end has closed his etcd by then. */
 enum { RESTART_MOMENT_MS = 2000 };
-/* The controller makes a pod within a moment of the old one's end: who is missing for so long is not made. */
+/* A StatefulSet that is being replaced adopts orphaned pods, and recreates missing ones, within this time. */
 enum { RESTART_GONE_MS = 10 * 1000 };
-/* No API tells us of another set's pods. One that restarts is back by then; a side that is gone is not waited for. */
-enum { RESTART_FAR_GONE_MS = 30 * 1000 };
 
 #endif
