@@ -6,6 +6,7 @@
 #include "usher/core/cluster/record_restore.h"
 #include "usher/core/join/trial_words.h"
 #include "usher/core/ready/record_verdict.h"
+#include "usher/core/remove/seat.h"
 #include "usher/host/data_dir.h"
 #include "usher/host/log.h"
 #include "usher/host/text_file.h"
@@ -195,6 +196,19 @@ static void say_other_cluster(const struct turn *turn)
     turn_say(turn, "refuse", REASON_OTHER_CLUSTER_RECORDED, text);
 }
 
+/* Call this right after the record was read. An older copy may lack a member of our own set that has joined since. */
+static void note_other_sites(const struct turn *turn)
+{
+    struct usher *usher = turn->usher;
+    const struct stateful_set_facts set = stateful_set_named(usher->settings->join.slot_name);
+    const struct seat_book book = {.record = &usher->record, .set = &set, .peer_urls = &usher->settings->join.peer_urls};
+
+    for (size_t i = 0; usher->record.state == RECORD_CLUSTER && i < usher->view.list.count; i++) {
+        const struct member *member = &usher->view.list.members[i];
+        usher->has_seen_other_site |= !member->is_learner && !member_id_equals(member->id, turn->id) && !seat_is_ours(&book, member);
+    }
+}
+
 static void read_and_write_record(struct memory *memory, const struct turn *turn, int64_t now_ms)
 {
     struct usher *usher = turn->usher;
@@ -219,6 +233,7 @@ static void read_and_write_record(struct memory *memory, const struct turn *turn
         return;
     }
     turn_change(turn, STANDING_RECORDED);
+    note_other_sites(turn);
     if (is_fresh_founder(turn))
         memory->list_digest = 0; /* the notes may say so, too */
     /* Until the list changes; every few minutes in any case: a record that somebody emptied would let a new pod found again, or the next outage. */

@@ -66,6 +66,7 @@ static void fill_facts(struct leaving *leaving, const struct turn *turn, struct 
     facts->removals_tried = leaving->removals_tried;
     facts->list_age_ms = usher->world->now_ms(usher->world->self) - turn->list_read_at_ms;
     facts->removal_is_open = turn->standing.removal_was_asked && leaving->removals_tried > 0;
+    facts->has_other_sites = usher->has_seen_other_site;
     facts->was_last_voter = turn->is_last_voter;
     for (size_t i = 0; i < usher->notes.voter_count && usher->record.state == RECORD_CLUSTER; i++)
         facts->outsiders_voted |= !set_record_has_id(&usher->record, usher->notes.voters[i]);

@@ -173,3 +173,23 @@ def test_three_sets_are_rolled_in_the_same_moment(bed, three_apis):
     bed.check(pods, writer)
     print(f"longest gap {writer.longest_gap:.2f} s, {writer.failures} of {len(writer.acknowledged)} writes failed")
     assert writer.longest_gap < 3
+
+
+@pytest.mark.slow
+def test_a_voter_of_another_site_is_waited_for(bed, three_apis):
+    """It is already down when the restart begins, so its agent cannot tell whether it will return."""
+    first, second, third = pods = list(three_apis)
+    first.kill()
+    three_apis[second].delete(second, grace=300)
+    hook = subprocess.Popen([LAUNCHER, "leave"], env=second.env(), stderr=subprocess.DEVNULL)
+    wait_until(lambda: said(second, "restart-quorum"), "the restart is held")
+    assert f"refuses connections at {first.peer}" in said(second, "restart-quorum")[-1]
+    assert "2 of 3 voters are healthy, and 0 may fail" in said(second, "restart-quorum")[-1]
+    with pytest.raises(subprocess.TimeoutExpired):
+        hook.wait(35)
+    assert bed.members(third)
+    first.start()
+    assert hook.wait(60) == 0
+    second.stop(hook=False)
+    second.start()
+    bed.check(pods)

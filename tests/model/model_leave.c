@@ -194,8 +194,8 @@ static void check(void)
         say(LEAVE_ENDS, action != LEAVE_WAIT);
     if (action == LEAVE_WAIT)
         say(I11_WAIT_ENDS, s.decision.again_in_ms > 0);
-    if (action == LEAVE_STAY && s.decision.reason == REASON_STAY_LAST_VOTER && s.facts.proof == PROOF_SEAT_GIVEN_UP && s.wants_one &&
-        s.facts.asked != LEAVE_ASKED_ORDER && s.facts.client_port_accepts != TRI_NO)
+    if (action == LEAVE_STAY && s.decision.reason == REASON_STAY_LAST_VOTER && s.facts.proof == PROOF_SEAT_GIVEN_UP &&
+        (s.wants_one || s.facts.has_other_sites) && s.facts.asked != LEAVE_ASKED_ORDER && s.facts.client_port_accepts != TRI_NO)
         say(LEAVE_LAST_WAITS, s.facts.is_deadline_over);
     if (may_go_on() && !blind() && is_voter() && others_keep_quorum())
         say(LEAVE_LEAVES, action == LEAVE_REMOVE || action == LEAVE_MOVE_LEADER);
@@ -250,13 +250,14 @@ static void each_request(void)
     for (int policy = LEAVE_UNKNOWN; policy <= LEAVE_NEVER; policy++)
         for (int asked = LEAVE_NOT_ASKED; asked <= LEAVE_ASKED_ORDER; asked++)
             for (int proof = PROOF_UNKNOWN; proof <= PROOF_PAUSED; proof++)
-                for (unsigned rest = 0; rest < 18; rest++) {
+                for (unsigned rest = 0; rest < 36; rest++) {
                     s.facts.policy = (enum leave_policy)policy;
                     s.facts.asked = (enum leave_asked)asked;
                     s.facts.proof = (enum leave_proof)proof;
                     s.facts.pod_is_deleted = (enum tri)(rest % 3);
                     s.facts.client_port_accepts = (enum tri)(rest / 3 % 3);
-                    s.facts.is_deadline_over = rest / 9 == 1;
+                    s.facts.is_deadline_over = rest / 9 % 2 == 1;
+                    s.facts.has_other_sites = rest < 18;
                     visit();
                 }
 }

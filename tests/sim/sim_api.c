@@ -73,12 +73,12 @@ static void read_pod(void *self, const char *name, struct deadline deadline, str
         return;
     snprintf(out->uid, sizeof out->uid, "%d-%u", slot, pod->life);
     snprintf(out->set_name, sizeof out->set_name, "%s", sim_set_name(pod_set(slot)));
-    snprintf(out->set_uid, sizeof out->set_uid, "set-%u", pod->set_life);
+    snprintf(out->set_uid, sizeof out->set_uid, "set-%d-%u", pod_set(slot)->first_slot, pod->set_life);
     out->is_deleted = pod->is_deleted;
     out->is_ready = sim_now_ms() < pod->ready_until_ms;
     out->is_unscheduled = pod->is_unscheduled;
     out->ordinal = pod_ordinal(slot);
-    out->grace_left_ms = pod->is_deleted ? pod->deleted_at_ms + GRACE_MS - sim_now_ms() : -1;
+    out->grace_left_ms = pod->is_deleted ? pod->deleted_at_ms + sim_grace_ms() - sim_now_ms() : -1;
     out->data_volume = out->wal_volume = sim_pods.is_ephemeral ? VOLUME_GOES_WITH_POD : VOLUME_LASTS;
 }
 
@@ -98,7 +98,7 @@ static void read_set(void *self, const char *name, struct deadline deadline, str
         return;
     out->is_deleted = !set->exists;
     snprintf(out->name, sizeof out->name, "%s", sim_set_name(set));
-    snprintf(out->uid, sizeof out->uid, "set-%u", set->life);
+    snprintf(out->uid, sizeof out->uid, "set-%d-%u", set->first_slot, set->life);
     out->start = set->start;
     out->replicas = set->replicas;
     out->is_ordered = set->is_ordered;

@@ -183,7 +183,14 @@ static void last_voter_in_an_election(struct bench *b)
 {
     last_voter_of_a_moved_set(b), b->view.live = LIVE_NO_QUORUM, b->facts.was_last_voter = true;
 }
-static void last_voter_that_nobody_follows(struct bench *b) /* an emptyDir */ { proven(b), last_voter(b), b->set.replicas = 1; }
+static void last_voter_with_a_foreign_learner(struct bench *b) /* an emptyDir */ { proven(b), last_voter(b), b->set.replicas = 1; }
+static void last_voter_that_nobody_follows(struct bench *b)
+{
+    last_voter_with_a_foreign_learner(b), b->view.list.members[0] = *member_list_find(&b->view.list, b->facts.ours), b->view.list.count = 1;
+}
+static void last_voter_of_several_sites(struct bench *b) { last_voter_that_nobody_follows(b), b->facts.has_other_sites = true; }
+static void last_voter_of_an_uninstalled_site(struct bench *b) { last_voter_of_several_sites(b), b->set.is_deleted = true; }
+static void last_voter_of_sites_to_the_end(struct bench *b) { last_voter_of_several_sites(b), b->facts.is_deadline_over = true; }
 static void removal_taken_and_wanted_again(struct bench *b)
 {
     proven_comes_back(b), b->view.live = LIVE_NO_QUORUM, b->facts.removal_is_open = true;
@@ -300,6 +307,10 @@ static const struct row rows[] = {
     ROW(last_voter_to_the_end, STAY, STAY_LAST_VOTER, 0),
     ROW(last_voter_without_etcd, STAY, STAY_LAST_VOTER, 0),
     ROW(last_voter_in_an_election, WAIT, LEAVE_LAST_VOTER, 0),
+    ROW(last_voter_of_several_sites, WAIT, LEAVE_LAST_VOTER, 0),
+    ROW(last_voter_of_an_uninstalled_site, WAIT, LEAVE_LAST_VOTER, 0),
+    ROW(last_voter_of_sites_to_the_end, STAY, STAY_LAST_VOTER, 0),
+    ROW(last_voter_with_a_foreign_learner, WAIT, LEAVE_LAST_VOTER, 0),
     ROW(last_voter_that_nobody_follows, STAY, STAY_LAST_VOTER, 0),
     ROW(removal_taken_and_wanted_again, WAIT, LEAVE_NO_QUORUM, 0),
     ROW(removal_refused_and_wanted_again, STAY, STAY_COMES_BACK, 0),

@@ -80,6 +80,7 @@ static void it_waits_no_longer_than_the_grace_period(void **state)
     goes_down(2);
     assert_in_range(seconds_until_it_goes(), 55, 57);
     assert_int_equal(fake.verdicts, 1);
+    assert_int_equal(fake.events, 3); /* RestartHeld, RestartHoldExpired, Stayed */
 }
 
 static void an_etcd_that_is_restarted_alone_is_not_held(void **state)

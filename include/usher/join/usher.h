@@ -73,6 +73,7 @@ struct usher {
     unsigned attempts; /* refusals of etcd in a row, for the back-off */
 
     /* -- this run -- */
+    bool has_seen_other_site; /* the member list has had a voter of another StatefulSet */
     enum tri stands_first; /* our volume is empty and nobody answers: does nobody stand before us in --endpoints? Another founder may ask */
     char reader[READER_BYTES]; /* how we signed beside the set record, by which we may found; "" = we did not */
     struct member_id added;    /* by this very process: what SIGTERM may take back */

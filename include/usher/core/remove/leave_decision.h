@@ -53,6 +53,7 @@ struct leave_facts {
     bool removal_is_open; /* one of them may have been taken: whatever the API says now, only a list that holds us shows that we stay */
     int64_t list_age_ms;  /* since the barrier read of `view`: asking the API may have taken seconds in between */
     bool outsiders_voted; /* the last barrier read had voters that the set record does not know */
+    bool has_other_sites; /* a voter of another StatefulSet was seen while this agent ran; it may have left since */
     bool was_last_voter;  /* the last barrier read showed no other voter: waiting for a quorum without us is in vain */
 };
 
