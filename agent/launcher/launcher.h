@@ -1,6 +1,6 @@
 /* etcd-usher-exec: static, libc only, no allocation beyond argv and environment. Parts:
  * main.c waits for the plan and execs; plan_file.c reads `launch`; rewrite.c edits argv and environment; control.c asks the sidecar;
- * restore.c makes the data of a founding from a snapshot; etcd_version.c asks the etcd that is to be started for its version; trial.c and rewrite_trial.c let it start alone; last_words.c keeps why one ended; supervise.c stays as the parent (--leave-first); say.c writes lines for
+ * restore.c makes the data of a founding from a snapshot; etcd_version.c asks the etcd that is to be started for its version; trial.c and rewrite_trial.c let it start alone; last_words.c keeps why one ended; supervise.c stays as the parent (in a pod, and with --leave-first); say.c writes lines for
  * people. */
 #ifndef USHER_LAUNCHER_LAUNCHER_H
 #define USHER_LAUNCHER_LAUNCHER_H
@@ -107,6 +107,8 @@ long leave_limit_ms(void); /* USHER_LEAVE_TIMEOUT (as 25s, 500ms, 1m) and 2 s, e
 
 /* Runs argv as a child, hands signals on, reaps, returns the exit status for main. --leave-first: SIGTERM asks the sidecar first. */
 int supervise(char **argv, bool leaves_first);
+/* Called by the preStop hook. If etcd exits from now on, supervise() waits for the kubelet's SIGTERM before it returns. */
+void announce_stop_hook(void);
 
 /* One line on standard error: "etcd-usher-exec: " and the parts; END ends them. On a terminal ". Seen: " and ". Next: " begin lines of their own. */
 #define END ((const char *)0)

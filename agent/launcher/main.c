@@ -204,8 +204,8 @@ static int launch(char **argv, bool leaves_first)
     catch_signals(false);
     if (stop_signal != 0) /* it came after the plan: etcd would never hear of it */
         return 128 + stop_signal;
-    if (leaves_first ||
-        (is_listened_to && getpid() == 1)) /* with a container's first process all others end: it waits for the last words */
+    /* When PID 1 exits, so does the container. It has to outlive etcd for the preStop hook, and to collect the last log lines. */
+    if (leaves_first || (getpid() == 1 && (is_listened_to || getenv("KUBERNETES_SERVICE_HOST") != NULL)))
         return supervise(argv, leaves_first);
     stop_socket_arm();
     execvp(argv[0], argv);
@@ -219,7 +219,9 @@ int main(int argc, char *argv[])
     int at = 1;
 
     if (argc == 2 && strcmp(argv[1], "leave") == 0) {
-        int code = control_leave(leave_limit_ms());
+        int code;
+        announce_stop_hook();
+        code = control_leave(leave_limit_ms());
         if (code < 0)
             say("the sidecar did not answer; the member stays as it is", END);
         return code < 0 ? EXIT_FAILED : code;

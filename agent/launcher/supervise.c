@@ -1,11 +1,39 @@
-/* The parent of etcd. With --leave-first SIGTERM asks the sidecar to take the member out first, then goes on to etcd. As PID 1 it reaps whatever
- * ends. Signals are blocked and taken one by one: no handlers. */
+/* Runs etcd as a child process. With --leave-first, SIGTERM first asks the sidecar to remove the member, and is then passed on. As PID 1 it also
+ * reaps orphans. Signals are blocked and taken one by one, without handlers. */
 #include <errno.h>
 #include <signal.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "launcher.h"
+
+enum { STOP_SIGNAL_WAIT_S = 30 };
+
+/* Created by the preStop hook, in the plan directory. */
+static const char hook_file[] = "stop-hook-ran";
+
+void announce_stop_hook(void) { (void)leave_in_plan_directory(hook_file, ""); }
+
+/* True if the hook has run since the last call. */
+static bool take_stop_hook(void)
+{
+    char path[4096];
+
+    return path_in_plan_directory(hook_file, path) && unlink(path) == 0;
+}
+
+/* etcd exits by itself as soon as its member is removed, while the hook is still running. If the container ended with it, the kubelet would
+ * report FailedPreStopHook, and its stop request would race with the exit, which can leave the pod Terminating for the whole grace period. */
+static void await_stop_signal(void)
+{
+    sigset_t stop;
+
+    sigemptyset(&stop);
+    sigaddset(&stop, SIGTERM);
+    sigaddset(&stop, SIGINT);
+    (void)sigtimedwait(&stop, NULL, &(struct timespec){.tv_sec = STOP_SIGNAL_WAIT_S}); /* a timeout: the hook was run by hand */
+}
 
 static pid_t start_child(char **argv, const sigset_t *old_mask)
 {
@@ -21,6 +49,14 @@ static pid_t start_child(char **argv, const sigset_t *old_mask)
     return child;
 }
 
+/* After a clean shutdown etcd raises SIGTERM again, except as PID 1, where it exits with 0. The container has to look the same either way. */
+static int exit_code_of(int status)
+{
+    if (WIFEXITED(status))
+        return WEXITSTATUS(status);
+    return WTERMSIG(status) == SIGTERM && getpid() == 1 ? EXIT_DONE : 128 + WTERMSIG(status);
+}
+
 /* The child's end as this program's exit status; -1 = it still runs. It is told to end once the leave has been asked. */
 static int reap(pid_t child, pid_t *asker)
 {
@@ -29,7 +65,7 @@ static int reap(pid_t child, pid_t *asker)
 
     while ((ended = waitpid(-1, &status, WNOHANG)) > 0) {
         if (ended == child)
-            result = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+            result = exit_code_of(status);
         if (ended == *asker) {
             *asker = -1;
             if (result < 0)
@@ -53,7 +89,9 @@ int supervise(char **argv, bool leaves_first)
 {
     sigset_t all, old_mask;
     pid_t child, asker = 0;
+    bool is_stopping = false;
 
+    (void)take_stop_hook(); /* of an earlier container */
     sigfillset(&all);
     sigprocmask(SIG_SETMASK, &all, &old_mask);
     child = start_child(argv, &old_mask);
@@ -64,12 +102,15 @@ int supervise(char **argv, bool leaves_first)
     for (;;) {
         siginfo_t info;
         int signal_number = sigwaitinfo(&all, &info);
+        is_stopping |= signal_number == SIGTERM || signal_number == SIGINT;
         if (signal_number == SIGCHLD) {
             int result = reap(child, &asker);
             if (result >= 0) {
                 if (asker > 0)
                     kill(asker, SIGKILL);
                 last_words_finish();
+                if (take_stop_hook() && !is_stopping)
+                    await_stop_signal();
                 return result;
             }
         } else if (signal_number == SIGTERM && asker == 0 && leaves_first) {

@@ -1,4 +1,9 @@
 """Installing, scaling, rolling, pausing: what people do with kubectl and helm, on a real cluster."""
+import os
+import statistics
+import time
+from datetime import datetime
+
 import pytest
 from release import Release
 
@@ -20,6 +25,43 @@ def test_install_and_scale(release):
     release.check(2, writer)
     assert release.names() == ["etcd-0", "etcd-1"]
     assert len(release.events("Left")) == 3 and len(release.events("Promoted")) == 4
+    assert not release.events("FailedPreStopHook")
+
+
+def timeline(release, pod, container, since):
+    """The container's log, as (seconds after `since`, line)."""
+    lines = (line.split(" ", 1) for line in release.kubectl("logs", pod, "-c", container, "--timestamps").splitlines())
+    return [(datetime.fromisoformat(stamp).timestamp() - since, text) for stamp, text in lines]
+
+
+def scale_up(release):
+    """Returns the seconds until five pods are ready, and the floor: the start of the new pods' containers plus etcd's 5 s between two adds."""
+    began = time.time()
+    release.scale(5)
+    took = time.time() - began
+    logs = {(pod, container): timeline(release, pod, container, began) for pod in ("etcd-3", "etcd-4") for container in ("usher", "etcd")}
+    for (pod, container), lines in logs.items():
+        for seconds, text in lines:
+            if container == "usher" or not text.startswith("{"):
+                print(f"{seconds:6.2f} {pod} {text[:200]}")
+    return took, min(logs[pod, "etcd"][0][0] for pod in ("etcd-3", "etcd-4")) + 5
+
+
+@pytest.mark.slow
+def test_scale_up_and_down_repeatedly(release):
+    """USHER_SCALE_ROUNDS times from 3 to 5 to 3. Every scale-down ends without a warning, long before the grace period. `pytest -s` shows the times."""
+    release.install(3, terminationGracePeriodSeconds=300, usher__leaveTimeoutSeconds=280)
+    writer = release.write()
+    ratios = []
+    for number in range(int(os.environ.get("USHER_SCALE_ROUNDS", "3"))):
+        up, floor = scale_up(release)
+        began = time.monotonic()
+        release.scale(3)  # fails after release.limit, which is less than the grace period
+        ratios.append(up / floor)
+        print(f"round {number + 1}: up in {up:.1f} s, floor {floor:.1f} s, ratio {up / floor:.2f}; down in {time.monotonic() - began:.1f} s")
+        assert not release.events("FailedPreStopHook") and not release.events("FailedKillPod")
+    print(f"median ratio to the floor: {statistics.median(ratios):.2f}")
+    release.check(3, writer)
 
 
 def test_roll(release):

@@ -1,0 +1,64 @@
+"""The launcher as PID 1 of a pod's container. The container ends when PID 1 does."""
+import os
+import signal
+import subprocess
+
+import pytest
+from test_launcher import LAUNCHER, bed, write_plan  # noqa: F401 (bed is a fixture)
+from test_trial import make_etcd
+
+pytestmark = pytest.mark.skipif(os.getuid() != 0, reason="needs root for a PID namespace")
+
+
+class Container:
+    """Its etcd exits with the code that it reads from standard input."""
+
+    def __init__(self, folder):
+        make_etcd(folder, 'echo up; read code; exit "$code"')
+        write_plan(folder)
+        self.env = {"PATH": f"{folder}:/usr/bin:/bin", "USHER_PLAN_DIR": str(folder / "plan"), "KUBERNETES_SERVICE_HOST": "127.0.0.1"}
+
+    def start(self):
+        self.process = subprocess.Popen(["unshare", "--pid", "--fork", "--kill-child", LAUNCHER, "--", "etcd"], env=self.env,
+                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
+        assert self.process.stdout.readline() == "up\n"
+
+    def run_hook(self):
+        subprocess.run([LAUNCHER, "leave"], env=self.env, capture_output=True, timeout=30)
+
+    def let_etcd_exit(self, code):
+        self.process.stdin.write(f"{code}\n")
+
+    def stop(self):
+        os.kill(int(subprocess.check_output(["pgrep", "-P", str(self.process.pid)])), signal.SIGTERM)
+        return self.process.wait(20)
+
+
+@pytest.fixture
+def container(bed):  # noqa: F811
+    container = Container(bed)
+    yield container
+    container.process.kill()
+    container.process.communicate()
+
+
+def test_it_outlives_an_etcd_that_exits_during_the_hook(container):
+    container.start()
+    container.run_hook()
+    container.let_etcd_exit(0)
+    with pytest.raises(subprocess.TimeoutExpired):
+        container.process.wait(1)
+    assert container.stop() == 0
+
+
+def test_a_crash_ends_the_container_at_once(container):
+    container.run_hook()  # for an earlier container of the same pod
+    container.start()
+    container.let_etcd_exit(7)
+    assert container.process.wait(20) == 7
+
+
+def test_an_ordinary_stop_is_not_an_error(container):
+    container.start()
+    container.run_hook()
+    assert container.stop() == 0
