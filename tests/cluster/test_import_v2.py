@@ -208,12 +208,10 @@ def test_what_v3_has_by_itself(bed, old):
     # Begun again after its end, by whatever keeps it running: now the keys in v2 are deleted.
     cluster.v2("PUT", "/plain", value="x")
     assert cluster.import_v2("--writers-moved").returncode == 0 and follower.wait(180) == 0, follower.tail()
-    again = Process([USHER, "import-v2", f"--endpoints={cluster.endpoints}"], bed.folder / "again.log", {})
-    wait_until(lambda: "following" in again.tail(), again.tail)
     cluster.v2("DELETE", "/plain")
-    wait_until(lambda: note.replace(b"service", b"plain") not in cluster.v3_pairs(), again.tail)
+    again = cluster.import_v2()
+    assert again.returncode == 0 and "already complete" in again.stdout, again
     assert cluster.v3_keys()[b"/plain"] == b"x"
-    again.kill()
 
 
 class Client(threading.Thread):
