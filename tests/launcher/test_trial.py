@@ -111,7 +111,7 @@ def test_told_to_stop_while_it_tries(bed):  # noqa: F811
     (bed / "data").mkdir()
     write_plan(bed, state="hold", reason="etcd-is-tried", data_dir=bed / "data")
     process = start(bed, "etcd")
-    while not (bed / "env").exists():
+    while not (bed / "data/.usher-trial/member/wal/0.wal").exists():
         time.sleep(0.01)
     process.terminate()
     process.communicate(timeout=10)
