@@ -16,7 +16,7 @@ static void probe_missing_voters(const struct turn *turn, const struct restart_f
     const struct member_list *list = &turn->usher->view.list;
     enum reach results[MEMBERS_MAX] = {REACH_UNKNOWN};
     const char *urls[MEMBERS_MAX];
-    size_t indexes[MEMBERS_MAX], count = 0;
+    size_t indexes[MEMBERS_MAX] = {0}, count = 0;
 
     for (size_t i = 0; i < list->count; i++)
         if (restart_waits_for(facts, i) && !facts->health.is_healthy[i] && list->members[i].peer_urls.count > 0) {
