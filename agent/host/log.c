@@ -62,7 +62,7 @@ static json_t *part_json(const struct text_part *part)
     return foreign_text(text);
 }
 
-static void write_json(enum log_level level, const char *reason, const char *time_of_line, const char *message)
+static void write_json(enum log_level level, const char *reason, json_t *fields, const char *time_of_line, const char *message)
 {
     const struct text_parts parts = text_parts_read(message);
     json_t *line = json_pack("{s:s, s:s, s:s, s:o}", "time", time_of_line, "level", level_word(level), "component", logger.component,
@@ -79,6 +79,8 @@ static void write_json(enum log_level level, const char *reason, const char *tim
         json_object_set_new(line, "seen", part_json(&parts.seen));
     if (parts.next.bytes > 0)
         json_object_set_new(line, "next", part_json(&parts.next));
+    if (fields != NULL)
+        json_object_update(line, fields);
     dump = json_dumps(line, JSON_COMPACT | JSON_PRESERVE_ORDER);
     json_decref(line);
     if (dump != NULL)
@@ -96,23 +98,37 @@ static void write_text(enum log_level level, const char *reason, const char *tim
     text_parts_print(stderr, before, message, after);
 }
 
-void log_line(enum log_level level, const char *reason, const char *format, ...)
+static USHER_PRINTF(4, 0) void write_line(enum log_level level, const char *reason, json_t *fields, const char *format, va_list values)
 {
     int saved_errno = errno;
     char message[MESSAGE_BYTES], time_of_line[64];
+
+    if (level >= logger.level) {
+        vsnprintf(message, sizeof message, format, values);
+        time_text(time_of_line);
+        if (logger.format == LOG_FORMAT_JSON)
+            write_json(level, reason, fields, time_of_line, message);
+        else
+            write_text(level, reason, time_of_line, message);
+    }
+    json_decref(fields);
+    errno = saved_errno;
+}
+
+void log_line(enum log_level level, const char *reason, const char *format, ...)
+{
     va_list values;
 
-    if (level < logger.level) {
-        errno = saved_errno;
-        return;
-    }
     va_start(values, format);
-    vsnprintf(message, sizeof message, format, values);
+    write_line(level, reason, NULL, format, values);
     va_end(values);
-    time_text(time_of_line);
-    if (logger.format == LOG_FORMAT_JSON)
-        write_json(level, reason, time_of_line, message);
-    else
-        write_text(level, reason, time_of_line, message);
-    errno = saved_errno;
+}
+
+void log_with_fields(enum log_level level, const char *reason, json_t *fields, const char *format, ...)
+{
+    va_list values;
+
+    va_start(values, format);
+    write_line(level, reason, fields, format, values);
+    va_end(values);
 }

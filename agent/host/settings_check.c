@@ -76,6 +76,13 @@ static void check_retire(const struct settings *settings, struct usher_error *pr
     check_record(settings, problems);
 }
 
+static void check_replace(const struct settings *settings, struct usher_error *problems)
+{
+    if (settings->word_count == 0)
+        settings_problem(problems, "POD is missing: the pod whose member is to be replaced");
+    check_record(settings, problems);
+}
+
 static void check_restore(const struct settings *settings, struct usher_error *problems)
 {
     if (settings->word_count + settings->from_volume + settings->restore.joins + settings->restore.cancels > 1)
@@ -105,6 +112,8 @@ void settings_check(enum settings_command command, const struct settings *settin
         settings_problem(problems, "--s3-sse-kms-key-id cannot be combined with --s3-sse=AES256: use aws:kms");
     if (command == SETTINGS_FOR_RETIRE)
         check_retire(settings, problems);
+    if (command == SETTINGS_FOR_REPLACE)
+        check_replace(settings, problems);
     if (command == SETTINGS_FOR_RESTORE)
         check_restore(settings, problems);
     if (!is_init && command != SETTINGS_FOR_SIDECAR)

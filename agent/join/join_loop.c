@@ -9,6 +9,7 @@
 #include "usher/join/message.h"
 #include "usher/join/observe.h"
 #include "usher/join/plan.h"
+#include "usher/join/question.h"
 #include "usher/join/restore.h"
 #include "usher/join/whom.h"
 
@@ -82,7 +83,9 @@ static void say_decision(struct usher *usher, const struct join_decision *decisi
         return;
     usher->last_said = decision->reason;
     usher->last_said_had_permit = has_permit;
-    log_line(level, reason_name(decision->reason), "%s: %s", join_action_name(decision->action), usher->message);
+    /* `init` exits after a refusal, and then only its log can tell `kubectl usher approve` the question. */
+    log_with_fields(level, reason_name(decision->reason), question_fields(usher->settings, decision), "%s: %s",
+                    join_action_name(decision->action), usher->message);
     if (decision->action == JOIN_REFUSE)
         usher_event(usher, true, "JoinRefused", usher->message);
     if (decision->action == JOIN_START)
@@ -139,6 +142,7 @@ bool join_turn(struct usher *usher, struct join_turn *out_turn, struct usher_err
     turn.decision = join_decide(&usher->facts);
     keep_looking_clock(usher, &turn.decision);
     write_message(usher, &turn.decision);
+    question_publish(usher, &turn.decision, usher->message);
     is_step = join_action_mutates(turn.decision.action) && turn.decision.action != JOIN_FOUND;
     if (!is_step)
         save_facts(usher, &turn.decision);

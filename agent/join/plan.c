@@ -254,7 +254,7 @@ bool plan_dir_prepare(const struct settings *settings, struct usher_error *err)
 
 bool plan_discard(const struct settings *settings, struct usher_error *err)
 {
-    static const char *const names[] = {"launch", "etcd.env", "etcd.json", "plan.json", "facts.json"};
+    static const char *const names[] = {"launch", "etcd.env", "etcd.json", "plan.json", "facts.json", "question.json"};
     char path[PATH_BYTES + 32];
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)

@@ -6,6 +6,7 @@
 #include "usher/host/bounded_text.h"
 #include "usher/host/log.h"
 #include "usher/host/text_parts.h"
+#include "usher/join/apply.h"
 #include "usher/join/observe.h"
 
 enum { ORDER_LOOK_MS = 5000, MEMBERS_LOOK_MS = 2000, MOVE_MS = 10 * 1000, AGAIN_MS = 500 };
@@ -173,6 +174,18 @@ bool order_took(struct order *order, const struct etcd_answer *answer)
         order_say(order, "  not yet: %s", answer->message);
     snprintf(order->refusal, sizeof order->refusal, "%s", answer->outcome == CALL_OK ? "" : answer->message);
     return answer->outcome == CALL_OK;
+}
+
+bool order_remove(struct order *order, struct member_id id)
+{
+    const struct world *world = order->world;
+    const char *address = usher_some_voter(&order->usher, id);
+    struct etcd_answer answer = {0};
+
+    if (address == NULL)
+        return false;
+    world->remove(world->self, address, id, deadline_in_ms(WRITE_CALL_MS), &answer);
+    return answer.refusal == REFUSAL_MEMBER_NOT_FOUND || order_took(order, &answer); /* not found: a call that seemed lost was not */
 }
 
 static bool move_leader(struct order *order, const struct order_decision *decision)

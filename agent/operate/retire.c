@@ -4,7 +4,6 @@
 
 #include "usher/core/order/retire_decision.h"
 #include "usher/host/bounded_text.h"
-#include "usher/join/apply.h"
 #include "usher/join/observe.h"
 #include "usher/operate/order.h"
 
@@ -125,19 +124,6 @@ _Static_assert((int)ORDER_WORDS_MAX >= (int)MEMBERS_MAX, "all members of another
 /* --- the steps --------------------------------------------------------------------------------------------------------------------------- */
 static struct order_decision decide(const struct order *order) { return retire_decide(&order->facts, order->whom, order->whom_count); }
 
-/* Through another member, by its ID. */
-static bool take_out(struct order *order, struct member_id id)
-{
-    const struct world *world = order->world;
-    const char *address = usher_some_voter(&order->usher, id);
-    struct etcd_answer answer = {0};
-
-    if (address == NULL)
-        return false;
-    world->remove(world->self, address, id, deadline_in_ms(WRITE_CALL_MS), &answer);
-    return answer.refusal == REFUSAL_MEMBER_NOT_FOUND || order_took(order, &answer); /* not found: a call that seemed lost was not */
-}
-
 static bool take(struct order *order, const struct order_decision *decision)
 {
     struct retire_rest rest = retire_rest_without(&order->facts, decision->target);
@@ -149,7 +135,7 @@ static bool take(struct order *order, const struct order_decision *decision)
         order_say(order, "%s %s%s: voters after that: %zu, of whom %zu may fail", is_dry ? "would remove" : "removing",
                   order_describe(order, decision->target, text), answers ? "" : ", which does not answer", rest.voters, rest.may_fail);
     if (!is_dry)
-        return take_out(order, decision->target);
+        return order_remove(order, decision->target);
     order_pretend_gone(order, decision->target);
     return true;
 }

@@ -9,6 +9,7 @@
 #include "usher/join/apply.h"
 #include "usher/join/last_words.h"
 #include "usher/join/observe.h"
+#include "usher/join/question.h"
 #include "usher/sidecar/duty.h"
 
 struct memory {
@@ -30,8 +31,10 @@ static bool is_down(struct memory *memory, const struct turn *turn)
     bool should_run = turn->plan == PLAN_START && turn->usher->facts.wal.state == WAL_IDS && !turn->is_stopping &&
                       !turn->standing.was_removed && !turn->standing.has_left;
 
-    if (turn->own.answered)
+    if (turn->own.answered) {
         last_words_forget(turn->usher->settings);
+        question_withdraw(turn->usher);
+    }
     if (!should_run || turn->own.answered) {
         memory->is_down = memory->was_read = false;
         memory->said = REASON_UNKNOWN;
@@ -61,16 +64,18 @@ static void describe(const struct memory *memory, const struct usher *usher, cha
 
 static void say(struct memory *memory, const struct turn *turn, const struct join_decision *decision, const char words[LAST_WORDS_BYTES])
 {
+    bool is_repeated = memory->said == decision->reason && strcmp(memory->words, words) == 0;
     char text[2000], seen[1000], hex[ID_TEXT_BYTES];
 
-    if (memory->said == decision->reason && strcmp(memory->words, words) == 0)
-        return;
     memory->said = decision->reason;
     memcpy(memory->words, words, LAST_WORDS_BYTES);
     describe(memory, turn->usher, seen, sizeof seen);
     id_to_hex(decision->target.value, hex);
     snprintf(text, sizeof text, "%s%s" TEXT_NEXT "%s (ID is %s)", reason_sentence(decision->reason), seen, reason_remedy(decision->reason),
              hex);
+    question_publish(turn->usher, decision, text);
+    if (is_repeated)
+        return;
     turn_note(turn, join_action_name(decision->action), decision->reason, text);
     log_line(LOG_LEVEL_ERROR, reason_name(decision->reason), "%s", text);
     usher_event(turn->usher, true, "EtcdDoesNotComeUp", text);
@@ -101,8 +106,10 @@ static void take_turn(void *own, const struct turn *turn)
     memory->again_at_ms = usher->world->now_ms(usher->world->self) + LOOK_AGAIN_MS;
     observe_disk(usher); /* what was read of it before etcd's last try may be old */
     observe_log(usher);
-    if (usher->facts.etcd_lives_here != TRI_NO)
+    if (usher->facts.etcd_lives_here != TRI_NO) {
+        question_withdraw(usher);
         return;
+    }
     if (!memory->was_read) {
         memory->what = (struct usher_error){0};
         memory->health =
@@ -113,8 +120,10 @@ static void take_turn(void *own, const struct turn *turn)
     decision = damage_decide(&usher->facts, memory->health);
     if (decision.action == JOIN_UNKNOWN && memory->health == DATA_SOUND && words[0] != '\0') /* nothing to decide, and something to tell */
         decision = (struct join_decision){.action = JOIN_WAIT, .reason = REASON_ETCD_ENDS, .target = usher->facts.wal.member};
-    if (decision.action == JOIN_UNKNOWN)
+    if (decision.action == JOIN_UNKNOWN) {
+        question_withdraw(usher);
         return;
+    }
     say(memory, turn, &decision, words);
     if (decision.action == JOIN_ARCHIVE || decision.action == JOIN_DROP)
         carry_out(memory, turn, &decision);

@@ -137,6 +137,11 @@ bool seat_may_be_ours(const struct seat_book *book, const struct member *member)
     return seat_is_ours(book, member) || ordinal_by_url(book, member, BY_ANY_NAME) >= 0;
 }
 
+int64_t seat_ordinal_by_name(const struct seat_book *book, const struct member *member)
+{
+    return ordinal_by_url(book, member, BY_ANY_NAME);
+}
+
 static bool is_unwanted(const struct stateful_set_facts *set, int64_t ordinal)
 {
     return ordinal >= 0 && (stateful_set_ends(set) || stateful_set_gave_up(set, ordinal) == TRI_YES);

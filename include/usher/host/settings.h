@@ -132,6 +132,7 @@ enum settings_command {
     SETTINGS_FOR_RESTORE,
     SETTINGS_FOR_PREFLIGHT,
     SETTINGS_FOR_IMPORT_V2,
+    SETTINGS_FOR_REPLACE,
 };
 
 /* Fills *out from argv (after the subcommand's name) and environ; it comes zeroed, from calloc: most of its room is never written. `environment`

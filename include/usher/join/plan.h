@@ -14,7 +14,7 @@ USHER_MUST_CHECK bool plan_write(const struct settings *settings, const struct p
  * member that runs; err->exit is USAGE: waiting would not help. */
 USHER_MUST_CHECK bool plan_dir_prepare(const struct settings *settings, struct usher_error *err);
 
-/* Removes launch, etcd.env, etcd.json, plan.json and facts.json of an earlier life. */
+/* Removes launch, etcd.env, etcd.json, plan.json, facts.json and question.json of an earlier life. */
 USHER_MUST_CHECK bool plan_discard(const struct settings *settings, struct usher_error *err);
 
 /* Does the plan that stands there found a cluster from a snapshot? */

@@ -79,6 +79,7 @@ struct usher {
     struct member_id added;    /* by this very process: what SIGTERM may take back */
     bool is_awaited;           /* it was added as the second voter: no quorum answers until its etcd runs, and clients wait for that */
     bool has_plan;
+    char question[PERMIT_NAME_BYTES + 32]; /* identifies what question.json holds (question.h); "" = unknown */
     struct usher_counters counters;
     char message[2048]; /* of the last decision, for people */
 };

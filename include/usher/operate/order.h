@@ -93,9 +93,12 @@ void order_pretend_gone(struct order *order, struct member_id id);
 void order_say(const struct order *order, const char *format, ...) USHER_PRINTF(2, 3);
 /* Was the step taken? If not, its answer is told when it is another than before. */
 bool order_took(struct order *order, const struct etcd_answer *answer);
+/* Removes the member through another voter. True if it is gone, also if it was already. */
+bool order_remove(struct order *order, struct member_id id);
 
 extern const struct order_kind order_handover;  /* `etcd-usher handover [MEMBER]` */
 extern const struct order_kind order_retire;    /* `etcd-usher retire MEMBER...`, `etcd-usher retire --other-side` */
+extern const struct order_kind order_replace;   /* `etcd-usher replace POD` */
 extern const struct order_kind order_snapshot;  /* `etcd-usher snapshot FILE [MEMBER]` */
 extern const struct order_kind order_rescue;    /* `etcd-usher rescue` */
 extern const struct order_kind order_restore;   /* `etcd-usher restore [SNAPSHOT]` */

@@ -20,6 +20,7 @@
 #include "usher/core/cluster/reason_move.h"
 #include "usher/core/cluster/reason_order.h"
 #include "usher/core/cluster/reason_promote.h"
+#include "usher/core/cluster/reason_replace.h"
 #include "usher/core/cluster/reason_report.h"
 #include "usher/core/cluster/reason_restart.h"
 #include "usher/core/cluster/reason_restore.h"
@@ -51,6 +52,7 @@ enum { REASON_SENTENCE_BYTES = 90 };
     USHER_REASONS_REPORT(X)                                                                                                                \
     USHER_REASONS_ORDER(X)                                                                                                                 \
     USHER_REASONS_RETIRE(X)                                                                                                                \
+    USHER_REASONS_REPLACE(X)                                                                                                               \
     USHER_REASONS_ROOM(X)                                                                                                                  \
     USHER_REASONS_SHRINK(X)                                                                                                                \
     USHER_REASONS_MOVE(X)                                                                                                                  \

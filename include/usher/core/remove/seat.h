@@ -24,6 +24,9 @@ bool seat_is_ours(const struct seat_book *book, const struct member *member);
 /* Of our set, or perhaps: its name is like ours but for the ordinal, which another set may have in a DNS zone that both share. */
 bool seat_may_be_ours(const struct seat_book *book, const struct member *member);
 
+/* The ordinal in its peer URL, if that URL is like ours in everything else; otherwise -1. */
+int64_t seat_ordinal_by_name(const struct seat_book *book, const struct member *member);
+
 /* Nobody will come back to this member's seat: the StatefulSet no longer wants any slot that the record gives to it, or, of a member that the
  * record does not know, the one that its private name says. A set that was scaled to 0, or deleted, wants nobody. False where anything is not
  * known. out_ordinal may be NULL. */

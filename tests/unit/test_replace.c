@@ -1,0 +1,167 @@
+/* When may the member of a pod be removed, and when may that pod be deleted? */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "usher/core/order/replace_decision.h"
+
+enum { CLUSTER = 0xc1, UNRECORDED_ID = 99 };
+
+static struct cluster_view view;
+static struct set_record record;
+static struct stateful_set_facts set;
+static struct url_list own_urls = {.count = 1, .url = {"http://etcd-1.etcd.space.svc:2380"}};
+static struct leave_facts cluster;
+static struct replace_facts facts;
+
+static void add_member(char kind, size_t ordinal, uint64_t id)
+{
+    size_t at = view.list.count++;
+    struct member *member = &view.list.members[at];
+
+    *member = (struct member){.id = {id}, .name = "m", .is_learner = kind == 'l', .client_urls.count = 1, .peer_urls.count = 1};
+    snprintf(member->peer_urls.url[0], URL_BYTES, "http://etcd-%zu.etcd.space.svc:2380", ordinal);
+    view.endpoints[view.endpoint_count++] = (struct endpoint_view){.member = {kind == 'd' ? 0 : id},
+                                                                   .cluster = {CLUSTER},
+                                                                   .state = kind == 'd'   ? ENDPOINT_UNREACHABLE
+                                                                            : kind == 'l' ? ENDPOINT_LEARNER
+                                                                                          : ENDPOINT_SERVING,
+                                                                   .is_learner = kind == 'l',
+                                                                   .raft_index = 5000,
+                                                                   .raft_applied_index = kind == 'b' ? 1 : 5000};
+    cluster.health.is_healthy[at] = kind != 'd';
+    if (kind == 'L')
+        cluster.leader = member->id;
+}
+
+/* One letter for each pod, whose recorded member ID is its ordinal + 1: L the leader, v a voter, b a voter that is behind, d a dead voter, l a
+ * learner, - no member, u a voter that the record does not know yet. etcd-0 is to be replaced. */
+static void make(const char *pods)
+{
+    memset(&view, 0, sizeof view);
+    memset(&record, 0, sizeof record);
+    view.live = LIVE_REACHABLE;
+    record.state = RECORD_CLUSTER;
+    view.cluster.value = record.cluster.value = CLUSTER;
+    set = (struct stateful_set_facts){.answer = API_FOUND, .name = "etcd", .replicas = (int64_t)strlen(pods)};
+    cluster = (struct leave_facts){.view = &view, .cluster = {CLUSTER}, .record = &record, .set = &set, .peer_urls = &own_urls};
+    facts = (struct replace_facts){.cluster = &cluster, .pod = "etcd-0", .may_rejoin = true, .confirmed = {1}};
+    for (size_t i = 0; pods[i] != '\0'; i++) {
+        snprintf(record.slots[i].name, NAME_BYTES, "etcd-%zu", i);
+        record.slots[record.slot_count++].id.value = i + 1;
+        if (pods[i] != '-')
+            add_member(pods[i], i, pods[i] == 'u' ? UNRECORDED_ID : i + 1);
+    }
+    for (size_t i = 0; i < view.endpoint_count; i++)
+        view.endpoints[i].leader = cluster.leader;
+}
+
+static void expect(const char *row, enum order_action action, enum reason reason, uint64_t target)
+{
+    struct order_decision decision = replace_decide(&facts);
+
+    if (decision.action != action || decision.reason != reason || decision.target.value != target)
+        fail_msg("%s: action %d, %s, target %d", row, (int)decision.action, reason_name(decision.reason), (int)decision.target.value);
+}
+
+static void test_by_the_state_of_the_members(void **state)
+{
+    static const struct {
+        const char *pods;
+        enum order_action action;
+        enum reason reason;
+        uint64_t target;
+    } rows[] = {
+        {"vLv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},   {"vL", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
+        {"dLv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},   {"bLv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
+        {"ddLvv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1}, {"d-Lvv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
+        {"lLvd", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},  {"Lvv", ORDER_MOVE_LEADER, REASON_HANDOVER_MOVE, 2},
+        {"L", ORDER_REFUSE, REASON_REPLACEMENT_LAST_VOTER, 1}, {"Ll", ORDER_REFUSE, REASON_REPLACEMENT_LAST_VOTER, 1},
+        {"vLd", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 3}, {"vLvvd", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 5},
+        {"vLb", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 3}, {"vLl", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 3},
+        {"vL-", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 0}, {"dLd", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 0},
+        {"-Lv", ORDER_DONE, REASON_REPLACEMENT_REMOVED, 0},    {"-Lu", ORDER_DONE, REASON_REPLACEMENT_REMOVED, 0},
+        {"vvv", ORDER_WAIT, REASON_ORDER_NO_LEADER, 0},        {"uLv", ORDER_WAIT, REASON_REPLACEMENT_UNIDENTIFIED, UNRECORDED_ID},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        make(rows[i].pods);
+        expect(rows[i].pods, rows[i].action, rows[i].reason, rows[i].target);
+    }
+}
+
+/* Neither the removal of a member, nor the answer that lets the pod be deleted, may rest on an unknown. */
+static void test_unknown_is_not_absent(void **state)
+{
+    static const char *const clusters[] = {"vLv", "-Lv"};
+
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        make(clusters[i]);
+        view.live = LIVE_NO_QUORUM;
+        expect("no quorum", ORDER_WAIT, REASON_ORDER_NO_QUORUM, 0);
+        make(clusters[i]);
+        record.state = RECORD_UNREADABLE;
+        expect("unreadable record", ORDER_REFUSE, REASON_REPLACEMENT_UNIDENTIFIED, 0);
+        make(clusters[i]);
+        record.cluster.value = CLUSTER + 1;
+        expect("record of another cluster", ORDER_REFUSE, REASON_REPLACEMENT_UNIDENTIFIED, 0);
+        make(clusters[i]);
+        record.slots[1].id = record.slots[0].id;
+        expect("two pods with one member", ORDER_REFUSE, REASON_REPLACEMENT_UNIDENTIFIED, 0);
+        make(clusters[i]);
+        set.answer = API_UNKNOWN;
+        expect("unreadable StatefulSet", ORDER_REFUSE, REASON_REPLACEMENT_NOT_WANTED, 0);
+        make(clusters[i]);
+        set.start = 1;
+        expect("scaled away", ORDER_REFUSE, REASON_REPLACEMENT_NOT_WANTED, 0);
+        make(clusters[i]);
+        facts.pod = "other-0";
+        expect("pod of another StatefulSet", ORDER_REFUSE, REASON_REPLACEMENT_NOT_WANTED, 0);
+        make(clusters[i]);
+        facts.may_rejoin = false;
+        expect("--rejoin=never", ORDER_REFUSE, REASON_REPLACEMENT_NO_REJOIN, 0);
+        make(clusters[i]);
+        record.restore.state = REQUEST_PENDING;
+        strcpy(record.restore.id, "1");
+        record.restore.replaces.value = CLUSTER;
+        expect("restore", ORDER_REFUSE, REASON_RESTORE_IN_PROGRESS, 0);
+    }
+}
+
+static void test_only_the_confirmed_member_is_removed(void **state)
+{
+    (void)state;
+    for (uint64_t confirmed = 0; confirmed <= 2; confirmed += 2) {
+        make("vLv");
+        facts.confirmed.value = confirmed;
+        expect("another member", ORDER_REFUSE, REASON_REPLACEMENT_CHANGED, 1);
+    }
+}
+
+static void test_during_a_corrupt_alarm(void **state)
+{
+    (void)state;
+    make("vLv");
+    view.endpoints[1].corrupt = (struct alarm_members){1, {{3}}};
+    expect("names another member", ORDER_REFUSE, REASON_REPLACEMENT_OTHER_CORRUPT, 0);
+    view.endpoints[1].corrupt = (struct alarm_members){2, {{3}, {1}}};
+    expect("names this one too", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
+    view.endpoints[1].corrupt = (struct alarm_members){1, {{0}}};
+    expect("names none", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_by_the_state_of_the_members), cmocka_unit_test(test_unknown_is_not_absent),
+                                       cmocka_unit_test(test_only_the_confirmed_member_is_removed),
+                                       cmocka_unit_test(test_during_a_corrupt_alarm)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
