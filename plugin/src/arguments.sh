@@ -2,7 +2,7 @@
 #   "  -n, --namespace NAMESPACE   text"
 # The word after the flag says that it takes a value: "a|b" allows only those, and CONTEXT, NAMESPACE, STATEFULSET, POD and FILE are completed.
 # These flags are stored here for every command that lists them:
-context='' yes='' dry='' # --context, --yes, --dry-run
+context='' yes='' dry='' output='' # --context, --yes, --dry-run, --output
 operands=() typed_words=()
 
 # Turns the flags of a --help into lines of "LONG SHORT VALUE TEXT", with "." for a missing part.
@@ -88,13 +88,9 @@ store_flag() { # FLAG VALUE
     case $1 in
         --yes) yes=yes ;;
         --dry-run) dry=yes ;;
+        --output) output=$2 ;;
         --context) context=$2; "${command}_flag" "$@" ;;
-        *)
-            case $(kubectl_flags_help) in
-                *" $1 "*) kubectl_flags+=("$1${2:+=$2}") ;;
-                *) "${command}_flag" "$@" ;;
-            esac
-            ;;
+        *) if is_kubectl_flag "$1"; then kubectl_flags+=("$1${2:+=$2}"); else "${command}_flag" "$@"; fi ;;
     esac
 }
 
@@ -141,6 +137,7 @@ parse_arguments() {
         case $word in --) break ;; -h | --help) wants_help=yes ;; esac
     done
     [ "${1:-}" != help ] || { wants_help=yes; shift; }
+    [ "$*" != --version ] || set -- version --client
     find_command "$@"
     if [ "$command_at" -eq 0 ]; then
         [ -z "$wants_help" ] || { usage; exit 0; }

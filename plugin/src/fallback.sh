@@ -66,6 +66,7 @@ has_pods() {
 # A pod on a node that is gone never ends by itself, and one that is only cut off may still run.
 until_all_ended() {
     local since=$SECONDS was_told=''
+    progress "waiting for all pods of $to_set to terminate"
     while has_pods; do
         [ -n "$was_told" ] || [ $((SECONDS - since)) -lt 60 ] || {
             was_told=yes
@@ -93,6 +94,7 @@ record_field() { new get configmap "$record" -o "jsonpath={.data.$1}"; }
 # Ready pods alone are no success: they may have started the old cluster again.
 await_new_cluster() { # OLD-ID REPLICAS
     local ready id since=$SECONDS
+    progress "waiting for the new cluster"
     until ready=$(get new '{.status.readyReplicas}') && [ "${ready:-0}" -ge "$2" ] && id=$(record_field cluster-id) && [ -n "$id" ]; do
         [ $((SECONDS - since)) -lt 30 ] || { show_log_of "$(first_pod)"; since=$((SECONDS + 30)); }
         sleep 1
@@ -116,7 +118,8 @@ stop_and_permit() { # OLD-ID REPLICAS LOCATION
 
 restore_old_pods() {
     local record id begun replicas place
-    state='Nothing was changed.'
+    state='Nothing was changed.' answer=''
+    progress "preparing the restore of $to_set"
     [ -z "$action" ] || fail "$action needs a newer etcd-usher in all pods of $to_set" 3
     { replicas=$(get new '{.spec.replicas}') && begun=$(get new '{.metadata.annotations.etcd-usher\.io/restoring}'); } || fail "kubectl says why"
     record=$(of_usher 'env[?(@.name=="USHER_SET_RECORD")].value')
@@ -170,4 +173,45 @@ download_newest_volume() {
     what=$to_set-rescued-$(date +%Y%m%d-%H%M%S).db
     say "  downloading the database on the volume of $pod to $what"
     take_snapshot "$what" "${newest#* }" --from-volume || fail "the download is incomplete. Nothing was changed"
+}
+
+# Exit code 2 is the agent's own: it has no such command. A lost connection is no answer.
+has_command() { # COMMAND
+    usher "$1" --help >/dev/null 2>&1 </dev/null
+    [ $? -ne 2 ]
+}
+is_first_release() { ! has_command restore; }
+needs_newer_agent() { fail "$1 needs a newer etcd-usher in the pods of $to_set. Nothing was changed." 3; }
+
+# Exits unless the command succeeds and its text contains PHRASE, an extended regular expression.
+expect_phrase() { # PHRASE COMMAND [FLAGS...]
+    local phrase=$1
+    shift
+    make_scratch
+    usher "$@" 2>&1 </dev/null | tee "$scratch/text" | agent_text
+    agent_exit=${PIPESTATUS[0]}
+    [ "$agent_exit" -ne 0 ] || ! grep -qE "$phrase" "$scratch/text" || return 0
+    case $agent_exit in 2 | 3 | 4) ;; *) agent_exit=1 ;; esac
+    fail "etcd-usher in $pod did not confirm that $command succeeded." "$agent_exit"
+}
+verify_in_old_pod() { expect_phrase 'all voters hold the same keys' verify; }
+defrag_in_old_pod() { expect_phrase 'files are (no larger than they have to be|small)' shrink "$@"; }
+save_in_old_pod() { expect_phrase ' SHA-256 [0-9a-f]{64}' snapshot "$1"; }
+check_in_old_pod() { expect_phrase ' is whole: ' snapshot "$1" --check; }
+
+# Prints a question as `etcd-usher question` does, from a message that ends with the command that writes a permit.
+question_in_prose() { # TEXT
+    local found
+    found=$(sed -n "s/.* patch configmap \([^ ]*\) --type=merge -p 'data: {permit: \([^}]*\)}'.*/\1 \2/p" <<<"$1")
+    say "{\"message\":$(json_string "$1"),\"permit\":$(json_string "${found#* }"),\"config_map\":$(json_string "${found%% *}")}"
+}
+
+# A sidecar knows its current decision. An init container that waits logs it every 10 s.
+question_of_old_pod() {
+    local text
+    if [ "$container" = usher ]; then
+        text=$(usher status 2>/dev/null </dev/null) && is_json "$text" && question_in_prose "$(json_field "$text" last_decision.text)"
+    else
+        text=$(new logs "$pod" -c "$container" --tail=1 2>/dev/null) && question_in_prose "$text"
+    fi
 }

@@ -6,12 +6,19 @@ warn() { printf '%s: %s\n' "$program" "$*" >&2; }
 
 # Exit codes: 1 = failed, 2 = wrong usage, 3 = refused, 130 = interrupted.
 fail() { # MESSAGE [EXIT-CODE]
+    last_error=$1
     warn "$1"
     exit "${2:-1}"
 }
 
-# Removes control characters from text that comes from pods or the API.
-plain() { LC_ALL=C tr -d '\000-\010\013-\037\177'; }
+# Removes control characters from text that comes from pods or the API. Unlike tr, it passes each line on at once.
+plain() {
+    local line
+    while IFS= read -r line || [ -n "$line" ]; do
+        case $line in *[[:cntrl:]]*) line=$(LC_ALL=C tr -d '\001-\010\013-\037\177' <<<"$line") ;; esac
+        printf '%s\n' "$line"
+    done
+}
 
 # Prints the words so that a shell reads them back unchanged.
 shell_words() {

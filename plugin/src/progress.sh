@@ -40,12 +40,13 @@ still_waiting() { # SINCE WORDS: prints them after 20 s
 
 interrupted() { fail "interrupted.${state:+ $state}" 130; }
 
-# Runs FUNCTION when the plugin exits, for any reason but SIGKILL. The last one added runs first. Call it in the main shell.
+# Runs FUNCTION when the plugin exits, for any reason but SIGKILL, with `exit_code` set. The last one added runs first. Call it in the main shell.
 at_exit() { # FUNCTION
     case " $exit_handlers " in *" $1 "*) ;; *) exit_handlers="$1 $exit_handlers" ;; esac
 }
 
 run_exit_handlers() {
+    exit_code=$?
     local handler
     for handler in $exit_handlers; do "$handler"; done
     [ -z "$has_ticker" ] || echo exit >&9

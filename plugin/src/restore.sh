@@ -6,7 +6,6 @@ answer='' told=''
 # Of the agent's last answer. A quote inside a value is escaped, so no value can pass for a key.
 field_of() { sed -n "s/.*\"$1\":\"\{0,1\}\([A-Za-z0-9._-]*\).*/\1/p" <<<"$answer"; }
 
-own_command() { printf 'kubectl usher %s%s --context %s%s --set %s' "$*" "$(printed_kubectl_flags)" "$to" "${to_space:+ -n $to_space}" "$to_set"; }
 
 # A pod gets its keys for S3 when it starts. Those of today, which the next one gets, may be others.
 keys_of_today() {
@@ -34,6 +33,7 @@ find_restore_pod() {
 
 await_restore_pod() {
     local since=$SECONDS
+    progress "waiting for a pod of $to_set to run"
     until find_restore_pod; do
         still_waiting $since "for a pod of $to_set whose container \"usher\" runs: $(line_of new get pods -o wide)
   A pod whose volume was lost with its node stays Pending until its PersistentVolumeClaim and the pod are deleted." && since=$((SECONDS + 100))
@@ -57,6 +57,7 @@ call_restore() { # FLAGS...; standard input is passed on
 ask_with_source() { # FLAGS...
     local keys
     set -- "$@" ${allow_older:+"$allow_older"} ${again:+"$again"}
+    progress "waiting for the checks of etcd-usher in $pod"
     case $what in
         '') call_restore "$@" "${action:---from-volume}" </dev/null ;;
         s3://*) keys=$(keys_of_today) || keys=''; call_restore "$@" ${keys:+--s3-credentials=-} "$what" < <(say "$keys") ;;
@@ -95,12 +96,7 @@ heed_answer() {
     esac
 }
 
-confirm_restore() {
-    local reply
-    [ -t 0 ] || fail "there is no terminal to confirm on: add --yes. Nothing was changed." 2
-    printf 'Type "yes" to restore now: '
-    { read -r reply && [ "$reply" = yes ]; } || fail "not confirmed. Nothing was changed."
-}
+confirm_restore() { confirm "Restore $to_set in $(namespace_text) now?"; }
 
 show_log_of() { # POD
     [ -n "$1" ] || return 0
@@ -112,15 +108,16 @@ show_log_of() { # POD
 follow() {
     local request since=$SECONDS
     request=$(field_of request)
-    state="The restore continues without this command. To follow and verify it: $(own_command restore --wait)"
+    state="The restore continues without this command. To follow and verify it: $(own_set_command restore --wait)"
     while [ "$(field_of step)" = wait ] && [ -z "$dry" ]; do
         if [ $((SECONDS - since)) -ge 30 ]; then
             show_log_of "$(field_of pod)"
             since=$((SECONDS + 90))
         fi
+        progress "waiting for the restore to complete"
         until call_restore </dev/null; do sleep 1; await_restore_pod; done
         request=${request:-$(field_of request)}
-        case $(field_of request) in '' | "$request") ;; *) fail "another restore request has replaced this one: $(own_command restore --wait)" ;; esac
+        case $(field_of request) in '' | "$request") ;; *) fail "another restore request has replaced this one: $(own_set_command restore --wait)" ;; esac
     done
     heed_answer
     [ "$(field_of step)" != "done" ] || [ -n "$dry" ] || say "Done."
@@ -138,18 +135,12 @@ wake() {
     state="$to_set was scaled up to $whole; nothing else was changed."
 }
 
-# Exit code 2 is the agent's own: it has no such command. A lost connection is no answer.
-knows_requests() {
-    usher restore --help >/dev/null 2>&1 </dev/null
-    [ $? -ne 2 ]
-}
-
 # No pod runs: a temporary one with the same settings checks the snapshot, before anything is scaled or deleted for it.
 check_in_errand() {
     say "No pod of $to_set runs: checking the snapshot in the temporary pod $errand."
     start_errand
     container=usher pod=$errand
-    if knows_requests; then
+    if ! is_first_release; then
         ask_with_source --dry-run >/dev/null || fail "no answer from etcd-usher in $pod: $told"
         [ "$(field_of snapshot_ok)" = true ] || { say "$told"; fail "refused ($(field_of reason)). Nothing was changed." 3; }
         say "The snapshot is intact, and this etcd can restore it. The members are checked when their pods run."
@@ -158,11 +149,20 @@ check_in_errand() {
     [ -z "$dry" ] || { say "This was a dry run: nothing was changed."; exit 0; }
 }
 
+# With -o json: the agent's last answer, with "ok" for the command as a whole.
+set_restore_result() {
+    local ok=false
+    [ "$exit_code" -ne 0 ] || ok=true
+    [ -z "$answer" ] || result="{\"ok\":$ok,\"error\":$(json_string "$last_error"),${answer#\{}"
+}
+
 restore_command() {
     local plan=''
     check_restore_flags
     trap interrupted TERM
     state='Nothing was changed.'
+    at_exit set_restore_result
+    progress "looking for a pod of $to_set"
     side new >/dev/null || exit
     make_scratch
     if ! find_restore_pod; then
@@ -170,7 +170,7 @@ restore_command() {
         wake
         await_restore_pod
     fi
-    knows_requests || { restore_old_pods; return; }
+    ! is_first_release || { restore_old_pods; return; }
     case $action in
         --wait) answer='{"step":"wait"}' dry=''; follow; return ;;
         --cancel) ask_agent ${dry:+--dry-run}; heed_answer; return ;;

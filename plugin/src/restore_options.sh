@@ -12,7 +12,8 @@ restore_common_help() {
   -y, --yes                    do not ask for confirmation
   --dry-run                    run all checks, and change nothing
 TEXT
-    target_help
+    output_help
+    target_help etcd
 }
 
 restore_help() {

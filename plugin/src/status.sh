@@ -1,8 +1,8 @@
 # `kubectl usher status`. Any pod knows all members, also those in other Kubernetes clusters, so the first pod that answers is enough.
-contexts='' space='' set='' watch=''
+contexts='' status_set='' watch=''
 
 status_help() {
-    cat <<'TEXT'
+    cat <<TEXT
 usage: kubectl usher status [--contexts CONTEXT,...] [-n NAMESPACE] [FLAGS]
 
 Shows all members of an etcd cluster, and how many may fail. It changes nothing.
@@ -13,6 +13,7 @@ flags:
   -n, --namespace NAMESPACE    the namespace, the same in all contexts (default: that of each context)
   --set STATEFULSET            the StatefulSet (default: any that runs etcd-usher)
   -w, --watch                  repeat whenever something changes, until Ctrl-C
+$(output_help)
 
 examples:
   kubectl usher status -n prod
@@ -23,57 +24,82 @@ TEXT
 status_flag() { # FLAG VALUE
     case $1 in
         --contexts | --context) contexts=$contexts${contexts:+,}$2 ;;
-        --namespace) space=$2 ;;
-        --set) set=$2 ;;
+        --namespace) to_space=$2 ;;
+        --set) status_set=$2 ;;
         --watch) watch=--watch ;;
     esac
 }
 
-in_context() { # CONTEXT WORD...
-    local context=$1
-    shift
-    kubectl --context "$context" ${space:+--namespace "$space"} "$@"
+# Lines of "STATEFULSET/POD/PHASE/READY/ CONTAINER... ".
+status_pods() {
+    new get pods --request-timeout=10s -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{.metadata.name}/{.status.phase}/{.status.conditions[?(@.type=="Ready")].status}/ {.spec.initContainers[*].name} {.spec.containers[*].name} {"\n"}{end}'
 }
 
-# SET/POD/PHASE/READY/ and the containers of each pod; no SET where a pod is of none.
-status_pods() { # CONTEXT
-    in_context "$1" get pods --request-timeout=10s -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{.metadata.name}/{.status.phase}/{.status.conditions[?(@.type=="Ready")].status}/ {.spec.initContainers[*].name} {.spec.containers[*].name} {"\n"}{end}'
+watch_in() { # POD
+    local terminal=''
+    progress ''
+    [ ! -t 0 ] || [ ! -t 1 ] || terminal=-it
+    # With -o json, file descriptor 8 is the standard output, and the stream is the whole result.
+    [ "$output" != json ] || { exec 1>&8; terminal='' exit_handlers=remove_scratch; }
+    new exec $terminal "$1" -c usher -- etcd-usher status --output="${output:-table}" --watch
+    exit
 }
 
-table='' lines=''
-fetch_table() { # CONTEXT POD: the table, unless there is one
-    [ -z "$table" ] || return 0
-    if [ -n "$watch" ]; then
-        in_context "$1" exec -it "$2" -c usher -- etcd-usher status --output=table --watch
-        exit
+# Sets `report` to the answer of the first pod that gives one. The ready ones are asked first.
+fetch_report() { # PODS
+    local name running
+    running=$(grep /Running/ <<<"$1" | sort -t/ -k4,4r | cut -d/ -f2)
+    for name in $running; do
+        [ -z "$report" ] || return 0
+        [ -z "$watch" ] || watch_in "$name"
+        progress "asking $name in $to"
+        report=$(new exec "$name" -c usher -- etcd-usher status --output="${output:-table}" 2>/dev/null </dev/null) || report=''
+        [ "$output" != json ] || is_json "$report" || report=''
+    done
+}
+
+# Adds the context `to` to `summary` and `summary_json`.
+summarize_context() { # FILE of status_pods
+    local pods text error='' ready=null total=null
+    if [ -e "$1" ]; then
+        pods=$(grep ' usher ' "$1" | grep "^${status_set:-[^/]*}/")
+        ready=$(grep -c '/Running/True/' <<<"$pods") total=$(grep -c . <<<"$pods")
+        text="$ready of $total pods ready"
+        [ -n "$pods" ] || text="no pod with an etcd-usher${status_set:+ in the StatefulSet $status_set}${to_space:+ in the namespace $to_space}"
+        fetch_report "$pods"
+    else
+        error=$(tail -n 1 "$1.error" | plain)
+        text="its API does not answer: $error"
     fi
-    table=$(in_context "$1" exec "$2" -c usher -- etcd-usher status --output=table 2>/dev/null </dev/null) || table=''
+    summary="$summary$to: $text"$'\n'
+    summary_json="$summary_json${summary_json:+,}{\"name\":$(json_string "$to"),\"pods\":$total,\"ready\":$ready,\"error\":$(json_string "$error")}"
 }
 
 status_command() {
-    local pids=()
+    local context_list i pids=() report='' summary='' summary_json=''
     [ -n "$contexts" ] || contexts=$(current_context) || exit
-    make_scratch
     IFS=, read -ra context_list <<<"$contexts"
-    for i in "${!context_list[@]}"; do { status_pods "${context_list[i]}" >"$scratch/$i" 2>"$scratch/$i.why" || rm -f "$scratch/$i"; } & pids+=($!); done
+    [ ${#context_list[@]} -eq 1 ] || refuse_single_cluster_flags
+    make_scratch
+    progress "reading the pods in $contexts"
+    # In parallel: a cluster that is down takes its 10 s.
+    for i in "${!context_list[@]}"; do
+        to=${context_list[i]}
+        { status_pods >"$scratch/$i" 2>"$scratch/$i.error" || rm -f "$scratch/$i"; } &
+        pids+=($!)
+    done
     wait "${pids[@]}"
     for i in "${!context_list[@]}"; do
-        context=${context_list[i]}
-        if [ ! -e "$scratch/$i" ]; then
-            lines="$lines$context: its API does not answer: $(tail -n 1 "$scratch/$i.why" | plain)"$'\n'
-            continue
-        fi
-        pods=$(grep ' usher ' "$scratch/$i" | grep "^${set:-[^/]*}/")
-        while IFS=/ read -r _ pod _; do # the ready ones first
-            [ -z "$pod" ] || fetch_table "$context" "$pod"
-        done < <(grep '/Running/' <<<"$pods" | sort -t/ -k4,4r)
-        if [ -n "$pods" ]; then
-            lines="$lines$context: $(grep -c '/Running/True/' <<<"$pods") of $(grep -c . <<<"$pods") pods ready"$'\n'
-        else
-            lines="$lines$context: no pod with an etcd-usher${set:+ in the StatefulSet $set}${space:+ in the context_listpace $space}"$'\n'
-        fi
+        to=${context_list[i]}
+        summarize_context "$scratch/$i"
     done
-    [ -z "$table" ] || printf '%s\n\n' "$table"
-    printf '%s' "$lines"
-    [ -n "$table" ] || fail "no etcd-usher answered in any of them: the cluster may serve all the same" 1
+    if [ "$output" != json ]; then
+        [ -z "$report" ] || printf '%s\n\n' "$report"
+        printf %s "$summary"
+    elif [ -n "$report" ]; then
+        result="{\"ok\":true,\"contexts\":[$summary_json],${report#\{}"
+    else
+        result="{\"ok\":false,\"contexts\":[$summary_json]}"
+    fi
+    [ -n "$report" ] || fail "no etcd-usher answered in any of them: the cluster may serve all the same"
 }

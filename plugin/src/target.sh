@@ -1,15 +1,95 @@
-# The flags that name the one StatefulSet of a command.
-target_help() {
+# The one StatefulSet of a command, and the pod in which its agent is asked.
+target_named=''
+
+target_help() { # [DEFAULT of --set]
     cat <<'TEXT'
   --context CONTEXT            the kubectl context (default: the current one)
   -n, --namespace NAMESPACE    the namespace (default: that of the context)
-  --set STATEFULSET            the StatefulSet (default: etcd)
 TEXT
+    [ $# -eq 0 ] || say "  --set STATEFULSET            the StatefulSet (default: $1)"
 }
 
 target_flag() { # FLAG VALUE
     case $1 in
         --namespace) to_space=$2 ;;
-        --set) to_set=$2 ;;
+        --set) to_set=$2 target_named=yes ;;
     esac
+}
+
+# The command for the same StatefulSet, as a user types it.
+own_command() { printf 'kubectl usher %s%s --context %s%s' "$*" "$(printed_kubectl_flags)" "$(shell_words "$to")" "${to_space:+ -n $to_space}"; }
+own_set_command() { say "$(own_command "$@") --set $to_set"; }
+
+# Lines of "STATEFULSET POD READY" for the pods that have the container "usher" and are not terminating; the ready ones come first.
+usher_pods() {
+    local found
+    found=$(new get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{.metadata.name}/{.metadata.deletionTimestamp}/{.status.conditions[?(@.type=="Ready")].status}/ {.spec.initContainers[*].name} {.spec.containers[*].name} {"\n"}{end}') || return
+    awk -F/ '$3 == "" && $5 ~ / usher / && index($2, $1 "-") == 1 { print $1, $2, ($4 == "True" ? "ready" : "unready") }' <<<"$found" | sort -k3,3 -k2,2
+}
+
+namespace_text() { if [ -n "$to_space" ]; then say "namespace $to_space of $to"; else say "the default namespace of $to"; fi; }
+
+# Sets `to`, `to_set`, and `target_pods` to the names of its pods. Without --set, there has to be only one StatefulSet with etcd-usher.
+find_target() {
+    local found sets
+    to=$(current_context) || exit
+    progress "reading the pods in $to"
+    found=$(usher_pods) || fail "cannot list the pods in $(namespace_text). Nothing was changed."
+    sets=$(cut -d' ' -f1 <<<"$found" | sort -u | paste -sd, -)
+    case $target_named/$sets in
+        /) fail "no pod in $(namespace_text) runs etcd-usher. Name the namespace with -n." 3 ;;
+        /*,*) fail "several StatefulSets in $(namespace_text) run etcd-usher: name one with --set (${sets//,/, })." 2 ;;
+        /*) to_set=$sets ;;
+    esac
+    target_pods=$(awk -v set="$to_set" '$1 == set { print $2 }' <<<"$found")
+    [ -n "$target_pods" ] || fail "no pod of a StatefulSet \"$to_set\" in $(namespace_text) runs etcd-usher.${sets:+ These do: ${sets//,/, }.}" 3
+}
+
+# For a command whose only operand is a pod. Sets `subject` to its name, and finds its StatefulSet.
+find_target_of_pod() { # OPERAND...
+    [ $# -eq 1 ] || usage_error "$command takes the name of one pod."
+    subject=${1#pod/}
+    [[ $subject =~ ^[a-z0-9][a-z0-9.-]*-[0-9]+$ ]] || usage_error "\"$1\" is not the name of a StatefulSet's pod, such as etcd-1."
+    to_set=${subject%-*} target_named=yes
+    find_target
+}
+
+# Chooses the pod in which `usher` runs commands from now on.
+enter_any() { # POD...
+    local name
+    for name in "$@"; do
+        progress "connecting to $name"
+        enter "$name" </dev/null && return
+    done
+    # The probes were silent. This shows kubectl's error, such as a missing permission for pods/exec.
+    new exec "$1" -c usher -- etcd-usher version >/dev/null </dev/null
+    fail "cannot run etcd-usher in any pod of $to_set: $(line_of new get pods -o wide)"
+}
+
+# shellcheck disable=SC2086 # one word for each pod
+enter_target() { find_target; enter_any $target_pods; }
+
+# Runs a command of the agent with --output=json, and shows its text as it comes. Sets `answer` to its result, or to nothing if that is
+# incomplete, and `agent_exit`. Standard input is passed on. True only if the result says "ok".
+call_agent() { # COMMAND [FLAGS...]
+    make_scratch
+    new exec -i "$pod" -c "$container" -- etcd-usher "$@" --output=json 2>&1 >"$scratch/answer" | agent_text
+    agent_exit=${PIPESTATUS[0]} answer=$(<"$scratch/answer")
+    is_json "$answer" || answer=''
+    [ "$(json_field "$answer" ok)" = true ]
+}
+
+agent_text() {
+    local line
+    plain | while IFS= read -r line; do
+        case $line in 'command terminated with exit code'*) ;; 'etcd-usher '*': '*) say "$line" >&2 ;; *) say "$line" ;; esac
+    done
+}
+
+# Exits after call_agent has failed, with the agent's exit code.
+agent_failed() { # CONSEQUENCE
+    result=$answer
+    case $agent_exit in 2 | 3 | 4) ;; *) agent_exit=1 ;; esac
+    [ -n "$answer" ] || fail "no complete answer from etcd-usher in $pod. $1" "$agent_exit"
+    fail "$command did not succeed ($(json_field "$answer" reason)). $1" "$agent_exit"
 }

@@ -95,7 +95,7 @@ def answer_prompt(west, snapshot, reply, meanwhile=lambda: None):
     keyboard, terminal = pty.openpty()
     try:
         run = west.kubectl.start_usher("restore", "--from", snapshot, stdin=terminal)
-        wait_until(lambda: "yes" in run.output.rsplit("\n", 1)[-1], lambda: run.output, 120)
+        wait_until(lambda: "[y/N] " in run.output, lambda: run.output, 120)
         assert not west.request
         meanwhile()
         os.write(keyboard, reply)

@@ -1,0 +1,44 @@
+# `kubectl usher defrag` runs `etcd-usher shrink`.
+keep_revisions=''
+
+defrag_help() {
+    cat <<TEXT
+usage: kubectl usher defrag [-n NAMESPACE] [FLAGS]
+
+Defragments the members one at a time, the leader last, and only while all others are healthy. It skips a database that is mostly in use.
+
+flags:
+  --keep N                     first compact all revisions but the last N (default: keep all)
+  -y, --yes                    do not ask for confirmation
+  --dry-run                    print the steps, and change nothing
+$(output_help; target_help 'the only one that runs etcd-usher')
+
+examples:
+  kubectl usher defrag -n prod --dry-run
+  kubectl usher defrag -n prod --keep 10000 -y
+TEXT
+}
+
+defrag_flag() { # FLAG VALUE
+    case $1/$2 in
+        --keep/ | --keep/*[!0-9]*) usage_error "--keep takes a number of revisions." ;;
+        --keep/*) keep_revisions=$2 ;;
+        *) target_flag "$@" ;;
+    esac
+}
+
+defrag_command() {
+    state='Nothing was changed.'
+    enter_target
+    if [ -z "$dry" ]; then
+        say "Each member of $to_set in $(namespace_text) serves no requests while it is defragmented."
+        [ -z "$keep_revisions" ] || say "All revisions but the last $keep_revisions are deleted for good."
+        confirm "Defragment $to_set?"
+        state="The defragmentation may still be running in $pod. To finish it: $(same_command)"
+    fi
+    progress "defragmenting $to_set from $pod"
+    set -- ${keep_revisions:+--keep="$keep_revisions"} ${dry:+--dry-run}
+    is_first_release && { defrag_in_old_pod "$@"; return; }
+    call_agent shrink "$@" </dev/null || agent_failed "The same command continues with the members that are left."
+    result=$answer
+}

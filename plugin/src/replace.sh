@@ -1,0 +1,160 @@
+# `kubectl usher replace POD`. `etcd-usher replace` decides, and removes the member. The pod and its volumes are deleted only on the agent's
+# answer that the pod has no member.
+new_volume='' only_waits='' claims='' old_member=''
+
+replace_help() {
+    cat <<TEXT
+usage: kubectl usher replace POD [-n NAMESPACE] [FLAGS]
+
+Removes the pod's member from the cluster, deletes the pod, and waits until it has joined as a new member. The old data is moved aside on its volume.
+It refuses without a quorum, for the only voter, and for a healthy member while another one is down, missing or joining.
+
+flags:
+  --new-volume                 also delete the pod's PersistentVolumeClaims, for example after its node or disk was lost
+  --wait                       only wait until the pod is a healthy voter, after an interruption
+  -y, --yes                    do not ask for confirmation
+  --dry-run                    run the checks, and change nothing
+$(output_help; target_help)
+
+examples:
+  kubectl usher replace etcd-1 -n prod --dry-run
+  kubectl usher replace etcd-1 -n prod
+  kubectl usher replace etcd-2 -n prod --new-volume
+TEXT
+}
+
+replace_operands() { [ $# -gt 0 ] || say POD; }
+replace_flag() { # FLAG VALUE
+    case $1 in
+        --new-volume) new_volume=yes ;;
+        --wait) only_waits=yes ;;
+        *) target_flag "$@" ;;
+    esac
+}
+
+# The pod that is replaced is asked last: it may be the only one of this site.
+enter_for_replace() {
+    local name order is_old=''
+    order=$(grep -vxF "$subject" <<<"$target_pods"; grep -xF "$subject" <<<"$target_pods")
+    for name in $order; do
+        progress "connecting to $name"
+        enter "$name" </dev/null || continue
+        has_command replace && return
+        is_old=yes
+    done
+    [ -z "$is_old" ] || needs_newer_agent replace
+    enter_any "${target_pods%%$'\n'*}"
+}
+
+uid_of() { new get "$1" "$2" --ignore-not-found -o 'jsonpath={.metadata.uid}' </dev/null; } # KIND NAME
+
+# Sets `claims` to lines of "NAME UID", for those that the StatefulSet creates again.
+find_claims() {
+    local templates name uid
+    templates=$(get new '{.spec.volumeClaimTemplates[*].metadata.name}') || fail "cannot read the StatefulSet $to_set. $state"
+    for name in $templates; do
+        uid=$(uid_of pvc "$name-$subject") || fail "cannot read the PersistentVolumeClaim $name-$subject. $state"
+        [ -z "$uid" ] || claims="$claims${claims:+$'\n'}$name-$subject $uid"
+    done
+}
+claim_names() { cut -d' ' -f1 <<<"$claims" | paste -sd' ' -; }
+
+# shellcheck disable=SC2046 # one word for each claim
+delete_subject() { # [FLAG]
+    { [ -z "$claims" ] || new delete pvc $(claim_names) --ignore-not-found --wait=false "$@" >/dev/null; } &&
+        new delete pod "$subject" --ignore-not-found --wait=false "$@" >/dev/null
+}
+
+# "deleted" once all old claims are gone, and "missing" if one of them has no successor yet.
+claims_state() {
+    local name old uid found=deleted
+    while read -r name old; do
+        [ -n "$name" ] || continue
+        { uid=$(uid_of pvc "$name" 2>/dev/null) && [ "$uid" != "$old" ]; } || return 0
+        [ -n "$uid" ] || found=missing
+    done <<<"$claims"
+    say "$found"
+}
+
+# The pod's readiness is only the cue. The proof is the member list.
+has_rejoined() {
+    call_agent replace "$subject" --dry-run --timeout=5s </dev/null >/dev/null 2>&1
+    [ -n "$answer" ] || { target_pods=$(pods_of new); enter_for_replace; return 1; }
+    [ "$(json_field "$answer" member_state)" = voter ] && [ "$(json_field "$answer" member)" != "$old_member" ]
+}
+
+explain_slow_rejoin() { # STAGE
+    case $1 in
+        terminating) say "$subject is still terminating. If its node is gone for good, delete that node: kubectl delete node NODE" ;;
+        pending) say "$subject does not start: $(line_of new describe pod "$subject")"
+            [ -n "$new_volume" ] || say "If its volume was lost with its node: $(own_command replace "$subject" --new-volume)" ;;
+        *) show_log_of "$subject" ;;
+    esac
+}
+
+await_rejoin() { # OLD-POD-UID
+    local found stage since=$SECONDS asked=$SECONDS polls_without_claim=0
+    state="$subject continues to join without this command. To follow it: $(own_command replace "$subject" --wait)"
+    while :; do
+        found=$(new get pod "$subject" --ignore-not-found -o 'jsonpath={.metadata.uid}/{.status.phase}/{.status.conditions[?(@.type=="Ready")].status}' </dev/null) || found=unknown
+        case $found in
+            unknown) stage=unknown; progress "waiting for the Kubernetes API" ;;
+            "${1:-none}"/*) stage=terminating; progress "waiting for the old pod $subject to terminate" ;;
+            */True) stage=ready; progress "confirming the new member of $subject" ;;
+            */Running/*) stage=joining; progress "waiting for $subject to join" ;;
+            *) stage=pending; progress "waiting for $subject to start and join" ;;
+        esac
+        [ "$stage" != ready ] || [ "$(claims_state)" != deleted ] || ! has_rejoined || return 0
+        # Before Kubernetes 1.27, the controller creates a claim only together with a pod.
+        if [ "$stage" = pending ] && [ -n "$found" ] && [ "$(claims_state)" = missing ]; then polls_without_claim=$((polls_without_claim + 1)); else polls_without_claim=0; fi
+        [ $((polls_without_claim % 11)) -ne 10 ] || new delete pod "$subject" --ignore-not-found --wait=false >/dev/null
+        if [ "$stage" != terminating ] && [ $((SECONDS - asked)) -ge 10 ]; then
+            ! (read_question) 2>/dev/null || fail "$subject needs your approval to join: $(own_command approve "$subject")" 3
+            asked=$SECONDS
+        fi
+        [ $((SECONDS - since)) -lt 30 ] || { explain_slow_rejoin "$stage"; since=$SECONDS; }
+        sleep 1
+    done
+}
+
+confirm_replacement() {
+    say "The pod $subject in $(namespace_text) is deleted, and joins as a new member."
+    if [ -n "$claims" ]; then say "These PersistentVolumeClaims are deleted, with all data on them: $(claim_names)"; else say "No PersistentVolumeClaim is deleted."; fi
+    [ -z "$dry" ] || { result=$answer; say "This was a dry run: nothing was changed."; exit 0; }
+    confirm "Replace $subject?"
+}
+
+remove_and_delete() {
+    local plan uid
+    progress "checking whether $subject can be replaced"
+    call_agent replace "$subject" --dry-run --timeout=15s </dev/null || agent_failed "$state"
+    plan=$(json_field "$answer" plan) old_member=$(json_field "$answer" member)
+    [ -z "$new_volume" ] || find_claims
+    delete_subject --dry-run=server || fail "you cannot delete the pod or its claims, so the replacement could not be finished. $state" 3
+    confirm_replacement
+    uid=$(uid_of pod "$subject") || fail "cannot read the pod $subject. $state"
+    state="The member of $subject may have been removed, but the pod was not deleted. To continue: $(same_command)"
+    progress "removing the member of $subject"
+    call_agent replace "$subject" --expect-plan="$plan" --dry-run=false </dev/null || agent_failed "The pod was not deleted. To try again: $(same_command)"
+    state="The member of $subject was removed, but the pod may not be deleted yet. To continue: $(same_command)"
+    progress "deleting the pod $subject"
+    delete_subject || fail "cannot delete the pod or its claims. $state"
+    say "Deleted the pod $subject${claims:+ and $(claim_names)}."
+    await_rejoin "$uid"
+}
+
+replace_command() {
+    state='Nothing was changed.'
+    [ -z "$only_waits" ] || [ -z "$new_volume$dry" ] || usage_error "--wait cannot be combined with --new-volume or --dry-run."
+    find_target_of_pod "$@"
+    enter_for_replace
+    if [ -n "$only_waits" ]; then
+        call_agent replace "$subject" --dry-run --timeout=5s </dev/null >/dev/null 2>&1
+        [ "$(json_field "$answer" reason)" != replacement-not-wanted ] || agent_failed "The StatefulSet $to_set has no pod $subject."
+        await_rejoin ''
+    else
+        remove_and_delete
+    fi
+    result="{\"ok\":true,\"pod\":\"$subject\",\"member\":$(json_string "$(json_field "$answer" member)"),\"old_member\":$(json_string "$old_member")}"
+    say "$subject is a healthy voter, with the member ID $(json_field "$answer" member)."
+}

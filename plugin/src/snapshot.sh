@@ -1,0 +1,150 @@
+# `kubectl usher snapshot save|list|verify`
+location='' partial_file=''
+
+snapshot_help() {
+    cat <<TEXT
+usage: kubectl usher snapshot save [FILE|LOCATION] [-n NAMESPACE] [FLAGS]
+       kubectl usher snapshot list [LOCATION] [-n NAMESPACE] [FLAGS]
+       kubectl usher snapshot verify [FILE|LOCATION] [-n NAMESPACE] [FLAGS]
+
+FILE is on this machine. LOCATION is s3://BUCKET/PREFIX, or file:DIR in the pods; for list and verify it defaults to that of the scheduled snapshots.
+
+actions:
+  save       take a snapshot, and verify it (default: STATEFULSET-TIME.db in the current directory)
+  list       list the snapshots in a location, oldest first
+  verify     check the checksum and the database of the named or newest snapshot in a location, or the checksum of a file
+
+flags:
+  -y, --yes                    overwrite FILE without asking
+$(output_help; target_help 'the only one that runs etcd-usher')
+
+examples:
+  kubectl usher snapshot save etcd.db -n prod
+  kubectl usher snapshot save s3://backups/etcd -n prod
+  kubectl usher snapshot list -n prod
+  kubectl usher snapshot verify etcd.db
+TEXT
+}
+
+snapshot_flag() { target_flag "$@"; }
+snapshot_actions() { printf '%s\n' save list verify; }
+snapshot_operands() { if [ $# -eq 0 ]; then say 'save|list|verify'; elif [ $# -eq 1 ] && [ "$1" != list ]; then say FILE; fi; }
+
+is_location() { case $1 in s3://* | file:*) return 0 ;; esac; return 1; }
+
+snapshot_command() {
+    [ $# -gt 0 ] || usage_error "snapshot needs an action: save, list or verify."
+    case $1 in save | list | verify) ;; *) usage_error "unknown action \"$1\": save, list or verify.$(snapshot_actions | suggest "$1")" ;; esac
+    [ $# -le 2 ] || usage_error "\"$3\": snapshot $1 takes one file or location."
+    state='Nothing was changed.' location=${2:-}
+    case $location in s3://*) ;; - | *://*) usage_error "\"$location\" is neither a file, s3://BUCKET/PREFIX nor file:DIR." ;; esac
+    if is_location "$location"; then
+        "${1}_in_location"
+        return
+    fi
+    case $1/$location in
+        save/*) save_to_file "$location" ;;
+        */) "${1}_in_location" ;;
+        list/*) usage_error "\"$location\" is no location: s3://BUCKET/PREFIX, or file:DIR in the pods." ;;
+        *) verify_file "$location" ;;
+    esac
+}
+
+file_result() { # FILE
+    result="{\"ok\":true,\"file\":$(json_string "$1"),\"bytes\":$(($(wc -c <"$1")))}"
+}
+
+remove_partial_file() { rm -f -- "$partial_file"; }
+
+# FILE appears only when it is complete, and an older one stays until then.
+save_to_file() { # FILE, or nothing
+    local file=$1 try
+    [ ! -e "$file" ] || [ -f "$file" ] || usage_error "$file is not a regular file."
+    [ -w "$(dirname -- "${file:-.}")" ] || usage_error "cannot write to the directory $(dirname -- "${file:-.}")."
+    enter_target
+    file=${file:-$to_set-$(date -u +%Y%m%dT%H%M%SZ).db}
+    [ ! -e "$file" ] || confirm "Overwrite $file?"
+    partial_file=$file.part.$$ state="No snapshot was saved. To start again: $(same_command)"
+    at_exit remove_partial_file
+    for try in 1 2 3; do
+        progress "downloading a snapshot from $pod"
+        usher snapshot - 2>&1 >"$partial_file" </dev/null | agent_text
+        agent_exit=${PIPESTATUS[0]}
+        case $agent_exit in 2 | 3 | 4) fail "no snapshot was saved." "$agent_exit" ;; esac
+        [ "$agent_exit" -eq 0 ] && is_whole "$partial_file" && break
+        [ "$try" -lt 3 ] || fail "the download failed three times, and no snapshot was saved."
+        say "The download is incomplete; trying again."
+    done
+    mv -- "$partial_file" "$file" || fail "cannot write $file."
+    say "Saved $file. Its checksum is correct."
+    file_result "$file"
+}
+
+verify_file() { # FILE
+    { [ -f "$1" ] && [ -r "$1" ]; } || fail "$1: no such file here, or it cannot be read." 2
+    progress "reading $1"
+    is_whole "$1" || fail "$1 is incomplete, damaged or not a snapshot: its last 32 bytes are not the SHA-256 of the rest." 3
+    say "The checksum of $1 is correct. \`kubectl usher restore --from FILE --dry-run\` also checks its database."
+    file_result "$1"
+}
+
+save_in_location() {
+    enter_target
+    state="The snapshot may still be completed; it appears in $location only then."
+    progress "saving a snapshot to $location from $pod"
+    is_first_release && { save_in_old_pod "$location"; return; }
+    call_agent snapshot "$location" </dev/null || agent_failed "No snapshot is known to have been saved."
+    result=$answer
+    say "Saved $(json_field "$answer" place): $(json_field "$answer" bytes) bytes, revision $(json_field "$answer" revision)."
+}
+
+enter_for_location() {
+    enter_target
+    [ -n "$location" ] || location=$(of_usher 'env[?(@.name=="USHER_SNAPSHOT_TO")].value')
+    [ -n "$location" ] || usage_error "$to_set takes no scheduled snapshots, so name the location."
+    progress "reading $location from $pod"
+}
+
+# With the credentials that are in the Secret now, as a restore does: those that the pod started with may only allow writing.
+read_location() { # FLAG
+    local keys=''
+    case $location in s3://*) keys=$(keys_of_today) || keys='' ;; esac
+    call_agent snapshot "$location" "$1" ${keys:+--s3-credentials=-} < <(say "$keys") || agent_failed "$state"
+    result=$answer
+}
+
+list_in_location() {
+    enter_for_location
+    ! is_first_release || needs_newer_agent "snapshot list"
+    read_location --list
+    [ "$output" != json ] || return 0
+    flatten_json <<<"$answer" | awk -F'\t' '
+        function cell(row, name) { return (row, name) in cells ? cells[row, name] : "-" }
+        $1 == "truncated" && $2 == "true" { is_cut = 1 }
+        split($1, path, ".") == 3 { cells[path[2], path[3]] = $2; rows = path[2] + 1 }
+        END {
+            format = "%-20s  %12s  %10s  %-16s  %s\n"
+            if (rows == 0) print "There are no snapshots."; else printf format, "TIME", "REVISION", "SIZE", "CLUSTER", "LOCATION"
+            for (row = 0; row < rows; row++) {
+                bytes = cell(row, "bytes") + 0
+                size = bytes < 1e6 ? sprintf("%.1f kB", bytes / 1e3) : sprintf("%.1f MB", bytes / 1e6)
+                printf format, cell(row, "time"), cell(row, "revision"), size, cell(row, "cluster"), cell(row, "place")
+            }
+            if (is_cut) print "The list is truncated: older snapshots may be missing."
+        }'
+}
+
+verify_in_location() {
+    local warning
+    enter_for_location
+    is_first_release && { check_in_old_pod "$location"; return; }
+    read_location --check
+    say "$(json_field "$answer" place): $(json_field "$answer" bytes) bytes, SHA-256 $(json_field "$answer" sha256)"
+    case $(json_field "$answer" reason) in
+        snapshot-verified) say "The snapshot is intact." ;;
+        *) say "warning: it was read completely, but its database could not be verified ($(json_field "$answer" reason))." ;;
+    esac
+    [ "$(json_field "$answer" bare_database)" != true ] || say "warning: this is a bare database. It has no checksum, and lacks writes that were only in the WAL."
+    warning=$(json_field "$answer" space_warning)
+    [ -z "$warning" ] || say "warning: $warning"
+}

@@ -1,0 +1,103 @@
+"""docs/plugin.md with a real kubectl, on pods with TLS and authentication. The plugin is installed by one symbolic link, as krew does it."""
+import json
+import ssl
+import subprocess
+
+import guides
+import pytest
+from certificates import Authority
+from release import ROOT, Release, call, claims, client, encode, read_keys
+from restores import Shell, volume_of
+from test_disaster import PASSWORD, SECURE, enable_auth, log_in
+
+GUIDE = "docs/plugin.md"
+INTERACTIVE_DELETE = {"apiVersion": "kubectl.config.k8s.io/v1beta1", "kind": "Preference",
+                      "defaults": [{"command": "delete", "options": [{"name": "interactive", "default": "true"}]}]}
+
+pytestmark = pytest.mark.slow
+
+
+def user_of(release, folder):
+    """Has a kuberc that makes `kubectl delete` ask first."""
+    shell = Shell(release.lab, release.namespace, folder)
+    plugin = folder / "store/kubectl-usher"
+    subprocess.run([ROOT / "tests/tools/pack-plugin", ROOT / "build/plugin/kubectl-usher", plugin.parent], check=True)
+    (folder / "bin").mkdir()
+    for name in ("kubectl-usher", "kubectl_complete-usher"):
+        (folder / "bin" / name).symlink_to(plugin)
+    (folder / "kuberc").write_text(json.dumps(INTERACTIVE_DELETE))
+    shell.env |= {"PATH": f"{folder / 'bin'}:{release.lab.env()['PATH']}", "KUBERC": str(folder / "kuberc")}
+    return shell, guides.Walk(GUIDE, folder, shell.env, {})
+
+
+@pytest.fixture(autouse=True, scope="module")
+def built_plugin():
+    subprocess.run(["make", "-C", ROOT, "plugin"], check=True)
+
+
+@pytest.fixture
+def secure(lab, namespace, tmp_path):
+    release, authority = Release(lab, namespace), Authority(tmp_path / "authority")
+    for name in ("server", "peer"):
+        authority.secret(release, name)
+    release.kubectl("create", "secret", "generic", "root", f"--from-literal=password={PASSWORD}")
+    context = ssl.create_default_context(cafile=authority.folder / "ca.crt")
+    context.check_hostname = False  # members are addressed by their pod IPs
+    client.TLS.append(context)
+    release.install(3, **SECURE)
+    call(release.address("etcd-0"), "/v3/kv/put", {"key": encode("kept"), "value": encode("x")}, 20)
+    enable_auth(release)
+    yield release
+    client.TLS.clear()
+    client.HEADERS.clear()
+
+
+def member_ids(shell):
+    members = json.loads(shell.run("kubectl usher status -o json 2>/dev/null"))["cluster"]["members"]
+    assert all(member["role"] == "voter" for member in members)
+    return {member["name"]: member["id"] for member in members}
+
+
+def test_the_everyday_commands(secure, tmp_path):
+    shell, walk = user_of(secure, tmp_path)
+    assert "(y/N)" in shell.run("kubectl delete pod etcd-0", status=None), "the kuberc is in effect"
+    assert shell.run("kubectl __complete usher replace etcd-").startswith("etcd-0\netcd-1\netcd-2\n:4")
+    assert "--new-volume" in shell.run("kubectl __complete usher replace --n")
+    assert shell.run(f"KUBECONFIG=/none kubectl usher -n{secure.namespace} --kubeconfig kubeconfig version --context=here").count(": 0.") == 4
+    assert "all voters hold the same keys" in shell.run("kubectl usher verify")
+    shell.run("kubectl usher defrag --keep 1 -y")
+    walk.run("Snapshots")
+    shell.run("kubectl usher snapshot save file:/run/etcd-usher/backups && kubectl usher snapshot verify file:/run/etcd-usher/backups")
+    assert "/etcd-2" in shell.run("kubectl usher snapshot list file:/run/etcd-usher/backups")
+
+    secure.kubectl("create", "role", "operator", "--verb=get,list,create", "--resource=pods,pods/exec,statefulsets")
+    secure.kubectl("create", "rolebinding", "operator", "--role=operator", "--user=operator")
+    before, volumes = member_ids(shell), claims(secure)
+    assert "Forbidden" in shell.run("kubectl usher replace etcd-1 -y --as operator", status=3)
+    assert "Forbidden" in shell.run("kubectl usher verify --as nobody", status=1)
+    assert member_ids(shell) == before
+
+    walk.run("Replace a member")
+    assert list(volume_of(secure, "etcd-1").glob("**/usher-archive-*"))
+    walk.run("On a new volume")
+    after = member_ids(shell)
+    assert {name for name in before if before[name] != after[name]} == {"etcd-1", "etcd-2"}
+    assert {name for name, claim in claims(secure).items() if claim["metadata"]["uid"] != volumes[name]["metadata"]["uid"]} == {"data-etcd-2"}
+
+    secure.kubectl("patch", "statefulset", "etcd", "--type=merge", "-p", '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}')
+    secure.kubectl("patch", "statefulset", "etcd", "-p", json.dumps({"spec": {"template": {"spec": {"initContainers": [
+        {"name": "usher", "env": [{"name": "USHER_STALE_DATA", "value": "refuse"}]}]}}}}))
+    assert "kubectl usher approve etcd-1" in shell.run("kubectl usher replace etcd-1 -y", status=3)
+    walk.run("Approve a permit")
+    shell.run("kubectl usher replace etcd-1 --wait && kubectl usher verify")
+    log_in(secure)
+    assert "kept" in read_keys(secure.addresses()[0]) and not secure.record()["data"].get("permit")
+
+
+def test_approve_for_an_init_container_that_has_exited(lab, namespace, tmp_path):
+    release = Release(lab, namespace).install(2, **{"usher.mode": "plain", "usher.staleData": "refuse"})
+    shell, _ = user_of(release, tmp_path)
+    assert "kubectl usher approve etcd-1" in shell.run("kubectl usher replace etcd-1 -y", status=3)
+    assert "Logged: " in shell.run("kubectl usher approve etcd-1 -y")
+    shell.run("kubectl usher replace etcd-1 --wait")
+    release.check(2)
