@@ -196,8 +196,11 @@ SHARE := $(PREFIX)/share
 PLUGIN := build/plugin/kubectl-usher
 # The other names of the plugin are symbolic links to it.
 PLUGIN_LINKS := kubectl-usher-names kubectl-usher-status kubectl-usher-values
+# kubectl looks for one of these for each name.
+COMPLETERS := kubectl_complete-usher $(PLUGIN_LINKS:kubectl-%=kubectl_complete-%)
 PLUGINS := $(PLUGIN) $(addprefix plugin/,$(PLUGIN_LINKS))
 MANUALS := $(PROGRAMS) $(PLUGINS)
+INSTALLED := $(notdir $(MANUALS)) $(COMPLETERS)
 # A man page has the date of the commit, so that it is the same whenever it is made.
 DATED = SOURCE_DATE_EPOCH=$${SOURCE_DATE_EPOCH:-$$(git log -1 --format=%ct 2>/dev/null || date +%s)}
 placed = sed 's|/usr/local/bin/|$(PREFIX)/bin/|' manifests/systemd/$(1) | install -D -m 0644 /dev/stdin $(DESTDIR)$(2)/$(1)
@@ -212,19 +215,20 @@ $(PLUGIN): FORCE
 install: all plugin ## programs, units, man pages and completions, below $(DESTDIR)$(PREFIX)
 	$(call say,TO,$(DESTDIR)$(PREFIX))
 	$(Q)install -D -m 0755 -t $(DESTDIR)$(PREFIX)/bin $(PROGRAMS) $(PLUGIN)
-	$(Q)for name in $(PLUGIN_LINKS); do ln -sf kubectl-usher $(DESTDIR)$(PREFIX)/bin/$$name || exit 1; done
+	$(Q)for name in $(PLUGIN_LINKS) $(COMPLETERS); do ln -sf kubectl-usher $(DESTDIR)$(PREFIX)/bin/$$name || exit 1; done
 	$(Q)$(call placed,etcd-usher.service,$(UNITS)) && $(call placed,etcd.service,$(SHARE)/etcd-usher)
 	$(Q)install -D -m 0644 -t $(DESTDIR)$(SHARE)/etcd-usher manifests/systemd/etcd.env
 	$(Q)install -D -m 0644 manifests/systemd/sysusers.conf $(DESTDIR)$(PREFIX)/lib/sysusers.d/etcd-usher.conf
 	$(Q)for program in $(MANUALS); do \
 		$(DATED) $(PYTHON) manual/page $$program >$(BUILD)/page.1 && \
 		install -D -m 0644 $(BUILD)/page.1 $(DESTDIR)$(SHARE)/man/man1/$${program##*/}.1 || exit 1; done
+	$(Q)for name in $(COMPLETERS); do ln -sf kubectl-usher.1 $(DESTDIR)$(SHARE)/man/man1/$$name.1 || exit 1; done
 	$(Q)install -D -m 0644 manual/etcd-usher.bash $(DESTDIR)$(SHARE)/bash-completion/completions/etcd-usher
 	$(Q)install -D -m 0644 -t $(DESTDIR)$(ZSH) manual/_etcd-usher
 	$(Q)install -D -m 0644 -t $(DESTDIR)$(SHARE)/doc/etcd-usher LICENSE docs/*.md
 
 uninstall: ## remove what install put there; settings and data stay
-	$(Q)rm -rf $(addprefix $(DESTDIR),$(addprefix $(PREFIX)/bin/,$(notdir $(MANUALS))) $(patsubst %,$(SHARE)/man/man1/%.1,$(notdir $(MANUALS))) \
+	$(Q)rm -rf $(addprefix $(DESTDIR),$(addprefix $(PREFIX)/bin/,$(INSTALLED)) $(patsubst %,$(SHARE)/man/man1/%.1,$(INSTALLED)) \
 		$(UNITS)/etcd-usher.service $(PREFIX)/lib/sysusers.d/etcd-usher.conf $(SHARE)/bash-completion/completions/etcd-usher $(ZSH)/_etcd-usher \
 		$(SHARE)/etcd-usher $(SHARE)/doc/etcd-usher)
 
@@ -235,10 +239,11 @@ deb: all ## a Debian package in build/packages, made by debhelper and looked at 
 	@tests/tools/deps build package
 	@tests/tools/deb $(PACKED)
 
-packages: all ## the same, and its SBOM, both charts (.tgz, and an OCI layout for `skopeo copy`), SHA256SUMS; one commit, the same bytes
+packages: all plugin ## the same, and its SBOM, both charts (.tgz, and an OCI layout for `skopeo copy`), the plugin with its krew manifest, SHA256SUMS; one commit, the same bytes
 	@rm -rf $(PACKED)
 	@$(MAKE) deb
 	@for chart in etcd etcd-usher; do $(DATED) tests/tools/pack-chart charts/$$chart $(PACKED) || exit 1; done
+	@$(DATED) tests/tools/pack-plugin $(PLUGIN) $(PACKED)
 	@cd $(PACKED) && sha256sum -- * >SHA256SUMS && cat SHA256SUMS
 
 # --- what they stand on --------------------------------------------------------------------------------------------------------------
