@@ -68,7 +68,7 @@ show_question() {
 
 # Prints "RESOURCE-VERSION/PERMITS".
 read_permits() { new get configmap "$config_map" -o 'jsonpath={.metadata.resourceVersion}/{.data.permit}' </dev/null; }
-permit_lines() { tr -d ' \t\r\n' <<<"${1#*/}" | tr , '\n' | grep .; }
+permit_lines() { tr -d ' \t\r' <<<"${1#*/}" | tr , '\n' | grep .; }
 
 # A compare-and-swap that keeps the permits of other pods.
 edit_permits() { # add|remove

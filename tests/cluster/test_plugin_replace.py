@@ -133,7 +133,7 @@ def test_approve(bed, install, native_sidecar):
     assert stuck.code == 3 and approve[:2] == ["approve", "etcd-1"]
     permit = f"archive={before[pods[1].peer]}"
     with west.api.lock:
-        west.api.write_record(west.record | {"permit": "replace=abc"})
+        west.api.write_record(west.record | {"permit": "replace=abc\ndrop=def\n"})
     with untouched(west, pods[0]):
         question = result_of(west.kubectl.usher(*approve, "--dry-run", "-o", "json"))["question"]
         assert (question["reason"], question["permit"]) == ("stale-refused", permit) == ("stale-refused", log_of(pods[1], "stale-refused")[-1]["permit"])
@@ -142,7 +142,7 @@ def test_approve(bed, install, native_sidecar):
 
     done = west.kubectl.answer_prompt(b"y\n", *approve)
     assert done.code == 0 and "Allowing it moves this data into an archive" in done.output
-    assert west.kubectl.changes[-1] == f"permit replace=abc,{permit}" and west.record["permit"] == "replace=abc"
+    assert west.kubectl.changes[-1] == f"permit replace=abc,drop=def,{permit}" and west.record["permit"] == "replace=abc,drop=def"
     assert west.kubectl.usher("replace", "etcd-1", "--wait").code == 0
     assert_replaced(west, pods[1], before)
     with untouched(west, pods[0]):
