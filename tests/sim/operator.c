@@ -413,7 +413,7 @@ static bool waits_to_join(const struct sim_set *site)
 static bool some_site_restores(void)
 {
     for (int i = 0; i < SETS; i++)
-        if (set_record_is_restoring(&sim_pods.sets[i].record) && !waits_to_join(&sim_pods.sets[i]))
+        if (set_record_is_restoring(&sim_pods.sets[i].record) && !waits_to_join(&sim_pods.sets[i]) && is_visible(&sim_pods.sets[i]))
             return true;
     return false;
 }

@@ -313,7 +313,8 @@ static void check_success(const struct pod_command *command, const struct plugin
         rules_broken("R6: a restore is reported as complete, and no cluster that it created has accepted a write");
     if (named.cluster != NULL && (named.cluster != cluster->origin.cluster || named.index != cluster->origin.index))
         rules_broken("R6: a restore of %s is reported as complete, and the cluster has other data", command->settings.words[0]);
-    check_voters(command, request, cluster);
+    if (command->order->usher.record.restore.state != REQUEST_VERIFIED) /* it stays complete when pods are added later */
+        check_voters(command, request, cluster);
 }
 
 void restore_rules_command_exited(const struct pod_command *command)
