@@ -87,6 +87,8 @@ void observe_volumes(const struct usher *usher, struct asked_volumes *out)
     memset(out->volumes, 0, out->count * sizeof out->volumes[0]);
     if (world->told_volumes != NULL && out->count > 0)
         world->told_volumes(world->self, out->urls, out->count, deadline_in_ms(ASK_VOLUMES_MS), out->volumes);
+    for (size_t i = 0; i < out->count; i++)
+        snprintf(out->volumes[i].url, URL_BYTES, "%s", out->urls[i]);
 }
 
 void observe_prompt_agents(const struct usher *usher)

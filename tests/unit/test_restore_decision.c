@@ -25,6 +25,7 @@ static void tell(size_t n, uint64_t revision)
     told[n] =
         (struct told_volume){.cluster.value = BENCH_CLUSTER, .member.value = BENCH_OURS + n, .has_agent = true, .takes_requests = true};
     snprintf(told[n].slot, NAME_BYTES, "pod-%zu", n % 3);
+    bench_set(told[n].url, URL_BYTES, urls[n]);
     told[n].data = (struct last_data){.applied_index = revision + 10, .revision = revision, .member_count = 3};
     for (size_t i = 0; i < 3; i++)
         told[n].data.members[i].id.value = BENCH_OURS + i;
@@ -390,6 +391,7 @@ static void a_learner_at_another_site_gets_the_url_of_its_agent(void **state)
     told[0].data.members[told[0].data.member_count++] = (struct last_member){.id = told[EAST].member, .is_learner = true};
     assert_int_equal(decide().reason, REASON_RESTORE_SITE_RUNS);
     assert_string_equal(facts.members.list.members[EAST].client_urls.url[0], urls[EAST]);
+    assert_string_equal(facts.sources.list[1].name, urls[EAST]); /* not "pod-0", which is our pod's name too */
     free(bench);
 }
 

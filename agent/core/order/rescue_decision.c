@@ -62,6 +62,7 @@ static void take_list(const struct told_volume *volumes, size_t count, const str
 
 static void take_volume(const struct told_volume *volume, struct rescue_facts *out, size_t index)
 {
+    struct member *member = &out->list.members[index];
     enum volume_fate fate = volume->data.applied_index > 0 ? VOLUME_HERE : volume->is_empty ? VOLUME_LOST : VOLUME_UNREAD;
 
     if (out->fates[index] != VOLUME_HERE)
@@ -71,7 +72,11 @@ static void take_volume(const struct told_volume *volume, struct rescue_facts *o
         out->revisions[index] = volume->data.revision;
         out->quorum_at_s[index] = volume->quorum_at_s;
     }
-    memcpy(out->list.members[index].name, volume->slot, sizeof volume->slot);
+    memcpy(member->name, volume->slot, sizeof volume->slot);
+    if (member->peer_urls.count == 0 && volume->url[0] != '\0') { /* a learner is listed by its ID alone, which does not tell its site */
+        member->client_urls.count = 1;
+        memcpy(member->client_urls.url[0], volume->url, URL_BYTES);
+    }
 }
 
 /* A member has the name of its slot. */

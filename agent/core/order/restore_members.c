@@ -61,8 +61,6 @@ static void judge_last(struct restore_members *members, struct cluster_id cluste
         if (!has_answer_by_id && speaks_for(&answers->volumes[i], cluster, member, facts->is_ours)) {
             take_answer(&answers->volumes[i], facts);
             has_answer_by_id = member_id_is_known(answers->volumes[i].member);
-            if (!facts->is_ours && member->client_urls.count + member->peer_urls.count == 0) /* its ID would not say at which site it is */
-                set_client_url(member, answers->urls[i]);
         }
     /* Another site may have an empty pod of the same name, so an etcd that answers counts for more. */
     if (!has_answer_by_id && cluster_view_who_answers_as(view, cluster, member->id) != NULL)

@@ -30,12 +30,13 @@ void restore_sources_gather(const struct rescue_facts *volumes, const struct set
     out->count = 0;
     for (size_t i = 0; i < volumes->list.count; i++) {
         const struct member *member = &volumes->list.members[i];
-        bool is_ours = record->state != RECORD_CLUSTER || set_record_has_id(record, member->id) || member->peer_urls.count == 0;
+        const struct url_list *urls = member->peer_urls.count > 0 ? &member->peer_urls : &member->client_urls;
+        bool is_ours = record->state != RECORD_CLUSTER || set_record_has_id(record, member->id) || urls->count == 0;
         source = (struct restore_source){.is_volume = true,
                                          .cluster = restore_target_cluster(record),
                                          .revision = volumes->revisions[i],
                                          .at_s = volumes->quorum_at_s[i]};
-        memcpy(source.name, is_ours ? member->name : member->peer_urls.url[0], is_ours ? NAME_BYTES : URL_BYTES);
+        memcpy(source.name, is_ours ? member->name : urls->url[0], is_ours ? NAME_BYTES : URL_BYTES);
         restore_sources_add(out, &source);
     }
     source = (struct restore_source){.cluster = last->cluster, .revision = last->revision, .at_s = last->at_s};

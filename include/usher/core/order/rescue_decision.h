@@ -11,6 +11,7 @@
 
 /* The word of the etcd-usher beside a volume. */
 struct told_volume {
+    char url[URL_BYTES]; /* the client URL at whose host it was asked */
     struct cluster_id cluster;
     struct member_id member; /* whose data it holds; 0 = nobody's, or nobody answers */
     char slot[NAME_BYTES];
