@@ -164,7 +164,7 @@ class Pod:
 
     # -- what it says --
     def probe(self, path="/readyz"):
-        connection = http.client.HTTPConnection(self.ip, 2383, timeout=10)
+        connection = http.client.HTTPConnection(self.ip.strip("[]"), 2383, timeout=10)
         try:
             connection.request("GET", path)
             reply = connection.getresponse()

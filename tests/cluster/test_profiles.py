@@ -1,0 +1,142 @@
+"""The life cycle of a cluster under combinations of the supported settings. Together the profiles contain every pair of values."""
+import itertools
+import json
+import subprocess
+
+import pytest
+from bed.network import is_possible, run
+from bed.process import wait_until
+from test_rows import can_mount
+from test_tls_and_auth import Authority, check_with_auth, enable_auth, secret  # noqa: F401 (secret is a fixture)
+
+SETTINGS = ("tls", "auth", "grpc-only", "wal-mount", "ipv6", "native-sidecar")
+PROFILES = (
+    (),
+    ("tls", "auth", "grpc-only", "wal-mount"),
+    ("tls", "auth", "ipv6"),
+    ("tls", "grpc-only", "ipv6", "native-sidecar"),
+    ("auth", "wal-mount", "native-sidecar"),
+    ("grpc-only", "wal-mount", "ipv6", "native-sidecar"),
+    ("tls", "auth", "grpc-only", "wal-mount", "ipv6", "native-sidecar"),
+)
+
+
+def test_the_profiles_cover_every_pair():
+    for first, second in itertools.combinations(SETTINGS, 2):
+        assert len({(first in profile, second in profile) for profile in PROFILES}) == 4, (first, second)
+
+
+@pytest.fixture
+def ipv6_address(bed):
+    """Returns a function that creates one more local address, on an interface that is deleted with the test."""
+    link, addresses = f"usher6-{bed.block}", []
+
+    def create():
+        if not addresses:
+            run("ip", "link", "add", link, "up", "type", "veth", "peer", "name", f"{link}p")
+            run("ip", "link", "set", f"{link}p", "up")
+        addresses.append(f"fd75:7368:{bed.block:x}::{len(addresses) + 1}")
+        run("ip", "address", "add", f"{addresses[-1]}/128", "dev", link, "nodad")
+        return f"[{addresses[-1]}]"
+    yield create
+    if addresses:
+        run("ip", "link", "delete", link)
+
+
+def configure_ports(pod, profile):
+    """The agent knows only port 2379. The test uses plain HTTP at port 2377."""
+    scheme = "https" if "tls" in profile else "http"
+    url = f"{scheme}://{pod.ip}:2379"
+    pod.client, pod.peer = f"{pod.ip}:2377", f"{scheme}://{pod.ip}:2380"
+    pod.flags |= {"client-url": url, "local-endpoint": url}
+    pod.etcd_flags = [f"--listen-client-urls={url}", f"--listen-client-http-urls=http://{pod.client}"] if "grpc-only" in profile else \
+        [f"--listen-client-urls={url},http://{pod.client}"]
+
+
+def configure_tls(bed, pods):
+    authority = Authority(bed.folder, "ours")
+    # etcd checks the source address of a peer against its certificate, and loopback connections come from 127.0.0.1.
+    server, client = authority.server(["127.0.0.1", *(pod.ip.strip("[]") for pod in pods)]), authority.client()
+    for pod in pods:
+        pod.flags |= {"cacert": authority.ca, **client}
+        for prefix in ("--", "--peer-"):
+            pod.etcd_flags += [f"{prefix}cert-file={server['cert']}", f"{prefix}key-file={server['key']}",
+                               f"{prefix}trusted-ca-file={authority.ca}", f"{prefix}client-cert-auth"]
+
+
+def configure_wal_mount(pod):
+    disk = pod.folder / "wal-disk"
+    disk.mkdir()
+    pod.wrap = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" "$0" && exec "$@"', disk]
+    pod.flags["wal-dir"] = disk / "wal"
+
+
+def start(pod, profile):
+    if "native-sidecar" in profile:
+        pod.new_life()
+        pod.start_sidecar("--with-init")
+        wait_until((pod.plan / "launch").exists, pod.sidecar.tail)
+        pod.start_etcd()
+    else:
+        pod.start()
+    pod.wait_ready()
+
+
+def agent(pod, *words):
+    """As `kubectl exec` in the agent's container, which has its settings as variables."""
+    flags = (flag.removeprefix("--").split("=", 1) for flag in pod.common())
+    env = {"USHER_" + name.upper().replace("-", "_"): value for name, value in flags}
+    done = subprocess.run([*pod.wrap, pod.usher, *words], env={"PATH": "/usr/bin:/bin", **env, **pod.env()},
+                          capture_output=True, text=True, timeout=120)
+    assert done.returncode == 0, done
+    return done.stdout
+
+
+def reports_healthy_voters(pod, count):
+    members = json.loads(agent(pod, "status", "--output=json"))["cluster"]["members"]
+    return len(members) == count and all(member["is_healthy"] for member in members)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("profile", PROFILES, ids=lambda profile: "+".join(profile) or "defaults")
+def test_life_cycle(bed, profile, secret, ipv6_address, monkeypatch):  # noqa: F811
+    if "grpc-only" in profile and bed.version == "3.4":
+        pytest.skip("etcd 3.4 has no --listen-client-http-urls")
+    if ("ipv6" in profile and not is_possible()) or ("wal-mount" in profile and not can_mount()):
+        pytest.skip("needs root and namespaces")
+    pods = bed.set(3, leave="asked", **({"user": "root", "password_file": secret} if "auth" in profile else {}))
+    for pod in pods:
+        pod.ip = ipv6_address() if "ipv6" in profile else pod.ip
+        configure_ports(pod, profile)
+        if "wal-mount" in profile:
+            configure_wal_mount(pod)
+    for pod in pods:
+        pod.flags["endpoints"] = ",".join(other.flags["client-url"] for other in pods)
+    if "tls" in profile:
+        configure_tls(bed, pods)
+    if "auth" not in profile:
+        monkeypatch.delenv("ETCDCTL_USER")
+
+    start(pods[0], profile)
+    if "auth" in profile:
+        enable_auth(pods[0])
+    for pod in pods[1:]:
+        start(pod, profile)
+        assert "native-sidecar" not in profile or "etcd-is-tried" in pod.sidecar.log.read_text()
+    wait_until(lambda: reports_healthy_voters(pods[1], 3), lambda: agent(pods[1], "status"), every=0.5)
+    agent(pods[1], "verify")
+    agent(pods[1], "snapshot", bed.folder / "snapshot.db")
+
+    voters = json.loads((pods[0].data / "usher.json").read_text())["voters"]
+    pods[0].stop()
+    start(pods[0], profile)
+    assert json.loads((pods[0].data / "usher.json").read_text())["voters"] == voters, "a restart changed the members"
+
+    agent(pods[2], "leave")
+    pods[2].stop()
+    start(pods[2], profile)
+    assert list(pods[2].data.glob("usher-archive-*")), "the removed member's data was not archived"
+    if "auth" in profile:
+        check_with_auth(bed, pods)
+    else:
+        bed.check(pods)
