@@ -10,6 +10,7 @@ from bed import Writer, call
 from bed.bed import LAUNCHER
 from bed.process import wait_until, words_of
 from kube_api import KubeApi
+from test_rolled_back import programs_of
 
 
 @pytest.fixture
@@ -154,9 +155,15 @@ def three_apis(bed):
         api.close()
 
 
-def test_three_sets_are_rolled_in_the_same_moment(bed, three_apis):
-    """Each controller restarts its pod, and the quorum stays: they take turns."""
+@pytest.mark.parametrize("old_site", [None, *(pytest.param(site, marks=pytest.mark.slow) for site in range(3))])
+def test_three_sets_are_rolled_in_the_same_moment(bed, three_apis, old_site):
+    """Each controller restarts its pod, and the quorum stays: they take turns. One site may still run the previous release."""
     pods = list(three_apis)
+    if old_site is not None:
+        pods[old_site].programs = programs_of("e1081cf")
+        pods[old_site].sidecar.kill()
+        pods[old_site].start_sidecar()
+        pods[old_site].wait_ready()
     writer = Writer(lambda: [pod.client for pod in pods])
     writer.start()
     wait_until(lambda: len(writer.acknowledged) > 100, "writes are taken")
