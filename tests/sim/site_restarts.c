@@ -1,5 +1,6 @@
 /* Three sites restart at about the same time, and their new pods start slowly. There are no other faults, so with volumes the quorum must hold at
- * every step, and without volumes the data must survive. No pod may need its whole grace period: that would be a deadlock between the sites. */
+ * every step, and without volumes the data must survive. No pod may need its whole grace period: that would be a deadlock between the sites.
+ * Some seeds have a single site, which is deleted at the end and must not wait for any other. */
 #include "sim.h"
 
 enum { STEP_MS = 100, ROUNDS = 3, LONG_GRACE_MS = 600 * 1000, SLOWEST_START_MS = 60 * 1000, HEADROOM_MS = 10 * 1000 };
@@ -8,7 +9,7 @@ bool sim_has_site_restarts;
 
 int64_t sim_grace_ms(void) { return sim_has_site_restarts ? LONG_GRACE_MS : GRACE_MS; }
 
-static void lay_out_sites(void)
+static void lay_out_sites(bool is_single_site)
 {
     static const int first_slots[SETS + 1] = {0, 3, 6, SLOTS};
     unsigned minor = (unsigned)chance_between(4, 7);
@@ -19,7 +20,10 @@ static void lay_out_sites(void)
                                             .seats = first_slots[i + 1] - first_slots[i],
                                             .exists = true,
                                             .life = 1,
-                                            .replicas = chance_percent(70) ? 1 : 2,
+                                            .replicas = is_single_site       ? (i == WEST ? 3 : 0)
+                                                        : chance_percent(70) ? 1
+                                                                             : 2,
+                                            .is_ordered = !sim_pods.is_ephemeral && !is_single_site && chance_percent(30),
                                             .revision = 1,
                                             .minor = minor};
     pods_create_folders();
@@ -88,14 +92,27 @@ static void await_whole_cluster(bool checks_rules)
     }
 }
 
+static void delete_stateful_set(void)
+{
+    sim_pods.sets[WEST].exists = false;
+    faults_pass_ms(SLOWEST_START_MS);
+    for (int slot = 0; slot < SLOTS; slot++)
+        if (etcd_has_quorum(slot))
+            rules_broken("the etcd of pod %d is still held, although its StatefulSet was the only one and is deleted", slot);
+}
+
 void site_restarts_scenario(void *argument)
 {
+    bool is_single_site = chance_percent(20);
+
     (void)argument;
     sim_is_calm = true;
-    lay_out_sites();
+    lay_out_sites(is_single_site);
     await_whole_cluster(false);
     for (int round = 0; round < ROUNDS; round++) {
         restart_pods();
         await_whole_cluster(true);
     }
+    if (is_single_site)
+        delete_stateful_set();
 }
