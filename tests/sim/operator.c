@@ -323,7 +323,9 @@ static void heed_wait(struct plugin_call *call, const struct plugin_answer *answ
 
 static void heed_source(struct plugin_call *call, const struct plugin_answer *answer)
 {
-    if (is_reason(answer, REASON_RESTORE_OLDER) && (chance_percent(wants_rollback ? 80 : 25) || !read_command(answer->message, call)))
+    unsigned older_percent = !wants_rollback ? 25 : sim_is_calm ? 100 : 80; /* each change of mind stops and starts the other sites */
+
+    if (is_reason(answer, REASON_RESTORE_OLDER) && (chance_percent(older_percent) || !read_command(answer->message, call)))
         call->allows_older = true;
     else if (!is_reason(answer, REASON_RESTORE_OLDER) && !is_reason(answer, REASON_RESTORE_CHANGED) && !read_command(answer->message, call))
         choose_backup(call);
