@@ -118,6 +118,33 @@ def test_an_interrupted_replace_resumes_with_the_printed_command(bed, install):
     assert west.kubectl.changes == ["delete pod etcd-1"] * 2
 
 
+@pytest.mark.slow
+def test_two_lost_members_are_replaced_side_by_side(bed, install):
+    pods = bed.set(5)
+    west = install(pods)
+    put(pods[2], "kept")
+    before = members(pods[2])
+    west.lose_nodes(pods[0], pods[1])
+    wait_until(lambda: all(west.exec(pods[2], "replace", pod.name, "--dry-run").returncode == 0 for pod in pods[:2]), "both count as down")
+    first = west.kubectl.start_usher("replace", "etcd-0", "--new-volume", "-y")
+    wait_until(lambda: "Deleted the pod" in first.output, lambda: first.output, 120)
+    assert west.kubectl.usher("replace", "etcd-1", "--new-volume", "-y").code == 0 and first.wait().code == 0
+    after = members(pods[0])
+    assert {url for url in before if before[url] != after[url]} == {pods[0].peer, pods[1].peer} and "kept" in read_keys(pods[1].client)
+
+
+@pytest.mark.slow
+def test_replacing_all_members_at_once_keeps_the_cluster(bed, install):
+    pods = bed.set(3)
+    west = install(pods)
+    put(pods[0], "kept")
+    cluster = west.record["cluster-id"]
+    runs = [west.kubectl.start_usher("replace", pod.name, "--new-volume", "-y") for pod in pods]
+    assert {run.wait().code for run in runs} <= {0, 3}
+    west.wait_ready()
+    assert west.record["cluster-id"] == cluster and all("kept" in read_keys(pod.client) for pod in pods)
+
+
 @pytest.mark.parametrize("native_sidecar", [True, pytest.param(False, marks=pytest.mark.slow)], ids=["sidecar", "init-container"])
 def test_approve(bed, install, native_sidecar):
     pods = bed.set(2)

@@ -25,8 +25,9 @@ def user_of(release, folder):
     (folder / "bin").mkdir()
     for name in ("kubectl-usher", "kubectl_complete-usher"):
         (folder / "bin" / name).symlink_to(plugin)
-    (folder / "kuberc").write_text(json.dumps(INTERACTIVE_DELETE))
-    shell.env |= {"PATH": f"{folder / 'bin'}:{release.lab.env()['PATH']}", "KUBERC": str(folder / "kuberc")}
+    (folder / ".kube").mkdir()
+    (folder / ".kube/kuberc").write_text(json.dumps(INTERACTIVE_DELETE))
+    shell.env |= {"PATH": f"{folder / 'bin'}:{release.lab.env()['PATH']}", "HOME": str(folder)}
     return shell, guides.Walk(GUIDE, folder, shell.env, {})
 
 
@@ -61,14 +62,14 @@ def member_ids(shell):
 def test_the_everyday_commands(secure, tmp_path):
     shell, walk = user_of(secure, tmp_path)
     assert "(y/N)" in shell.run("kubectl delete pod etcd-0", status=None), "the kuberc is in effect"
-    assert shell.run("kubectl __complete usher replace etcd-").startswith("etcd-0\netcd-1\netcd-2\n:4")
+    assert shell.run("kubectl __complete usher replace etcd- 2>/dev/null").startswith("etcd-0\netcd-1\netcd-2\n:4")
     assert "--new-volume" in shell.run("kubectl __complete usher replace --n")
     assert shell.run(f"KUBECONFIG=/none kubectl usher -n{secure.namespace} --kubeconfig kubeconfig version --context=here").count(": 0.") == 4
     assert "all voters hold the same keys" in shell.run("kubectl usher verify")
     shell.run("kubectl usher defrag --keep 1 -y")
     walk.run("Snapshots")
-    shell.run("kubectl usher snapshot save file:/run/etcd-usher/backups && kubectl usher snapshot verify file:/run/etcd-usher/backups")
-    assert "/etcd-2" in shell.run("kubectl usher snapshot list file:/run/etcd-usher/backups")
+    place = json.loads(shell.run("kubectl usher snapshot save file:/var/lib/etcd -o json 2>/dev/null"))["place"]
+    assert "is intact" in shell.run(f"kubectl usher snapshot verify {place}") and place in shell.run("kubectl usher snapshot list file:/var/lib/etcd")
 
     secure.kubectl("create", "role", "operator", "--verb=get,list,create", "--resource=pods,pods/exec,statefulsets")
     secure.kubectl("create", "rolebinding", "operator", "--role=operator", "--user=operator")
@@ -85,8 +86,7 @@ def test_the_everyday_commands(secure, tmp_path):
     assert {name for name, claim in claims(secure).items() if claim["metadata"]["uid"] != volumes[name]["metadata"]["uid"]} == {"data-etcd-2"}
 
     secure.kubectl("patch", "statefulset", "etcd", "--type=merge", "-p", '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}')
-    secure.kubectl("patch", "statefulset", "etcd", "-p", json.dumps({"spec": {"template": {"spec": {"initContainers": [
-        {"name": "usher", "env": [{"name": "USHER_STALE_DATA", "value": "refuse"}]}]}}}}))
+    secure.kubectl("set", "env", "statefulset", "etcd", "-c", "usher", "USHER_STALE_DATA=refuse")
     assert "kubectl usher approve etcd-1" in shell.run("kubectl usher replace etcd-1 -y", status=3)
     walk.run("Approve a permit")
     shell.run("kubectl usher replace etcd-1 --wait && kubectl usher verify")
