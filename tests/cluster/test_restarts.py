@@ -102,6 +102,18 @@ def test_a_namespace_that_is_deleted(bed, api):
     wait_until(lambda: not api.ends, "all have ended", 150)
 
 
+@pytest.mark.slow
+def test_a_namespace_whose_pods_are_deleted_first(bed, api):
+    """Since Kubernetes 1.33 the StatefulSet and the Role stay until all pods are gone, and no pod is recreated."""
+    pods = list(api.pods.values())
+    end_together(api, pods)
+    wait_until(lambda: len(api.ends) == 2, "one has ended", 90)
+    for pod in pods:
+        if pod.name not in api.ends:
+            del api.pods[pod.name]
+    wait_until(lambda: not api.ends, "all have ended", 90)
+
+
 def test_the_grace_period_ends_the_waiting(bed, api):
     """Nobody comes back: etcd has its time to stop cleanly, and the pod is not killed."""
     pods = list(api.pods.values())

@@ -109,6 +109,8 @@ static void gone(struct bench *b, size_t at, int64_t for_ms)
 }
 static void higher_is_gone_just_now(struct bench *b) { gone(b, 2, RESTART_GONE_MS - 1); }
 static void higher_is_gone_for_long(struct bench *b) { gone(b, 2, 3600 * 1000); }
+static void all_pods_are_deleted(struct bench *b) { lower_ends(b), higher_is_gone_just_now(b); }
+static void namespace_is_deleted(struct bench *b) { lower_ends(b), gone(b, 2, RESTART_GONE_MS); }
 static void orphan_is_gone_just_now(struct bench *b) { higher_is_gone_just_now(b), b->facts.is_orphaned = true; }
 static void higher_is_gone(struct bench *b) { gone(b, 2, RESTART_GONE_MS), b->facts.is_orphaned = true; }
 /* Of another set, which nobody makes for us to see: its etcd-usher tells, or is silent. */
@@ -199,6 +201,8 @@ static const struct row {
     {"OrderedReady: a higher one waits for us", higher_ends_in_order, RESTART_GO, REASON_UNKNOWN, 0},
     {"a pod is gone, and will be made", higher_is_gone_just_now, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
     {"a pod that the controller is slow to create", higher_is_gone_for_long, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
+    {"all pods are deleted, and the first will be recreated", all_pods_are_deleted, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
+    {"all pods are deleted, and none is recreated", namespace_is_deleted, RESTART_GO, REASON_UNKNOWN, 0},
     {"an orphaned pod has just gone", orphan_is_gone_just_now, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
     {"an orphaned pod is not recreated", higher_is_gone, RESTART_GO, REASON_UNKNOWN, 0},
     {"OrderedReady: a higher one is gone until we have been", higher_is_gone_in_order, RESTART_GO, REASON_UNKNOWN, 0},

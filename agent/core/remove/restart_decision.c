@@ -42,7 +42,24 @@ static bool is_missed(const struct restart_facts *facts, size_t index)
     return !facts->health.is_healthy[index] || (pod->is_ending && (goes_first(facts, pod) || facts->others_end_for_ms < RESTART_MOMENT_MS));
 }
 
-/* Can this voter come back while our pod still exists? Only facts speak against that, never the length of its absence. */
+/* This is all that a pod can see of the deletion of its namespace: Kubernetes 1.33 and later delete the pods first, and keep the StatefulSet and
+ * the Role until they are gone. */
+static bool all_pods_of_our_set_end(const struct restart_facts *facts)
+{
+    const struct leave_facts *leave = facts->leave;
+    const struct member_list *list = &leave->view->list;
+
+    for (size_t i = 0; leave->record != NULL && i < list->count; i++) {
+        const struct other_pod *pod = &facts->others[i];
+        bool is_gone = pod->answer == API_NOT_FOUND && !facts->health.is_healthy[i];
+        if (!member_id_equals(list->members[i].id, leave->ours) && set_record_has_id(leave->record, list->members[i].id) &&
+            !pod->is_ending && !is_gone)
+            return false;
+    }
+    return leave->record != NULL;
+}
+
+/* Can this voter come back while our pod still exists? The length of its absence alone does not speak against that. */
 static bool can_come(const struct restart_facts *facts, size_t index)
 {
     const struct other_pod *pod = &facts->others[index];
@@ -51,7 +68,7 @@ static bool can_come(const struct restart_facts *facts, size_t index)
         return true;
     if (pod->set_order == 0 && is_ordered(facts) && pod->ordinal > facts->leave->ordinal)
         return false;
-    return !facts->is_orphaned || pod->answer != API_NOT_FOUND || pod->gone_for_ms < RESTART_GONE_MS;
+    return pod->answer != API_NOT_FOUND || pod->gone_for_ms < RESTART_GONE_MS || (!facts->is_orphaned && !all_pods_of_our_set_end(facts));
 }
 
 bool restart_waits_for(const struct restart_facts *facts, size_t index)

@@ -54,7 +54,7 @@ bool restart_waits_for(const struct restart_facts *facts, size_t index);
 enum { RESTART_ELECTION_MS = 10 * 1000 };
 /* Who was let go a moment before we saw his pod's end has closed his etcd by then. */
 enum { RESTART_MOMENT_MS = 2000 };
-/* A StatefulSet that is being replaced adopts orphaned pods, and recreates missing ones, within this time. */
+/* A controller recreates a missing pod within this time. It applies only if our pod is orphaned, or if all pods of our set are terminating. */
 enum { RESTART_GONE_MS = 10 * 1000 };
 
 #endif
