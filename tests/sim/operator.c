@@ -314,7 +314,7 @@ static void heed_wait(struct plugin_call *call, const struct plugin_answer *answ
     call->is_again = !is_lost && is_reason(answer, REASON_RESTORE_AWAITED) && strstr(answer->message, "--again") != NULL;
     if (is_lost)
         add_gone(call, answer->pod, strlen(answer->pod));
-    else if (is_reason(answer, REASON_RESTORE_STOPPING) && chance_percent(50))
+    else if (is_reason(answer, REASON_RESTORE_STOPPING) && chance_percent(sim_is_calm ? 10 : 50))
         run_once(call->site, ACTION_CANCEL);
     if (call->action == ACTION_WAIT && (is_lost || !is_reason(answer, REASON_RESTORE_STOPPING)) && !some_site_serves() &&
         !site_is_outdated(call->site))
