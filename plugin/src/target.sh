@@ -27,7 +27,7 @@ usher_pods() {
     awk -F/ '$3 == "" && $5 ~ / usher / && index($2, $1 "-") == 1 { print $1, $2, ($4 == "True" ? "ready" : "unready") }' <<<"$found" | sort -k3,3 -k2,2
 }
 
-namespace_text() { if [ -n "$to_space" ]; then say "namespace $to_space of $to"; else say "the default namespace of $to"; fi; }
+namespace_text() { say "${to_space:+namespace $to_space of }context $to"; }
 
 # Sets `to`, `to_set`, and `target_pods` to the names of its pods. Without --set, there has to be only one StatefulSet with etcd-usher.
 find_target() {
