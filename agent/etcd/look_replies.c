@@ -150,7 +150,8 @@ static void refuse(struct probe *probe, const char *message)
 static enum etcd_refusal read_refusal(struct probe *probe, const struct http_reply *reply, char message[PROBLEM_BYTES])
 {
     enum etcd_refusal refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, message, PROBLEM_BYTES);
-    enum reason access = access_of_refusal(refusal, etcd_client_has_user(probe->look->client, probe->endpoint->address));
+    enum reason access = access_of_refusal(refusal, etcd_client_has_user(probe->look->client, probe->endpoint->address),
+                                           etcd_client_token(probe->look->client, probe->endpoint->address)[0] != '\0');
 
     if (access == REASON_UNKNOWN)
         access = access_of_reply(reply);

@@ -25,6 +25,7 @@ struct fake_etcd {
     const char *refuses_token_with, *roles, *members, *metrics; /* NULL: itself alone; none */
     int login_takes_ms;
     bool has_no_quorum, hangs_up;
+    bool uses_common_name; /* of a client certificate, for requests without a token; no such user exists */
     atomic_int logins, good_token, writes;
 };
 
@@ -68,6 +69,8 @@ static bool answer(struct fake_etcd *etcd, struct fake_server *server, int conne
     if (strstr(request, "/v3/auth/authenticate") != NULL)
         return log_in(etcd, server, connection);
     if (etcd->has_auth && !(etcd->lists_to_all && (is_list || is_status))) {
+        if (token == 0 && etcd->uses_common_name)
+            return fake_reply(connection, 403, REFUSAL("permission denied"));
         if (token == 0)
             return fake_reply(connection, 400, REFUSAL("user name is empty"));
         if (token != atomic_load(&etcd->good_token))
@@ -323,6 +326,19 @@ static void what_keeps_us_out(void **state)
     }
 }
 
+static void a_denial_without_a_token_says_nothing_about_our_user(void **state)
+{
+    struct bench *bench = *state;
+
+    bench->etcd.uses_common_name = bench->etcd.lists_to_all = bench->etcd.has_no_quorum = true;
+    look(bench, LONG_MS);
+    assert_int_equal(bench->view.access, REASON_ACCESS_LOGIN);
+    bench->etcd.has_no_quorum = false;
+    use_up_the_pause(bench);
+    assert_int_equal(look(bench, LONG_MS)->state, ENDPOINT_SERVING);
+    assert_int_equal(bench->view.access, REASON_UNKNOWN);
+}
+
 static void waiting_for_a_quorum_does_not_lengthen_the_pause(void **state)
 {
     struct bench *bench = *state;
@@ -453,6 +469,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(each_is_shown_what_it_takes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_learner_that_takes_no_token_is_heard, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_slow_login_succeeds_and_delays_nobody, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_denial_without_a_token_says_nothing_about_our_user, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_keeps_us_out, set_up, tear_down),
         cmocka_unit_test_setup_teardown(waiting_for_a_quorum_does_not_lengthen_the_pause, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_dead_machine_does_not_lengthen_the_pause, set_up, tear_down),

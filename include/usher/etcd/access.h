@@ -6,8 +6,8 @@
 #include "usher/core/cluster/reason.h"
 #include "usher/http/http_client.h"
 
-/* `has_user`: a user was given for that address. REASON_UNKNOWN: it is about something else. */
-enum reason access_of_refusal(enum etcd_refusal refusal, bool has_user);
+/* `has_user`: a user was given for that address; `has_token`: it is logged in there. REASON_UNKNOWN: it is about something else. */
+enum reason access_of_refusal(enum etcd_refusal refusal, bool has_user, bool has_token);
 /* Of any reply that is not etcd's JSON: TLS, a port without the gateway. */
 enum reason access_of_reply(const struct http_reply *reply);
 /* etcd asks for rights only after it has agreed with the others: such a refusal of a quorum read shows a quorum. */
