@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "usher/core/order/move_decision.h"
+#include "usher/core/remove/quorum.h"
 #include "usher/host/foreign_text.h"
 #include "usher/join/observe.h"
 
@@ -73,7 +74,14 @@ static void describe(const struct order *order, const struct move_facts *facts, 
     const struct move_counts counts = move_count(facts);
     char member[ORDER_TEXT_BYTES];
 
-    if (decision->step == MOVE_REFUSE || decision->reason == REASON_MOVE_SOURCE_AWAY || decision->reason == REASON_MOVE_NOT_HEALTHY)
+    if (order->settings->is_dry_run && decision->reason == REASON_ORDER_NO_QUORUM && facts->target.replicas == 0 && !facts->we_are_source)
+        snprintf(out, bytes,
+                 "not checked: the old side, which this pod cannot reach (a dry run creates no DNS names). The plan assumes %lld healthy "
+                 "members there",
+                 (long long)facts->source.replicas);
+    else if (order->settings->is_dry_run && decision->step == MOVE_WAIT && decision->reason != REASON_MOVE_JOINING)
+        snprintf(out, bytes, "%s. The rest of the plan assumes that this is resolved", reason_sentence(decision->reason));
+    else if (decision->step == MOVE_REFUSE || decision->reason == REASON_MOVE_SOURCE_AWAY || decision->reason == REASON_MOVE_NOT_HEALTHY)
         snprintf(out, bytes, "%s. Next: %s", reason_sentence(decision->reason), reason_remedy(decision->reason));
     else if (names_member(order, decision->member))
         snprintf(out, bytes, "%s: %s", reason_sentence(decision->reason), order_describe(order, decision->member, member));
@@ -84,12 +92,34 @@ static void describe(const struct order *order, const struct move_facts *facts, 
         snprintf(out, bytes, "%s", reason_sentence(decision->reason));
 }
 
+/* The reasons' sentences call the side that is left "old". On the way back that is the one which the user knows as "new". */
+static void swap_side_names(char *text)
+{
+    for (char *side = strstr(text, " side"); side != NULL; side = strstr(side + 1, " side"))
+        if (side - text >= 3 && (strncmp(side - 3, "old", 3) == 0 || strncmp(side - 3, "new", 3) == 0))
+            memcpy(side - 3, side[-3] == 'o' ? "new" : "old", 3);
+}
+
+/* All three are null unless a linearizable read succeeded. */
+static json_t *quorum_json(const struct order *order)
+{
+    const struct member_list *list = &order->usher.view.list;
+    json_int_t voters = (json_int_t)member_list_voter_count(list), needed = (json_int_t)quorum_size((size_t)voters), healthy = 0;
+
+    if (order->usher.view.live != LIVE_REACHABLE)
+        return json_pack("{s:n, s:n, s:n}", "voters", "healthy_voters", "fault_tolerance");
+    for (size_t i = 0; i < list->count; i++)
+        healthy += !list->members[i].is_learner && order->facts.health.is_healthy[i] ? 1 : 0;
+    return json_pack("{s:I, s:I, s:I}", "voters", voters, "healthy_voters", healthy, "fault_tolerance",
+                     healthy > needed ? healthy - needed : 0);
+}
+
 static void print_json(const struct order *order, const struct move_decision *decision, const char *member, const char *text)
 {
     json_t *step =
         json_pack("{s:s, s:I, s:s?, s:s, s:o}", "step", move_step_name(decision->step), "number", (json_int_t)decision->number, "member",
                   member[0] != '-' ? member : NULL, "reason", reason_name(decision->reason), "message", foreign_text(text));
-    char *line = json_dumps(step, JSON_COMPACT);
+    char *line = json_object_update_new(step, quorum_json(order)) == 0 ? json_dumps(step, JSON_COMPACT) : NULL;
 
     if (line != NULL)
         order->say(order->say_self, line);
@@ -104,6 +134,8 @@ static void print(const struct order *order, const struct move_facts *facts, con
     describe(order, facts, decision, text, sizeof text);
     if (names_member(order, decision->member))
         id_to_hex(decision->member.value, member);
+    if (order->settings->output == STATUS_OUTPUT_JSON && facts->we_are_source) /* plugins that read the text do this themselves */
+        swap_side_names(text);
     if (order->settings->output == STATUS_OUTPUT_JSON)
         print_json(order, decision, member, text);
     else
@@ -130,6 +162,7 @@ enum usher_exit move_next(struct order *order, struct usher_error *err)
 {
     struct move_facts facts = {.seen = &order->facts, .record = &order->usher.record};
     struct move_decision decision;
+    enum reason previous = REASON_UNKNOWN;
     bool tells_network = order->settings->word_count == 1 && strcmp(order->settings->words[0], "network") == 0;
 
     if (!tells_network && !read_words(order->settings, &facts, err))
@@ -145,6 +178,9 @@ enum usher_exit move_next(struct order *order, struct usher_error *err)
         find_dead(order, &facts);
     for (int i = 0; i < PLAN_STEPS_MAX; i++) {
         decision = move_decide(&facts);
+        if (decision.step == MOVE_WAIT && decision.reason == previous) /* the plan cannot get past this wait */
+            break;
+        previous = decision.reason;
         print(order, &facts, &decision);
         if (!order->settings->is_dry_run || !move_pretend(order, &facts, &decision))
             break;

@@ -1,4 +1,5 @@
 """A cluster that moves house: stretch it over a second set, move the leader, let the first set leave, while a client writes."""
+import json
 import os
 import subprocess
 
@@ -40,6 +41,32 @@ def next_step(pod, *words):
                                "USHER_SET_RECORD": f"file:{pod.bed.record_path(pod.set_name)}"})
     print(words, done.stdout)
     return done.stdout
+
+
+@pytest.mark.one_version
+def test_steps_as_json(bed):
+    west = bed.grow(bed.set(3))
+    east = bed.pod("etcd-0", "east", join=west, bootstrap="never")
+
+    def steps(*words):
+        return [json.loads(line) for line in next_step(east, *words, "--output=json").splitlines()]
+
+    sides = "source=3:3:agent", "target=0:3:agent"
+    [step] = steps(*sides, "prepared")
+    assert "new side" in step.pop("message")
+    assert step == {"step": "scale-target", "number": 3, "member": None, "reason": "move-grow", "voters": 3, "healthy_voters": 3, "fault_tolerance": 1}
+    [step] = steps("source=0:3:agent", "target=3:3:agent", "back")
+    assert step["reason"] == "move-done" and "old side" in step["message"] and "new side" not in step["message"]
+
+    west[2].kill()
+    wait_until(lambda: steps(*sides)[0]["healthy_voters"] == 2, "one voter is down")
+    assert steps(*sides)[0]["fault_tolerance"] == 0
+
+    for pod in west[:2]:
+        pod.kill()
+    plan = steps(*sides, "--dry-run")
+    assert plan[0]["fault_tolerance"] is None and plan[1]["message"].startswith("not checked: ")
+    assert [step["number"] for step in plan if step["step"].startswith("scale-")] == [3, 2, 1, 0] and plan[-1]["step"] == "done"
 
 
 @pytest.mark.skipif(not is_possible(), reason="needs root and network namespaces")

@@ -304,6 +304,55 @@ static void whole_moves(void **state)
             }
 }
 
+/* Follows the plan to its end, and returns the names of its steps. */
+static const char *plan(void)
+{
+    static char names[512];
+    struct move_decision next;
+    size_t length = 0;
+
+    do {
+        next = move_decide(&facts);
+        length += (size_t)snprintf(names + length, sizeof names - length, "%s%s", length > 0 ? " " : "", move_step_name(next.step));
+        assert_true(length < sizeof names);
+    } while (move_pretend(order, &facts, &next));
+    return names;
+}
+
+static void the_plan_continues_after_any_wait(void **state)
+{
+    (void)state;
+    begin(0, 0, 0); /* before the first migration the source's names do not resolve */
+    order->usher.view.live = LIVE_UNREACHABLE;
+    facts.target.replicas = 0;
+    facts.source.has_agent = false;
+    assert_string_equal(plan(),
+                        "prepare wait scale-target handover clients scale-source retire scale-source retire scale-source retire done");
+    begin(3, 3, 0);
+    order->facts.health.is_healthy[5] = false;
+    assert_string_equal(plan(), "wait handover clients scale-source scale-source scale-source done");
+    begin(3, 3, 0);
+    order_pretend_leader(order, (struct member_id){NEW});
+    facts.clients_have_moved = true;
+    facts.source.replicas = 2;
+    assert_string_equal(plan(), "wait scale-source scale-source done");
+    begin(0, 0, 0);
+    order->usher.view.live = LIVE_NO_QUORUM;
+    facts.we_are_source = true;
+    assert_string_equal(plan(), "wait handover clients scale-source scale-source scale-source done");
+}
+
+static void a_failed_login_is_waited_for(void **state)
+{
+    (void)state;
+    begin(3, 3, 0);
+    order->usher.view.access = order->usher.view.endpoints[0].access = REASON_ACCESS_LOGIN;
+    snprintf(order->usher.view.endpoints[0].problem, PROBLEM_BYTES, "etcdserver: request timed out");
+    check(MOVE_WAIT, REASON_ACCESS_LOGIN, 0, 0);
+    facts.target.replicas = 0;
+    check(MOVE_PREPARE, REASON_MOVE_PREPARE, 0, 0);
+}
+
 /* `kubectl usher move` reads them. */
 static void each_step_has_its_name(void **state)
 {
@@ -327,6 +376,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_a_person_does_wrong, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_way_back, set_up, tear_down),
         cmocka_unit_test_setup_teardown(whole_moves, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_plan_continues_after_any_wait, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_failed_login_is_waited_for, set_up, tear_down),
         cmocka_unit_test(each_step_has_its_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -196,6 +196,8 @@ static struct move_decision objection(const struct move_facts *facts)
         return decided(MOVE_REFUSE, REASON_MOVE_NO_NUMBER);
     if (seen.reason == REASON_ORDER_NO_QUORUM && facts->source.replicas < facts->source.whole)
         return scale(MOVE_WAIT, REASON_MOVE_SOURCE_AWAY, facts->source.whole);
+    if (seen.reason == REASON_ACCESS_LOGIN) /* logins also fail while members restart; before the first step preflight reports it */
+        return decided(MOVE_WAIT, seen.reason);
     if (seen.action != ORDER_UNKNOWN)
         return decided(seen.action == ORDER_REFUSE ? MOVE_REFUSE : MOVE_WAIT, seen.reason);
     if (facts->record->state == RECORD_UNKNOWN || facts->record->state == RECORD_UNREADABLE ||
