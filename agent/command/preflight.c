@@ -47,7 +47,7 @@ static enum usher_exit run(struct parts *parts, struct usher_error *err)
         preflight_init(&parts->preflight, &parts->settings, &parts->real.world, parts->real.store.read != NULL ? &parts->real.store : NULL);
         parts->preflight.order.say = say;
         result = preflight_run(&parts->preflight, err);
-        if (result != USHER_EXIT_FAILED && result != USHER_EXIT_TIMEOUT && !print(parts, err))
+        if ((result == USHER_EXIT_DONE || result == USHER_EXIT_REFUSED) && !print(parts, err))
             result = USHER_EXIT_FAILED;
         real_world_done(&parts->real);
     }
@@ -72,7 +72,7 @@ enum usher_exit command_preflight(int argc, char *argv[])
         result = run(parts, &err);
     }
     free(parts);
-    if (result == USHER_EXIT_FAILED || result == USHER_EXIT_TIMEOUT)
+    if (result != USHER_EXIT_DONE && result != USHER_EXIT_REFUSED)
         fprintf(stderr, "etcd-usher preflight: %s\n", err.text);
     return result;
 }

@@ -122,7 +122,7 @@ bool etcd_read_command(const char *text, size_t bytes, struct started_how *out)
     json_t *vars = json_loadb(text, bytes, JSON_DECODE_INT_AS_REAL, NULL), *words = json_object_get(vars, "cmdline");
     size_t count = json_array_size(words);
     const char *program = json_string_value(json_array_get(words, 0));
-    struct etcd_flags flags = {.is_whole = count > 1}; /* alone, it has its settings from variables */
+    struct etcd_flags flags = {.is_whole = false}; /* ETCD_ variables set flags too, and etcd does not show them */
 
     for (size_t i = 1; i < count; i++) {
         const char *word = json_string_value(json_array_get(words, i));

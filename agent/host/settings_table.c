@@ -58,6 +58,7 @@ TEXT_SETTING(set_pod_name, pod_name)
 TEXT_SETTING(set_pod_namespace, pod_namespace)
 TEXT_SETTING(set_pod_uid, pod_uid)
 TEXT_SETTING(set_etcd_flags, etcd_flags)
+TEXT_SETTING(set_ignored_checks, ignored_checks)
 TEXT_SETTING(set_transformer, transformer)
 DURATION_SETTING(set_leave_timeout, leave_timeout_ms)
 DURATION_SETTING(set_orphan_after, orphan_after_ms)
@@ -373,6 +374,13 @@ const struct setting settings_table[] = {
      "AES256 | aws:kms: server-side encryption of new snapshots (default: the bucket's)"},
     {"s3-sse-kms-key-id", {NULL}, set_s3_kms_key_id, NULL, "KEY", FOR_STORE, "ID, alias or ARN of the KMS key; implies --s3-sse=aws:kms"},
     {"etcd-flags", {NULL}, set_etcd_flags, NULL, "FLAGS", FOR_PREFLIGHT, "all flags of this pod's etcd, as one word, to compare them"},
+    {"ignore-checks",
+     {NULL},
+     set_ignored_checks,
+     NULL,
+     "NAMES",
+     FOR_PREFLIGHT,
+     "report these checks as warnings (comma-separated; not quorum, versions or cluster identity)"},
     {"listen-for",
      {NULL},
      set_listen_for,

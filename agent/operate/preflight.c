@@ -1,9 +1,11 @@
 #include "usher/operate/preflight.h"
 
+#include <errno.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "usher/host/certificate.h"
 #include "usher/join/observe.h"
@@ -50,6 +52,18 @@ static void host_of(const struct url_list *urls, char out[URL_BYTES])
         snprintf(out, URL_BYTES, "%.*s", (int)strcspn(host, ":/"), host);
 }
 
+/* The handshake with the members also needs the key and the CA. */
+static void check_peer_file(struct preflight *preflight, enum etcd_flag flag)
+{
+    struct certificate_facts *peer = &preflight->facts.certificates[CERTIFICATE_PEER];
+    const char *path = preflight->facts.flags.value[flag];
+
+    if (peer->state != CERTIFICATE_READ || path[0] == '\0' || access(path, R_OK) == 0)
+        return;
+    peer->state = CERTIFICATE_UNREADABLE;
+    snprintf(peer->problem, sizeof peer->problem, "cannot read %.160s: %.60s", path, strerror(errno));
+}
+
 static void look_at_certificates(struct preflight *preflight)
 {
     const struct settings *settings = preflight->order.settings;
@@ -63,6 +77,8 @@ static void look_at_certificates(struct preflight *preflight)
         if (path[0] != '\0')
             certificate_read(path, host, &preflight->facts.certificates[i]);
     }
+    check_peer_file(preflight, FLAG_PEER_KEY);
+    check_peer_file(preflight, FLAG_PEER_AUTHORITY);
 }
 
 /* --- the way to us ------------------------------------------------------------------------------------------------------------------------ */
@@ -388,12 +404,24 @@ static void try_urls(struct preflight *preflight)
         preflight->reach.word[i] = answers[i].word;
 }
 
+static bool check_ignored_names(const char *names, struct usher_error *err)
+{
+    const char *wrong = preflight_first_not_ignorable(names);
+
+    return wrong == NULL || usher_error_set(err,
+                                            "--ignore-checks: \"%.*s\" is not a check that can be ignored. Use the name in parentheses "
+                                            "after a finding. Checks of the quorum, of versions and of the cluster's identity always apply",
+                                            (int)strcspn(wrong, ","), wrong);
+}
+
 enum usher_exit preflight_run(struct preflight *preflight, struct usher_error *err)
 {
     const struct world *world = preflight->order.world;
     const struct settings *settings = preflight->order.settings;
     struct deadline end = settings->timeout_ms > 0 ? deadline_in_ms(settings->timeout_ms) : deadline_never();
 
+    if (!check_ignored_names(settings->ignored_checks, err))
+        return err->exit = USHER_EXIT_USAGE;
     if (settings->reach_urls.count > 0) {
         try_urls(preflight);
         preflight->finding_count = preflight_judge_reach(&preflight->reach, preflight->findings);
@@ -410,5 +438,6 @@ enum usher_exit preflight_run(struct preflight *preflight, struct usher_error *e
         wait_for_callers(preflight, end);
         preflight->finding_count = preflight_judge(&preflight->facts, preflight->findings);
     }
+    preflight_ignore(settings->ignored_checks, preflight->findings, preflight->finding_count);
     return preflight->finding_count > 0 && preflight->findings[0].severity == SEVERITY_STOP ? USHER_EXIT_REFUSED : USHER_EXIT_DONE;
 }

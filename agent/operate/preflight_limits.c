@@ -113,6 +113,14 @@ static void say_other_flags(struct writer *to)
         }
 }
 
+static bool shows_a_shared_flag(const struct etcd_flags *flags)
+{
+    for (int i = 0; i < FLAGS_SHARED; i++)
+        if (etcd_flags_value(flags, (enum etcd_flag)i)[0] != '\0')
+            return true;
+    return false;
+}
+
 /* Of the first member that shows them: those that are not etcd's defaults, and its quota. To be typed: timing that is too short is nobody's example. */
 static void say_their_flags(struct writer *to)
 {
@@ -121,11 +129,12 @@ static void say_their_flags(struct writer *to)
 
     (void)bounded_text_add_c(to->out, "--quota-backend-bytes=");
     say_their_quota(to);
-    while (at < view_of(to)->list.count && !to->preflight->facts.members[at].how.flags.is_whole)
+    while (at < view_of(to)->list.count && !shows_a_shared_flag(&to->preflight->facts.members[at].how.flags))
         at++;
     for (int i = 0; at < view_of(to)->list.count && i < FLAGS_SHARED; i++) {
         const char *value = etcd_flags_value(&to->preflight->facts.members[at].how.flags, (enum etcd_flag)i);
-        if (strcmp(value, etcd_flag_usual((enum etcd_flag)i)) == 0 || (is_short && (i == FLAG_HEARTBEAT || i == FLAG_ELECTION)))
+        if (value[0] == '\0' || strcmp(value, etcd_flag_usual((enum etcd_flag)i)) == 0 ||
+            (is_short && (i == FLAG_HEARTBEAT || i == FLAG_ELECTION)))
             continue;
         (void)bounded_text_printf(to->out, " --%s=", etcd_flag_name((enum etcd_flag)i));
         preflight_add(to, value);

@@ -58,6 +58,7 @@ void preflight_report(const struct preflight *preflight, struct bounded_text *ou
         fill(preflight, finding, &texts);
         counts[finding->severity]++;
         (void)bounded_text_printf(out, "%s  %s (%s)\n", severity_name(finding->severity), finding->sentence, finding->name);
+        add_line(out, "      ", finding->is_ignored ? "IGNORED by --ignore-checks: this check failed" : "");
         add_line(out, "      ", bounded_text_c(&texts.seen));
         if (strcmp(bounded_text_c(&texts.todo), "Nothing") != 0 && strcmp(bounded_text_c(&texts.todo), "nothing") != 0)
             add_line(out, "      ", bounded_text_c(&texts.todo));
@@ -96,11 +97,12 @@ bool preflight_report_json(const struct preflight *preflight, struct bounded_tex
         const struct finding *finding = &preflight->findings[i];
         struct texts texts;
         fill(preflight, finding, &texts);
-        (void)json_array_append_new(
-            findings, json_pack("{s:s, s:s, s:s, s:o, s:o, s:o, s:o}", "name", finding->name, "severity", severity_name(finding->severity),
-                                "sentence", finding->sentence, "seen", foreign_text(bounded_text_c(&texts.seen)), "fix",
-                                foreign_text(bounded_text_c(&texts.todo)), "paste", foreign_text(bounded_text_c(&texts.line)), "members",
-                                members_of(preflight, finding)));
+        (void)json_array_append_new(findings,
+                                    json_pack("{s:s, s:s, s:s, s:o, s:o, s:o, s:o, s:b}", "name", finding->name, "severity",
+                                              severity_name(finding->severity), "sentence", finding->sentence, "seen",
+                                              foreign_text(bounded_text_c(&texts.seen)), "fix", foreign_text(bounded_text_c(&texts.todo)),
+                                              "paste", foreign_text(bounded_text_c(&texts.line)), "members", members_of(preflight, finding),
+                                              "ignored", finding->is_ignored));
         done(&texts);
     }
     text = json_dumps(findings, JSON_INDENT(2));

@@ -58,12 +58,17 @@ def test_a_good_pair_and_mistakes(bed):
     assert "--election-timeout=500" in found["flags-not-told"]["seen"], found
 
     flags = found["flags-not-told"]["paste"].removeprefix("--etcd-flags='").removesuffix("'")
-    assert not {"flags-not-told", "flags-differ", "flags-hidden"} & preflight(east, f"--etcd-flags={flags}").keys()
+    assert not {"flags-not-told", "flags-differ"} & preflight(east, f"--etcd-flags={flags}").keys()
     found = preflight(east, "--etcd-flags=--election-timeout=1000 --max-request-bytes=5")
-    assert "--max-request-bytes=1572864, here it is 5" in found["flags-differ"]["seen"], found
+    assert "--election-timeout=500, here it is 1000" in found["flags-differ"]["seen"], found
+    assert "max-request-bytes" not in found["flags-differ"]["seen"] and "flags-hidden" in found, "the members may set it by a variable"
 
     small = preflight(east, ETCD_QUOTA_BACKEND_BYTES="1000")
     assert stops(small) == ["quota-below-database"], small
+    ignored = preflight(east, "--ignore-checks=quota-below-database", ETCD_QUOTA_BACKEND_BYTES="1000")
+    assert not stops(ignored) and [name for name in ignored if ignored[name]["ignored"]] == ["quota-below-database"], ignored
+    refused = subprocess.run([USHER, "preflight", *east.common(), "--ignore-checks=no-quorum"], capture_output=True, text=True, timeout=30)
+    assert refused.returncode == 2 and '"no-quorum" is not a check that can be ignored' in refused.stderr, refused
     other = preflight(east, f"--etcd-version={others_version(bed)}")
     assert len(stops(other)) == 1 and stops(other)[0] in ("version-too-new", "version-too-old"), other
     held = preflight(east, f"--peer-url={west[1].peer}")
@@ -196,6 +201,9 @@ def test_certificates(bed):
     assert not stops(found) and "certificates-not-told" in found, found
     found = found_with(ours, server)
     assert not stops(found) and "certificate-ends-soon" in found, found  # the test's hold for two days
+    for missing in ("cert", "key"):
+        found = found_with(ours, {**server, missing: bed.folder / "not-mounted"})
+        assert not stops(found) and "not-mounted" in found["certificate-unreadable"]["seen"] and "peer-port-silent" not in found, found
     stranger = theirs.server([east.ip])
     assert stops(found_with(theirs, stranger)) == ["peer-not-trusted"]
     assert stops(found_with(ours, stranger)) == ["peer-distrusts-us"]

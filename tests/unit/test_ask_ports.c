@@ -127,9 +127,9 @@ static void how_a_member_was_started(void **state)
                      "\"memstats\": {\"Alloc\":18446744073709551615}}");
 
     (void)state;
-    assert_true(how.flags.is_whole && !how.is_of_bitnami && how.quota_bytes == 1);
+    assert_true(!how.is_of_bitnami && how.quota_bytes == 1);
     assert_int_equal(etcd_flags_number(&how.flags, FLAG_HEARTBEAT, 0), 150);
-    assert_int_equal(etcd_flags_number(&how.flags, FLAG_ELECTION, 0), 1000);
+    assert_int_equal(etcd_flags_number(&how.flags, FLAG_ELECTION, 0), 0); /* not the default: ETCD_ELECTION_TIMEOUT may be set */
     how = read_command("{\"cmdline\": [\"/opt/bitnami/etcd/bin/etcd\"]}");
     assert_true(!how.flags.is_whole && how.is_of_bitnami); /* its settings are variables, which nobody sees */
     assert_false(read_command("{\"cmdline\": [\"etcd\",\"--config-file=/etc/etcd.yaml\"]}").flags.is_whole);

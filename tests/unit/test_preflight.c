@@ -124,8 +124,8 @@ static void flags_of_the_others(void **state)
 static void a_report(void **state)
 {
     static const struct finding findings[] = {
-        {SEVERITY_STOP, "first", "it would fail", "seen \x1b[2J {timing}", "Do this:\n--x={better-timing}", 1},
-        {SEVERITY_NOTE, "second", "good to know", "seen", "Nothing", 0},
+        {SEVERITY_STOP, "first", "it would fail", "seen \x1b[2J {timing}", "Do this:\n--x={better-timing}", 1, false},
+        {SEVERITY_NOTE, "second", "good to know", "seen", "Nothing", 0, false},
     };
     static const char expected[] = "stop  it would fail (first)\n"
                                    "      seen ?[2J 1000 ms, the heartbeat 100 ms\n"

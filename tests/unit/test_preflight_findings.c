@@ -216,6 +216,21 @@ static void clock_a_little_off(struct pair *p) { told(p)->clock_off_ms = 1000; }
 static void other_tokens(struct pair *p) { flag(&told(p)->how.flags, FLAG_AUTH_TOKEN, "jwt"); }
 static void flags_unsaid(struct pair *p) { p->facts.flags.is_whole = false, other_tokens(p); }
 static void flags_in_a_file(struct pair *p) { told(p)->how.flags.is_whole = false; }
+static void timing_in_variables(struct pair *p) { another_region_with_timing(p), told(p)->how.flags = (struct etcd_flags){0}; }
+static void large_database_unknown_quota(struct pair *p)
+{
+    p->facts.flags.is_whole = false, view(p)->endpoints[0].db_size_bytes = INT64_C(3000) * MB;
+    p->facts.members[0].how.quota_bytes = INT64_C(8000) * MB;
+}
+static void the_moon_unknown_timing(struct pair *p)
+{
+    the_moon(p), p->facts.flags.is_whole = false;
+    for (size_t i = 0; i < 3; i++)
+        flag(&p->facts.members[i].how.flags, FLAG_ELECTION, "26000");
+}
+static void the_moon_their_default(struct pair *p) { the_moon(p), p->facts.flags.is_whole = false; }
+static void peer_not_asked(struct pair *p) { told(p)->peer = PORT_UNKNOWN; }
+static void silent_without_files(struct pair *p) { with_certificate(p), mesh(p), lose_peer_files(p); }
 
 enum { FOUND_MAX = 3 };
 
@@ -319,6 +334,12 @@ static const struct row {
     {"other tokens", other_tokens, {"flags-differ"}, SEVERITY_WARN},
     {"our flags are not told", flags_unsaid, {"flags-not-told"}, SEVERITY_NOTE},
     {"their flags are in a file", flags_in_a_file, {"flags-hidden"}, SEVERITY_NOTE},
+    {"their timing may be in variables", timing_in_variables, {"timing-unknown", "flags-hidden"}, SEVERITY_WARN},
+    {"a large database, and our quota is unknown", large_database_unknown_quota, {"quota-below-database", "flags-not-told"}, SEVERITY_WARN},
+    {"very far, and our timing is unknown", the_moon_unknown_timing, {"round-trip-over-election", "flags-not-told"}, SEVERITY_WARN},
+    {"very far, and their timing is too short", the_moon_their_default, {"round-trip-over-election", "flags-not-told"}, SEVERITY_STOP},
+    {"a peer port that could not be asked", peer_not_asked, {NULL}, SEVERITY_UNKNOWN},
+    {"a silent peer port, but our certificate cannot be read", silent_without_files, {"certificate-unreadable"}, SEVERITY_NOTE},
 };
 /* clang-format on */
 enum { ROWS = sizeof rows / sizeof rows[0] };
@@ -499,7 +520,8 @@ static bool is_said(const struct pair *p, const char *name)
 /* Never where something was not measured, or not told. */
 static void what_fits_is_said(void **state)
 {
-    static void (*const doubts[])(struct pair *) = {another_region, the_moon, not_measured, flags_unsaid, slow_next_door, nobody_there};
+    static void (*const doubts[])(struct pair *) = {another_region, the_moon,     not_measured,       flags_unsaid,
+                                                    slow_next_door, nobody_there, timing_in_variables};
     struct pair *p = calloc(1, sizeof *p);
 
     (void)state;
@@ -515,9 +537,46 @@ static void what_fits_is_said(void **state)
     free(p);
 }
 
+static void only_named_checks_are_ignored(void **state)
+{
+    struct pair *p = calloc(1, sizeof *p);
+    struct finding findings[FINDINGS_MAX];
+    size_t count;
+
+    (void)state;
+    assert_non_null(p);
+    p->bench = bench_new();
+    good(p), full(p), small_volume(p), older_than_all(p);
+    count = preflight_judge(&p->facts, findings);
+    preflight_ignore("version-too-old,alarm-no-space,volume-too", findings, count);
+    assert_string_equal(findings[0].name, "version-too-old");
+    assert_string_equal(findings[1].name, "volume-too-small");
+    assert_string_equal(findings[2].name, "alarm-no-space");
+    for (size_t i = 0; i < 3; i++)
+        assert_true(findings[i].severity == (i < 2 ? SEVERITY_STOP : SEVERITY_WARN) && findings[i].is_ignored == (i == 2));
+    assert_string_equal(preflight_first_not_ignorable("silent,volume-too,refused"), "volume-too,refused");
+    assert_null(preflight_first_not_ignorable(""));
+    free(p->bench);
+    free(p);
+}
+
+static void quorum_versions_and_identity_are_mandatory(void **state)
+{
+    static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_way_rows, &preflight_limit_rows};
+    static const char mandatory[] = "no-cluster no-quorum kept-out voter-away version-too-new version-needs-patch version-too-old v2-keys "
+                                    "downgrade-is-on clusters-disagree init-waits own-url-held peer-url-taken";
+
+    (void)state;
+    for (size_t t = 0; t < 3; t++)
+        for (const struct preflight_row *row = tables[t]->rows; row < tables[t]->rows + tables[t]->count; row++)
+            if (row->severity == SEVERITY_STOP &&
+                (strstr(mandatory, row->name) == NULL) != (preflight_first_not_ignorable(row->name) == NULL))
+                fail_msg("%s", row->name);
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[ROWS + 7];
+    struct CMUnitTest tests[ROWS + 9];
 
     for (size_t i = 0; i < ROWS; i++)
         tests[i] = (struct CMUnitTest){rows[i].name, a_row_is_found, NULL, NULL, (void *)(uintptr_t)&rows[i]};
@@ -528,5 +587,7 @@ int main(void)
     tests[ROWS + 4] = (struct CMUnitTest)cmocka_unit_test(what_is_advised_fits_where_it_runs);
     tests[ROWS + 5] = (struct CMUnitTest)cmocka_unit_test(names_that_do_not_exist_are_doubted);
     tests[ROWS + 6] = (struct CMUnitTest)cmocka_unit_test(what_fits_is_said);
+    tests[ROWS + 7] = (struct CMUnitTest)cmocka_unit_test(only_named_checks_are_ignored);
+    tests[ROWS + 8] = (struct CMUnitTest)cmocka_unit_test(quorum_versions_and_identity_are_mandatory);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

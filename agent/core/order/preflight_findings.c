@@ -22,7 +22,7 @@ size_t preflight_judge(const struct preflight_facts *facts, struct finding out_f
     for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++)
         for (size_t k = 0; k < tables[i]->count; k++) {
             const struct preflight_row *row = &tables[i]->rows[k];
-            struct finding finding = {row->severity, row->name, row->sentence, row->seen, row->fix, 0};
+            struct finding finding = {row->severity, row->name, row->sentence, row->seen, row->fix, 0, false};
             if (!facts->in_kubernetes)
                 finding.fix = preflight_fix_on_machines(row);
             if (row->applies(facts, &finding))
@@ -59,7 +59,8 @@ size_t preflight_judge_reach(const struct reach_facts *facts, struct finding out
     bool is_said[PREFLIGHT_URLS_MAX] = {false};
 
     for (size_t k = 0; k < row_count; k++) {
-        struct finding finding = {reach_rows[k].severity, reach_rows[k].name, reach_rows[k].sentence, "{urls}", reach_rows[k].fix, 0};
+        struct finding finding = {
+            reach_rows[k].severity, reach_rows[k].name, reach_rows[k].sentence, "{urls}", reach_rows[k].fix, 0, false};
         for (size_t i = 0; i < facts->count; i++) {
             bool fits =
                 facts->reach[i] == reach_rows[k].reach && (reach_rows[k].word == PORT_UNKNOWN || reach_rows[k].word == facts->word[i]);

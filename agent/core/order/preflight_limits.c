@@ -26,10 +26,19 @@ static bool free_space_is_unknown(const struct preflight_facts *facts, struct fi
     return facts->join->free_bytes < 0;
 }
 
+/* A finding that rests on a default which our etcd may not use is no failure. */
+static void doubt_default(const struct preflight_facts *facts, enum etcd_flag flag, const char *sentence, struct finding *finding)
+{
+    if (etcd_flags_value(&facts->flags, flag)[0] != '\0')
+        return;
+    finding->severity = SEVERITY_WARN;
+    finding->sentence = sentence;
+}
+
 /* etcd compares the size of the file, whatever of it is in use (storage/quota.go), and its alarm holds for the whole cluster. */
 static bool quota_is_below_database(const struct preflight_facts *facts, struct finding *finding)
 {
-    (void)finding;
+    doubt_default(facts, FLAG_QUOTA, "not checked: the quota of this pod's etcd. The default would stop all writes", finding);
     return preflight_quota(facts) <= join_size_to_come(facts->join->view);
 }
 
@@ -40,7 +49,8 @@ static bool has_more_quota(const struct preflight_facts *facts, size_t member)
 
 static bool quota_is_below_theirs(const struct preflight_facts *facts, struct finding *finding)
 {
-    return !quota_is_below_database(facts, finding) && preflight_any(facts, finding, has_more_quota);
+    doubt_default(facts, FLAG_QUOTA, "not checked: the quota of this pod's etcd. The default is smaller than the members' quota", finding);
+    return preflight_quota(facts) > join_size_to_come(facts->join->view) && preflight_any(facts, finding, has_more_quota);
 }
 
 static bool is_nearly_full(const struct preflight_facts *facts, size_t member)
@@ -124,10 +134,21 @@ struct preflight_timing preflight_timing_for(int64_t round_trip_ms)
     return (struct preflight_timing){heartbeat_ms, election_ms < LONGEST_ELECTION_MS ? election_ms : LONGEST_ELECTION_MS};
 }
 
+static bool way_outlasts_election(const struct preflight_facts *facts) { return longest_way(facts) >= preflight_timing(facts).election_ms; }
+
+static bool gives_up_too_soon(const struct preflight_facts *facts, size_t member)
+{
+    return longest_way(facts) >= etcd_flags_number(&facts->members[member].how.flags, FLAG_ELECTION, INT64_MAX);
+}
+
 static bool no_election_ends(const struct preflight_facts *facts, struct finding *finding)
 {
-    (void)finding;
-    return longest_way(facts) >= preflight_timing(facts).election_ms;
+    struct finding unused = {0};
+
+    if (!preflight_any(facts, &unused, gives_up_too_soon))
+        doubt_default(facts, FLAG_ELECTION, "not checked: the election timeout of this pod's etcd. The default could elect no leader",
+                      finding);
+    return way_outlasts_election(facts);
 }
 
 /* etcd's own rule: a heartbeat of half to one and a half round trips, and an election of ten at least. */
@@ -141,7 +162,8 @@ bool preflight_timing_is_short(const struct preflight_facts *facts)
 
 static bool timing_is_tight(const struct preflight_facts *facts, struct finding *finding)
 {
-    return !no_election_ends(facts, finding) && preflight_timing_is_short(facts);
+    (void)finding;
+    return !way_outlasts_election(facts) && preflight_timing_is_short(facts);
 }
 
 /* Who is away has a row of its own. */
@@ -168,11 +190,26 @@ static bool timing_is_long(const struct preflight_facts *facts, struct finding *
            preflight_timing(facts).heartbeat_ms * 2 > preflight_timing_for(longest_way(facts)).heartbeat_ms * 3;
 }
 
+/* Its timing is unknown, and etcd's defaults are too short for this distance. */
+static bool may_wait_too_little(const struct preflight_facts *facts, size_t member)
+{
+    const struct etcd_flags *flags = &facts->members[member].how.flags;
+
+    return (etcd_flags_value(flags, FLAG_HEARTBEAT)[0] == '\0' || etcd_flags_value(flags, FLAG_ELECTION)[0] == '\0') &&
+           preflight_timing_for(longest_way(facts)).election_ms > preflight_timing_for(0).election_ms;
+}
+
+static bool timing_is_unknown(const struct preflight_facts *facts, struct finding *finding)
+{
+    return !preflight_timing_is_short(facts) && preflight_any(facts, finding, may_wait_too_little);
+}
+
 /* Said also where nothing is amiss: whoever asks wants to know. What was not told is no default. */
 static bool timing_fits(const struct preflight_facts *facts, struct finding *finding)
 {
     return is_all_measured(facts) && !preflight_timing_is_short(facts) && !timing_is_long(facts, finding) &&
-           etcd_flags_value(&facts->flags, FLAG_HEARTBEAT)[0] != '\0' && etcd_flags_value(&facts->flags, FLAG_ELECTION)[0] != '\0';
+           !timing_is_unknown(facts, finding) && etcd_flags_value(&facts->flags, FLAG_HEARTBEAT)[0] != '\0' &&
+           etcd_flags_value(&facts->flags, FLAG_ELECTION)[0] != '\0';
 }
 
 static bool has_another_clock(const struct preflight_facts *facts, size_t member)
@@ -203,7 +240,10 @@ static bool has_other_flags(const struct preflight_facts *facts, size_t member)
 
 static bool hides_its_flags(const struct preflight_facts *facts, size_t member)
 {
-    return preflight_hears(facts, member) && !facts->members[member].how.flags.is_whole;
+    for (int flag = 0; flag < FLAGS_SHARED; flag++)
+        if (etcd_flags_value(&facts->members[member].how.flags, (enum etcd_flag)flag)[0] == '\0')
+            return preflight_hears(facts, member);
+    return false;
 }
 
 static bool flags_differ(const struct preflight_facts *facts, struct finding *finding)
@@ -237,6 +277,10 @@ static const struct preflight_row rows[] = {
      "Drop old revisions, and give their room back:\n{make-room}"},
     {SEVERITY_WARN, "timing-too-short", timing_is_tight, "etcd waits too little for this distance: the leader may change without need",
      "{round-trips}; the shortest election timeout is {timing}", "Start all members with the same, those that run first:\n{better-timing}"},
+    {SEVERITY_WARN, "timing-unknown", timing_is_unknown,
+     "not checked: the timing of some members. etcd's defaults are too short for this distance",
+     "{round-trips}; the timing is not on the command line of {whom}",
+     "Confirm that their ETCD_ variables or their configuration file set at least:\n{better-timing}"},
     {SEVERITY_WARN, "clocks-differ", clocks_differ, "leases, tokens and certificates may end early or late", "{clocks}",
      "Let the machines of both sides ask a time server; there this shows whether one does:\ntimedatectl"},
     {SEVERITY_WARN, "flags-differ", flags_differ, "etcd would behave differently by which member is asked", "{other-flags}",
@@ -246,8 +290,8 @@ static const struct preflight_row rows[] = {
     {SEVERITY_NOTE, "flags-not-told", flags_are_not_told, "not checked: whether etcd gets the same flags here",
      "Only its ETCD_ variables are seen here, if it has any. The others run with {their-flags}",
      "Give this command etcd's own flags, such as:\n--etcd-flags='{their-flags}'"},
-    {SEVERITY_NOTE, "flags-hidden", flags_are_hidden, "not checked: flags of the other side",
-     "{whom} have them from a file or from variables", "Compare them by hand: {shared-flags}"},
+    {SEVERITY_NOTE, "flags-hidden", flags_are_hidden, "not checked: settings of the members that are not on their command line",
+     "etcd does not report ETCD_ variables or its configuration file", "If the members use either, compare by hand: {shared-flags}"},
     {SEVERITY_NOTE, "timing-long", timing_is_long, "a leader that dies is replaced later than this distance needs",
      "{round-trips}; the election timeout is {timing}", "To shorten it, start all members with the same:\n{better-timing}"},
     {SEVERITY_NOTE, "timing-fits", timing_fits, "heartbeat and election timeout fit the distance",

@@ -54,10 +54,11 @@ static bool is_unclear(const struct preflight_facts *facts, size_t member)
     return some_are(ways(facts)->members[member], urls_of(facts, member), REACH_UNKNOWN);
 }
 
+/* Without our peer certificate, silence may be the member's answer to our handshake. */
 static bool is_covered_by_a_proxy(const struct preflight_facts *facts, size_t member)
 {
     return preflight_hears(facts, member) && some_are(ways(facts)->members[member], urls_of(facts, member), REACH_ACCEPTS) &&
-           !preflight_lives_at_peer_url(facts, member);
+           facts->members[member].peer == PORT_SILENT && facts->certificates[CERTIFICATE_PEER].state != CERTIFICATE_UNREADABLE;
 }
 
 static bool a_name_is_unknown(const struct preflight_facts *facts, struct finding *finding)
@@ -129,7 +130,7 @@ static bool nobody_called(const struct preflight_facts *facts, struct finding *f
 {
     if (facts->waits_for_callers) {
         finding->severity = SEVERITY_WARN;
-        finding->sentence = "members may not reach this pod's peer URL: nobody came to it";
+        finding->sentence = "not checked: whether members reach this pod's peer URL. No connection arrived";
     }
     return facts->caller_count == 0 && !member_id_is_known(facts->ours);
 }
@@ -273,7 +274,9 @@ static const struct preflight_row rows[] = {
     {SEVERITY_WARN, "schemes-differ", schemes_differ, "one side speaks TLS between members, the other does not", "Unlike this pod: {whom}",
      "Put https into the peer URLs of both sides, or http into both"},
     {SEVERITY_WARN, "peer-port-silent", a_proxy_is_between, "something takes connections in the place of these members",
-     "No etcd answers at {peer-urls}", "Look at what is between: a balancer without a member behind it, the proxy of a mesh"},
+     "No etcd answers at {peer-urls}",
+     "Look for a load balancer without a backend, or a mesh proxy. With peer TLS, etcd also closes connections whose source address "
+     "does not resolve to a name in the certificate (--peer-skip-client-san-verification)"},
     {SEVERITY_WARN, "own-url-elsewhere", our_url_leads_elsewhere, "members may not find this pod: its peer URL does not lead here",
      "{own-port}", ASK_FROM_THERE},
     {SEVERITY_NOTE, "way-back-not-checked", nobody_called, "not checked: whether members reach this pod's peer URL", "{callers}",

@@ -110,6 +110,7 @@ struct settings {
     struct url_list reach_urls;              /* preflight --reach */
     int64_t listen_for_ms;                   /* preflight --listen-for */
     char etcd_flags[4 * SETTING_TEXT_BYTES]; /* preflight --etcd-flags */
+    char ignored_checks[SETTING_TEXT_BYTES]; /* preflight --ignore-checks */
     const char *words[ORDER_WORDS_MAX];
     int argument_count; /* all that was given, for settings_environment(); borrowed */
     char *const *arguments;

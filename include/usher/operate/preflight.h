@@ -23,7 +23,8 @@ struct preflight {
 void preflight_init(struct preflight *preflight, const struct settings *settings, const struct world *world,
                     const struct record_store *store_or_null);
 
-/* Looks, waits for --listen-for, and judges. DONE: nothing stops the move; REFUSED: something does; FAILED, TIMEOUT: it could not look, and err says why. */
+/* Looks, waits for --listen-for, and judges. DONE: nothing stops the move; REFUSED: something does; FAILED, TIMEOUT: it could not look;
+ * USAGE: --ignore-checks has a wrong name. For the last three, err says why. */
 enum usher_exit preflight_run(struct preflight *preflight, struct usher_error *err);
 
 /* One text of a finding with its {words} filled in. `for_shell`: what others chose holds no character that a shell would act upon. */

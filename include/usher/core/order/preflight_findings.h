@@ -26,7 +26,8 @@ struct finding {
     /* In these, {word} stands for what this look showed (operate/preflight_words.c). A fix is a few words, a newline, and one line to paste; or words
      * alone. */
     const char *seen, *fix;
-    uint32_t about; /* whom: bit i = member i of the list, or the i-th URL of preflight_judge_reach() */
+    uint32_t about;  /* whom: bit i = member i of the list, or the i-th URL of preflight_judge_reach() */
+    bool is_ignored; /* it would be SEVERITY_STOP, but the user named it in --ignore-checks */
 };
 
 /* What was learnt of a member beside the view; its index is that of the view's list. */
@@ -86,6 +87,12 @@ struct reach_facts {
     enum port_word word[PREFLIGHT_URLS_MAX];
 };
 size_t preflight_judge_reach(const struct reach_facts *facts, struct finding out_findings[FINDINGS_MAX]);
+
+/* --ignore-checks (preflight_ignore.c). `names` is a comma-separated list. Checks of the quorum, of versions and of the identity of the
+ * cluster or a member cannot be ignored. Returns the first entry that is such a check, or none at all; NULL if all are valid. */
+const char *preflight_first_not_ignorable(const char *names);
+/* Turns the named findings from SEVERITY_STOP into SEVERITY_WARN. The worst stays first. */
+void preflight_ignore(const char *names, struct finding *findings, size_t count);
 
 /* Values that both the rows and their words need. */
 int64_t preflight_quota(const struct preflight_facts *facts); /* of our etcd, in bytes; INT64_MAX = without a limit */
