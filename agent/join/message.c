@@ -229,7 +229,7 @@ static void add_remedy(struct bounded_text *text, const struct join_facts *facts
         return;
     }
     if (reason == REASON_LEARNER_BEFORE_US && member_id_is_known(details->gone_learner)) {
-        message_add_hex(text, "bring its pod back; or, if that is gone for good, remove it: `etcdctl member remove ",
+        message_add_hex(text, "bring its pod back; or, if that is gone for good, remove it: `etcd-usher retire ",
                         details->gone_learner.value);
         bounded_text_add_c(text, "`");
         return;

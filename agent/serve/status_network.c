@@ -1,5 +1,6 @@
 /* Who does not reach whom at the peer URLs: said only where somebody does not. */
 #include <stdint.h>
+#include <string.h>
 
 #include "status_picture.h"
 #include "status_value.h"
@@ -35,6 +36,24 @@ static void say(const struct picture *picture, members who, const char *verb, me
     bounded_text_done(&text);
 }
 
+/* "etcd-0.etcd" or "etcd-0.etcd.NAMESPACE.svc...": such a name resolves in another Kubernetes cluster only if the plugin has copied it there. */
+static bool has_cluster_local_name(const json_t *member)
+{
+    const char *url = value_text(member, "peer_url"), *dot = strchr(url, '.');
+
+    return dot != NULL && (dot == strrchr(url, '.') || strstr(url, ".svc.") != NULL || strstr(url, ".svc:") != NULL);
+}
+
+static bool names_may_be_stale(const struct picture *picture, const members denied[MEMBERS_MAX])
+{
+    for (size_t from = 0; from < picture->count; from++)
+        for (size_t to = 0; to < picture->count; to++)
+            if ((denied[from] >> to & 1) != 0 && picture->rows[from].side != picture->rows[to].side &&
+                has_cluster_local_name(picture->rows[to].member))
+                return true;
+    return false;
+}
+
 void picture_say_network(const struct picture *picture, const struct listener *listener)
 {
     members denied[MEMBERS_MAX] = {0}, lonely = 0, said = 0;
@@ -62,4 +81,8 @@ void picture_say_network(const struct picture *picture, const struct listener *l
         say(picture, alike, (alike & (alike - 1)) == 0 ? " does not reach " : " do not reach ", whom, listener);
         said |= alike;
     }
+    if (names_may_be_stale(picture, denied))
+        listener->hear(listener->self, "next", TONE_STRONG,
+                       "if pods restarted during a paused migration, their DNS names in the other Kubernetes cluster are stale: run "
+                       "`kubectl usher names` with the --from and --to of the migration");
 }

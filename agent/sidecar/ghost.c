@@ -64,7 +64,7 @@ static struct dead_decision tell_suspect(struct memory *memory, const struct tur
     snprintf(text, sizeof text,
              "member %s is dead, and nothing proves that it was ours" TEXT_SEEN
              "its name is that of %.200s, which this set does not want" TEXT_NEXT
-             "leave it if another set has that pod, such as the other side of a move. Only if none does: `etcdctl member remove %s`",
+             "leave it if another set has that pod, such as the other side of a move. Only if none does: `etcd-usher retire %s`",
              hex, memory->slot, hex);
     log_warn("%s", text);
     usher_event(turn->usher, true, "GhostUnproven", text);

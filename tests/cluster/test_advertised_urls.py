@@ -49,5 +49,5 @@ def test_who_is_away_is_told_by_who_refuses(bed, machines):
     pod, = bed.set(1, "east", bootstrap="never", endpoints=f"http://{known.client}")
     pod.begin()
     log = pod.folder / "init.log"
-    wait_until(lambda: f"member remove {gone:x}" in log.read_text(), lambda: log.read_text()[-2000:], 90)
+    wait_until(lambda: f"member remove {gone:x} --endpoints=http://{known.client}" in log.read_text(), lambda: log.read_text()[-2000:], 90)
     assert f"member remove {living:x}" not in log.read_text()

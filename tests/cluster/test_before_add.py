@@ -8,6 +8,7 @@ from bed import Writer, call
 from bed.bed import LAUNCHER, USHER, unless_refused
 from bed.names import Names
 from bed.process import wait_until
+from bed.stateful_set import environment_of
 from test_names import appear, full_name, grow, name_pod, named_set
 from test_rows import SmallVolume, can_mount
 
@@ -185,9 +186,9 @@ def test_a_new_machine_for_a_dead_one(bed):
     new = bed.pod("etcd-9", leave="asked")
     new.begin()
     waits_for(new, "voter-away", f"{dead:x}", "etcd-2", pods[2].peer)
-    wait_until(lambda: "etcdctl member remove" in said(new), lambda: said(new)[-2000:], 90)
-    command = re.findall(r"etcdctl (member remove [0-9a-f]+)", said(new))[-1]
-    etcdctl(pods[0], *command.split())
+    wait_until(lambda: "etcd-usher retire" in said(new), lambda: said(new)[-2000:], 90)
+    command = re.findall(r"etcd-usher (retire [0-9a-f]+)", said(new))[-1]
+    subprocess.run([USHER, *command.split()], env=environment_of(new), timeout=90, check=True)  # in the waiting pod, which has no etcd
     finish(new)
     bed.check([*pods[:2], new], writer)
 

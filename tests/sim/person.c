@@ -15,7 +15,7 @@ enum verb {
     VERB_UNKNOWN = 0,
     VERB_PERMIT,      /* kubectl patch configmap ... permit: WHAT */
     VERB_PERMIT_FILE, /* echo 'WHAT' > 'PATH/usher-permit' */
-    VERB_REMOVE,      /* etcdctl member remove WHAT */
+    VERB_REMOVE,      /* etcd-usher retire WHAT */
     VERB_DELETE_POD,
     VERB_SCALE,    /* to WHAT, at least */
     VERB_RETURN,   /* --bootstrap=never for the whole set */
@@ -118,6 +118,7 @@ void person_reads(int slot, const char *text)
         path += strlen("' > '");
         remember(VERB_PERMIT_FILE, slot, at, (size_t)(path - at) + strcspn(path, "'"));
     }
+    find(slot, text, VERB_REMOVE, "`etcd-usher retire ", " `.,;\n");
     find(slot, text, VERB_REMOVE, "etcdctl member remove ", " `.,;\n");
     find_scale(slot, text);
     if (sim_is_calm && strstr(text, "anew with podManagementPolicy Parallel") != NULL) /* nobody does that before it is sure to last */
@@ -185,7 +186,7 @@ static bool remove_member(const struct command *command)
     struct member_id id = {strtoull(command->what, NULL, 16)};
 
     if (id.value == 0)
-        rules_broken("a person cannot read this command: etcdctl member remove %s", command->what);
+        rules_broken("a person cannot read this command: etcd-usher retire %s", command->what);
     if (first_cluster->leader < 0)
         return false;
     etcd_change(first_cluster->leader, CHANGE_REMOVE, id, -1, A_PERSON, true);

@@ -74,7 +74,7 @@ static void who_is_away_for_long_is_named(void **state)
     fake.jumped_ms += LONG_MS;
     add();
     assert_non_null(strstr(err.text, "member 3 (etcd-2, http://etcd-2.peers:2380) does not answer"));
-    assert_non_null(strstr(err.text, "etcdctl member remove 3"));
+    assert_non_null(strstr(err.text, "etcd-usher retire 3"));
     assert_null(strstr(err.text, "etcd-1"));
 }
 

@@ -172,7 +172,7 @@ static void a_learner_that_is_gone(void **state)
     assert_null(strstr(text, "etcdctl"));
     gone.gone_learner.value = 0xabc;
     message_for_join(&bench->facts, &decision, &gone, text, sizeof text);
-    assert_says("if that is gone for good, remove it: `etcdctl member remove abc`");
+    assert_says("if that is gone for good, remove it: `etcd-usher retire abc`");
     free(bench);
 }
 

@@ -106,8 +106,8 @@ static void a_ghost_by_name_alone_is_told_of(void **state)
     assert_int_equal(fake.removals, 0);
     assert_int_equal(fake.events, 1);
     assert_string_equal(fake.last_event, "GhostUnproven");
-    assert_non_null(strstr(fake.last_event_text, "Only if none does: `etcdctl member remove"));
-    assert_non_null(strstr(fake.last_event_text, "etcdctl member remove 3"));
+    assert_non_null(strstr(fake.last_event_text, "Only if none does: `etcd-usher retire"));
+    assert_non_null(strstr(fake.last_event_text, "etcd-usher retire 3"));
     fake.answers_status[LAST] = true; /* it came back, and dies once more: that is told again */
     turn(60);
     fake.answers_status[LAST] = false;

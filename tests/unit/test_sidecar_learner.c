@@ -231,7 +231,7 @@ static void a_learner_that_never_started_is_named(void **state)
     assert_string_equal(fake.last_event, "LearnerBlocks");
     assert_non_null(
         strstr(fake.last_event_text, "learner 3 (etcd-2, http://etcd-2.peers:2380) was added but never started, seen for 30 s"));
-    assert_non_null(strstr(fake.last_event_text, "`etcdctl member remove 3`"));
+    assert_non_null(strstr(fake.last_event_text, "`etcd-usher retire 3`"));
     sidecar.usher.record.slots[OURS].id.value = 77; /* of another set: its name is not known */
     char text[LEARNER_TEXT_BYTES];
     usher_describe_learner(&sidecar.usher, text, sizeof text);

@@ -203,7 +203,7 @@ static void who_keeps_others_from_joining_is_named_with_the_way_out(void **state
     snapshot->other_learner.id.value = 0xa3;
     snapshot->other_learner.since_ms = SCENE_NOW_MS - 31000;
     snprintf(snapshot->other_learner.text, sizeof snapshot->other_learner.text, "learner a3 was added but never started");
-    assert_says(snapshot, &wide, "never started\nnext      start it, or `etcdctl member remove a3`");
+    assert_says(snapshot, &wide, "never started\nnext      start it, or `etcd-usher retire a3`");
 }
 
 /* The sidecar of one that joins tells how far it is before its etcd answers anybody; what it told is old once the list has it as a voter. */
@@ -364,7 +364,12 @@ static void who_does_not_reach_whom(void **state)
 
     (void)state;
     snapshot->members[1].reaches[5] = TRI_NO;
-    assert_says(snapshot, &wide, "\nnetwork   etcd-1 (west) does not reach etcd-2 (east)\n");
+    assert_says(snapshot, &wide, "\nnetwork   etcd-1 (west) does not reach etcd-2 (east)\nthis pod");
+    snapshot = two_sides_new(true, false);
+    for (int i = 0; i < 6; i++)
+        snprintf(snapshot->members[i].peer_url, URL_BYTES, "http://%s-%d.db.default.svc:2380", i < 3 ? "west" : "east", i % 3);
+    snapshot->members[1].reaches[5] = TRI_NO;
+    assert_says(snapshot, &wide, "\nnext      if pods restarted during a paused migration");
     snapshot = scene_well();
     scene_connect(snapshot);
     snapshot->members[0].reaches[2] = snapshot->members[1].reaches[2] = TRI_NO;

@@ -239,11 +239,11 @@ static void who_is_away_comes_back_or_goes(void **state)
     assert_string_equal(text,
                         "member 1 (etcd-0, http://etcd-0.peers:2380) does not answer; "
                         "member 3 (etcd-2, http://etcd-2.peers:2380) was added and never started. Next: bring it back; or, if it is gone "
-                        "for good, remove it: `etcdctl member remove 1`, or `etcdctl member remove 3`");
+                        "for good, remove it: `etcd-usher retire 1`, or `etcd-usher retire 3`");
     fake.shows_connected = true; /* their client URLs lead nowhere from here */
     usher.view.endpoints[0].leader.value = 1;
     whom_describe_away(&usher, "http://1", text, sizeof text);
-    assert_null(strstr(text, "member remove"));
+    assert_null(strstr(text, "etcd-usher retire"));
 }
 
 /* All answer clients: whose connections to the others are missing is told by the one that was asked. */
