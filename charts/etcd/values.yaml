@@ -115,6 +115,8 @@ restore:
 join:
   # Client URLs of a running cluster. The pods join it, and never create a cluster (the new side of a move)
   endpoints: []
+  # With `join.endpoints`: install no pods, so that `kubectl usher move` can run its checks first and then scale up. Implies `scaledBy: kubectl`
+  deferStart: false
   # ID of the cluster to join, in hex. The pods refuse every other one
   expectClusterId: ""
   # If that cluster has certificates of another authority: a Secret with ca.crt, and tls.crt and tls.key for a client
@@ -312,7 +314,7 @@ service:
     enabled: false
     # How many of these Services. Empty: as many as `replicaCount`. Use the largest number that you will scale to.
     count: null
-    # Type of these Services: LoadBalancer, NodePort or ClusterIP
+    # Type of these Services: LoadBalancer, NodePort or ClusterIP. WARNING: without the cloud's "internal" annotation, a load balancer is public.
     type: LoadBalancer
     # Annotations of these Services. {{ .podName }} and {{ .index }} are filled in. For AWS, Azure, Google and Yandex Cloud see README.md.
     annotations: {}

@@ -1,17 +1,22 @@
 # One for each pod; more pods need more of them. publishNotReadyAddresses: a learner must be reached before it is ready.
+# WARNING: these Services expose etcd without TLS or authentication. The annotations keep the load balancers internal on AWS, Azure, Google Cloud and
+# Yandex Cloud. Elsewhere, add your provider's annotation or loadBalancerSourceRanges, or etcd gets a public address.
 apiVersion: v1
 kind: Service
 metadata:
   name: etcd-0
   annotations:
     external-dns.alpha.kubernetes.io/hostname: etcd-0.east.example.com
-    # AWS:          service.beta.kubernetes.io/aws-load-balancer-type: external
-    #               service.beta.kubernetes.io/aws-load-balancer-nlb-target-type: ip
-    #               service.beta.kubernetes.io/aws-load-balancer-scheme: internal
-    #               service.beta.kubernetes.io/aws-load-balancer-target-group-attributes: preserve_client_ip.enabled=false
-    #               service.beta.kubernetes.io/aws-load-balancer-attributes: load_balancing.cross_zone.enabled=true
-    # Yandex Cloud: yandex.cloud/load-balancer-type: internal
-    #               yandex.cloud/subnet-id: SUBNET
+    service.beta.kubernetes.io/aws-load-balancer-internal: "true"
+    service.beta.kubernetes.io/aws-load-balancer-scheme: internal
+    service.beta.kubernetes.io/azure-load-balancer-internal: "true"
+    networking.gke.io/load-balancer-type: Internal
+    yandex.cloud/load-balancer-type: internal
+    # AWS load balancer controller: service.beta.kubernetes.io/aws-load-balancer-type: external
+    #                               service.beta.kubernetes.io/aws-load-balancer-nlb-target-type: ip
+    #                               service.beta.kubernetes.io/aws-load-balancer-target-group-attributes: preserve_client_ip.enabled=false
+    #                               service.beta.kubernetes.io/aws-load-balancer-attributes: load_balancing.cross_zone.enabled=true
+    # Yandex Cloud:                 yandex.cloud/subnet-id: SUBNET
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true
@@ -19,6 +24,7 @@ spec:
   ports:
     - {name: client, port: 2379, targetPort: 2379, protocol: TCP}
     - {name: peer, port: 2380, targetPort: 2380, protocol: TCP}
+    - {name: usher, port: 2383, targetPort: 2383, protocol: TCP}
 ---
 apiVersion: v1
 kind: Service
@@ -26,13 +32,11 @@ metadata:
   name: etcd-1
   annotations:
     external-dns.alpha.kubernetes.io/hostname: etcd-1.east.example.com
-    # AWS:          service.beta.kubernetes.io/aws-load-balancer-type: external
-    #               service.beta.kubernetes.io/aws-load-balancer-nlb-target-type: ip
-    #               service.beta.kubernetes.io/aws-load-balancer-scheme: internal
-    #               service.beta.kubernetes.io/aws-load-balancer-target-group-attributes: preserve_client_ip.enabled=false
-    #               service.beta.kubernetes.io/aws-load-balancer-attributes: load_balancing.cross_zone.enabled=true
-    # Yandex Cloud: yandex.cloud/load-balancer-type: internal
-    #               yandex.cloud/subnet-id: SUBNET
+    service.beta.kubernetes.io/aws-load-balancer-internal: "true"
+    service.beta.kubernetes.io/aws-load-balancer-scheme: internal
+    service.beta.kubernetes.io/azure-load-balancer-internal: "true"
+    networking.gke.io/load-balancer-type: Internal
+    yandex.cloud/load-balancer-type: internal
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true
@@ -40,6 +44,7 @@ spec:
   ports:
     - {name: client, port: 2379, targetPort: 2379, protocol: TCP}
     - {name: peer, port: 2380, targetPort: 2380, protocol: TCP}
+    - {name: usher, port: 2383, targetPort: 2383, protocol: TCP}
 ---
 apiVersion: v1
 kind: Service
@@ -47,13 +52,11 @@ metadata:
   name: etcd-2
   annotations:
     external-dns.alpha.kubernetes.io/hostname: etcd-2.east.example.com
-    # AWS:          service.beta.kubernetes.io/aws-load-balancer-type: external
-    #               service.beta.kubernetes.io/aws-load-balancer-nlb-target-type: ip
-    #               service.beta.kubernetes.io/aws-load-balancer-scheme: internal
-    #               service.beta.kubernetes.io/aws-load-balancer-target-group-attributes: preserve_client_ip.enabled=false
-    #               service.beta.kubernetes.io/aws-load-balancer-attributes: load_balancing.cross_zone.enabled=true
-    # Yandex Cloud: yandex.cloud/load-balancer-type: internal
-    #               yandex.cloud/subnet-id: SUBNET
+    service.beta.kubernetes.io/aws-load-balancer-internal: "true"
+    service.beta.kubernetes.io/aws-load-balancer-scheme: internal
+    service.beta.kubernetes.io/azure-load-balancer-internal: "true"
+    networking.gke.io/load-balancer-type: Internal
+    yandex.cloud/load-balancer-type: internal
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true
@@ -61,3 +64,4 @@ spec:
   ports:
     - {name: client, port: 2379, targetPort: 2379, protocol: TCP}
     - {name: peer, port: 2380, targetPort: 2380, protocol: TCP}
+    - {name: usher, port: 2383, targetPort: 2383, protocol: TCP}

@@ -69,7 +69,9 @@ def live(tmp_path):
         "apiVersion": "v1", "kind": "Config", "current-context": "c", "users": [{"name": "u", "user": {}}],
         "clusters": [{"name": "c", "cluster": {"server": f"http://127.0.0.1:{server.server_port}"}}], "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}]}))
 
-    def render(pod_set, *words, **more):
+    def render(pod_set, *words, pods=(), **more):
+        server.known["/api/v1/namespaces/default/pods"] = {
+            "apiVersion": "v1", "kind": "PodList", "items": [{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}} for name in pods]}
         if pod_set:
             server.known["/apis/apps/v1/namespaces/default/statefulsets/etcd"] = pod_set
         return charts.objects("--dry-run=server", "--disable-openapi-validation", *words, kubeconfig=config, **more)
@@ -89,6 +91,9 @@ def running(replicas, last="3"):
     (3, "scaledBy=kubectl", running(5), 5),
     (3, "scaledBy=kubectl,replicaCount=7", running(0), 0),       # a pause stays one
     (3, "scaledBy=kubectl,replicaCount=7", None, 7),             # the install
+    (3, "join.deferStart=true,join.endpoints={http://west:2379}", None, 0),
+    (3, "join.deferStart=true,join.endpoints={http://west:2379}", running(5), 5),
+    (3, "join.deferStart=true", None, 3),                        # the migration is over
     (4, "replicaCount=3", running(5), 5),
     (4, "replicaCount=4", running(5), 4),                        # somebody changed the value, and means it
     (4, "replicaCount=3", running(5, last=None), 3),             # installed before the chart wrote down its number
@@ -102,6 +107,16 @@ def test_who_says_how_many(live, major, words, pod_set, expected):
     assert pod_set["metadata"]["annotations"]["etcd-usher.io/replica-count"] == dict(word.split("=") for word in words.split(",")).get("replicaCount", "3")
     tested = [name for name in charts.containers_of(charts.only(found, "Pod")["spec"]) if name.startswith("get-")] if expected else []
     assert len(tested) == expected
+
+
+@pytest.mark.parametrize("words, pods, expected", [
+    ("scaledBy=kubectl,replicaCount=0", ["etcd-0", "etcd-2", "etcd-b-7", "etcd-errand"], 3),  # as the first `kubectl usher values` wrote them
+    ("scaledBy=kubectl,ordinals.start=3", ["etcd-3", "etcd-7"], 5),
+    ("join.deferStart=true,join.endpoints={http://west:2379}", [], 3),
+    ("scaledBy=helm", ["etcd-4"], 3),
+])
+def test_an_upgrade_keeps_orphaned_pods(live, words, pods, expected):
+    assert charts.only(live(None, "--is-upgrade", "--set", words, pods=pods), "StatefulSet")["spec"]["replicas"] == expected
 
 
 @pytest.mark.parametrize("user, asks", [(65532, 65532), (None, None)])

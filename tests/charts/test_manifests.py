@@ -66,6 +66,9 @@ def test_the_sides_of_a_move(side, other):
     assert [item["metadata"]["name"] for item in services] == ["etcd-0", "etcd-1", "etcd-2"]
     for service in services:
         assert service["spec"]["publishNotReadyAddresses"] is True
+        assert [port["port"] for port in service["spec"]["ports"]] == [2379, 2380, 2383]
+        assert {"networking.gke.io/load-balancer-type": "Internal", "service.beta.kubernetes.io/azure-load-balancer-internal": "true",
+                "service.beta.kubernetes.io/aws-load-balancer-internal": "true"}.items() <= service["metadata"]["annotations"].items()
         assert service["spec"]["selector"] == {"app": "etcd", "statefulset.kubernetes.io/pod-name": service["metadata"]["name"]}
         assert service["metadata"]["annotations"]["external-dns.alpha.kubernetes.io/hostname"] == f"{service['metadata']['name']}.{own}.example.com"
     far_found = charts.kustomized(os.path.join(charts.MANIFESTS, f"migration-{other}"))

@@ -378,7 +378,7 @@ def test_names_stay_short_enough_for_pods():
 def test_network_policy(rendered):
     rules = charts.only(rendered["everything"], "NetworkPolicy")["spec"]["ingress"]
     ports = [sorted(port["port"] for port in rule["ports"]) for rule in rules]
-    assert ports == [[2379, 2380, 2383], [2379], [2379, 2380], [2383]]
+    assert ports == [[2379, 2380, 2383], [2379], [2379, 2380, 2383], [2383]]
     assert all("from" in rule for rule in rules)
     open_rules = charts.only(charts.objects("--set", "networkPolicy.enabled=true"), "NetworkPolicy")["spec"]["ingress"]
     assert [("from" in rule, [port["port"] for port in rule["ports"]]) for rule in open_rules] == [(True, [2379, 2380, 2383]), (False, [2379]), (False, [2383])]
@@ -543,3 +543,24 @@ def test_notes_say_what_to_type_next(notes):
 ])
 def test_notes_say_what_is_special(notes, values, expected):
     assert expected in notes("--set", values)
+
+
+@pytest.mark.parametrize("values, warns", [
+    ("service.type=LoadBalancer", True),
+    ("service.perPod.enabled=true", True),
+    ("service.perPod.enabled=true,service.perPod.type=NodePort", True),
+    ("service.perPod.enabled=true,service.perPod.loadBalancerSourceRanges={0.0.0.0/0}", True),
+    (r"service.perPod.enabled=true,service.perPod.annotations.networking\.gke\.io/internal-load-balancer-allow-global-access=yes", True),
+    ("service.perPod.enabled=true,service.perPod.loadBalancerSourceRanges={10.0.0.0/8}", False),
+    (r"service.perPod.enabled=true,service.perPod.annotations.networking\.gke\.io/load-balancer-type=Internal", False),
+    ("service.perPod.enabled=true,service.perPod.type=ClusterIP", False),
+])
+def test_notes_warn_about_public_addresses(notes, values, warns):
+    assert ("may be reachable from the internet" in notes("--set", values)) == warns
+
+
+def test_another_site_reaches_the_agents():
+    found = charts.objects("--set", "service.perPod.enabled=true,networkPolicy.enabled=true,networkPolicy.peerFrom[0].ipBlock.cidr=10.0.0.0/8")
+    service = next(item for item in found if item["kind"] == "Service" and item["metadata"]["name"] == "etcd-0")
+    rule = next(rule for rule in charts.only(found, "NetworkPolicy")["spec"]["ingress"] if "ipBlock" in rule.get("from", [{}])[0])
+    assert {port["port"] for port in service["spec"]["ports"]} == {port["port"] for port in rule["ports"]} == {2379, 2380, 2383}

@@ -130,6 +130,7 @@ REFUSED = [
     ("tls.client.clientCertAuth=true", "tls.client.clientCertAuth needs tls.client.enabled"),
     ("tls.certManager.enabled=true", "tls.certManager.issuerRef.name is empty"),
     ("auth.enabled=true", "auth.existingSecret is empty: name the secret with the password"),
+    ("join.deferStart=true,scaledBy=helm", "join.deferStart cannot be combined with scaledBy=helm"),
     ("join.user=root", "join.user needs join.passwordSecret"),
     ("join.tlsSecret=x", "join has credentials and no join.endpoints"),
     ("join.endpoints={etcd-0.west:2379}", 'join.endpoints: "etcd-0.west:2379" is not http(s)://HOST:PORT'),
@@ -157,4 +158,7 @@ def test_all_that_is_wrong_is_said_at_once():
 def test_what_old_kubernetes_lacks_is_said():
     assert "Kubernetes 1.28.0 has no native sidecars" in charts.refusal("--set", "usher.mode=native", kubernetes="v1.28.0").replace("v1.28.0", "1.28.0")
     assert "ordinals.start needs Kubernetes 1.27 or later" in charts.refusal("--set", "ordinals.start=3", kubernetes="v1.26.0")
+    by_index = "--set", "advertise.peerUrl=http://west.example:3238$(POD_INDEX)"
+    assert "$(POD_INDEX), which is empty before Kubernetes 1.28" in charts.refusal(*by_index, kubernetes="v1.27.0")
+    assert charts.objects(*by_index, kubernetes="v1.28.0")
     assert ">=1.25.0-0" in charts.refusal(kubernetes="v1.24.0")

@@ -7,6 +7,7 @@ service:
       external-dns.alpha.kubernetes.io/hostname: "{{ .podName }}.west.example.com"
       service.beta.kubernetes.io/aws-load-balancer-type: external
       service.beta.kubernetes.io/aws-load-balancer-nlb-target-type: ip
+      service.beta.kubernetes.io/aws-load-balancer-scheme: internal
       service.beta.kubernetes.io/aws-load-balancer-target-group-attributes: preserve_client_ip.enabled=false
     loadBalancerIPs: [192.0.2.10, 192.0.2.11, 192.0.2.12]
 advertise:

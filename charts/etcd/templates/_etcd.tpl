@@ -91,6 +91,9 @@
 {{- if and (include "etcd.joinIsRemote" .) (not $v.join.endpoints) }}
 {{- $problems = append $problems "join has credentials and no join.endpoints: name client URLs of the cluster to join" }}
 {{- end }}
+{{- if and $v.join.deferStart (eq $v.scaledBy "helm") }}
+{{- $problems = append $problems "join.deferStart cannot be combined with scaledBy=helm: `kubectl usher move` sets the number of members" }}
+{{- end }}
 {{- if and $v.join.user (not $v.join.passwordSecret) }}
 {{- $problems = append $problems "join.user needs join.passwordSecret" }}
 {{- end }}

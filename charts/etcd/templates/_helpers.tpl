@@ -19,7 +19,7 @@
 {{- define "etcd.serviceAccount" -}}{{ .Values.serviceAccount.name | default (ternary (include "etcd.fullname" .) "default" .Values.serviceAccount.create) }}{{- end }}
 
 {{- define "etcd.scaledBy" -}}
-{{- .Values.scaledBy | default (ternary "both" "helm" (regexMatch "^v?([4-9]|[1-9][0-9])[.]" .Capabilities.HelmVersion.Version)) -}}
+{{- .Values.scaledBy | default (ternary "kubectl" "" .Values.join.deferStart) | default (ternary "both" "helm" (regexMatch "^v?([4-9]|[1-9][0-9])[.]" .Capabilities.HelmVersion.Version)) -}}
 {{- end }}
 
 {{- /* How many members. Helm 4 applies on the server, where a number that kubectl set is kubectl's: another one would end the upgrade. So that of the
@@ -31,9 +31,35 @@ live set is repeated, unless the user changed `replicaCount` since the last upgr
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "etcd.fullname" .) -}}
 {{- $last := dig "metadata" "annotations" "etcd-usher.io/replica-count" "" . -}}
 {{- if or (eq $by "kubectl") (eq $last (toString $count)) }}{{ $count = int .spec.replicas }}{{ end -}}
+{{- else -}}
+{{- if $.Release.IsUpgrade }}{{ $count = max $count (include "etcd.orphanedReplicas" $) }}
+{{- else if and $.Values.join.deferStart $.Values.join.endpoints }}{{ $count = 0 }}{{ end -}}
 {{- end -}}
 {{- end -}}
 {{- $count -}}
+{{- end }}
+
+{{- /* After `kubectl delete statefulset --cascade=orphan`: the number of replicas that keeps every pod. */}}
+{{- define "etcd.orphanedReplicas" -}}
+{{- $count := 0 -}}
+{{- $prefix := printf "%s-" (include "etcd.fullname" .) -}}
+{{- range (lookup "v1" "Pod" .Release.Namespace "").items -}}
+{{- if and (regexMatch (printf "^%s[0-9]+$" $prefix) .metadata.name) (not .metadata.deletionTimestamp) -}}
+{{- $count = max $count (sub (add1 (trimPrefix $prefix .metadata.name)) $.Values.ordinals.start) -}}
+{{- end -}}
+{{- end -}}
+{{- $count -}}
+{{- end }}
+
+{{- /* True if a Service with these values (`service` or `service.perPod`) may be reachable from the internet. */}}
+{{- define "etcd.mayBePublic" -}}
+{{- $internal := false -}}
+{{- range $key, $value := .annotations -}}
+{{- $value = lower (toString $value) -}}
+{{- if or (eq $value "internal") (and (regexMatch "(-internal|/internal-load-balancer)$" $key) (ne $value "false")) }}{{ $internal = true }}{{ end -}}
+{{- end -}}
+{{- $restricted := and .loadBalancerSourceRanges (not (has "0.0.0.0/0" .loadBalancerSourceRanges)) (not (has "::/0" .loadBalancerSourceRanges)) -}}
+{{- if or (eq .type "NodePort") (and (eq .type "LoadBalancer") (not $internal) (not $restricted)) }}true{{ end -}}
 {{- end }}
 
 {{- define "etcd.selector" -}}

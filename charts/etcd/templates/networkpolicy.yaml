@@ -23,8 +23,11 @@ spec:
       from: {{- tpl (toYaml .) $ | nindent 8 }}
       {{- end }}
     {{- with .Values.networkPolicy.peerFrom }}
-    # The other cluster asks for the member list, too.
-    - ports: [{port: {{ int $.Values.ports.peer }}, protocol: TCP}, {port: {{ int $.Values.ports.client }}, protocol: TCP}]
+    # Another site also reads the member list, and its agents coordinate restarts with these.
+    - ports:
+        {{- range $port := list "peer" "client" "usher" }}
+        - {port: {{ int (get $.Values.ports $port) }}, protocol: TCP}
+        {{- end }}
       from: {{- tpl (toYaml .) $ | nindent 8 }}
     {{- end }}
     - ports:

@@ -109,6 +109,9 @@ securityContext:
 {{- if and (eq $s.mode "native") (semverCompare "<1.29.0-0" .Capabilities.KubeVersion.Version) }}
 {{- $problems = append $problems (printf "usher.mode is native, and Kubernetes %s has no native sidecars (1.29 and later do): use auto or plain" .Capabilities.KubeVersion.Version) }}
 {{- end }}
+{{- if and (contains "$(POD_INDEX)" (print $s.name $s.peerUrl $s.clientUrl)) (semverCompare "<1.28.0-0" .Capabilities.KubeVersion.Version) }}
+{{- $problems = append $problems (printf "the member's name or URLs contain $(POD_INDEX), which is empty before Kubernetes 1.28; this is %s. Use $(POD_NAME)" .Capabilities.KubeVersion.Version) }}
+{{- end }}
 {{- if not (has $s.leaveBy (list "hook" "leave-first")) }}
 {{- $problems = append $problems (printf "usher.leaveBy is %q: hook or leave-first" $s.leaveBy) }}
 {{- end }}
