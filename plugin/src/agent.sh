@@ -25,7 +25,7 @@ confirmed() { # PHRASE COMMAND [FLAGS...]
         case $line in
             '{"ok":true,'*'}') status=0 ;;
             '{"ok":'*) ;;
-            *'--output: no such flag'*) status=old ;;
+            *'--output: no such flag'* | *'--output: not a flag'*) status=old ;;
             *) [ "$status" = old ] || say "    $line" ;;
         esac
     done < <(usher "$@" --output=json 2>&1 | plain)

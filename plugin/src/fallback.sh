@@ -215,3 +215,18 @@ question_of_old_pod() {
         text=$(new logs "$pod" -c "$container" --tail=1 2>/dev/null) && question_in_prose "$text"
     fi
 }
+
+# --- migration with pods of the first release ---
+released_shrink_result='files are (no larger than they have to be|small)' released_verify_result='all voters hold the same keys'
+
+# Their `move` prints lines of STEP NUMBER MEMBER REASON TEXT, and calls the side that is left "old" on the way back too.
+steps_from_released_pod() { # WORD...
+    local lines
+    lines=$(within_seconds 30 usher move "$@" 2>/dev/null) && ! grep -vqE '^[a-z-]+ [0-9]+ [0-9a-f-]+ [a-z0-9-]+ .' <<<"$lines" || return 1
+    [ -z "$back" ] || lines=$(sed 's/new side/NEW/g; s/old side/new side/g; s/NEW/old side/g' <<<"$lines")
+    sed -E 's/^([^ ]+ ){4}/&unknown /' <<<"$lines"
+}
+
+released_reach_url() { # LINE of preflight: prints the URL if the line announces the open peer port
+    case $1 in 'Our peer port is open'*--reach=*) say "${1##*--reach=}" ;; *) return 1 ;; esac
+}

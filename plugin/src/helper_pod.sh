@@ -3,29 +3,58 @@ errand='' has_errand=''
 
 field() { [ -z "$2" ] || printf ',"%s":%s' "$1" "$2"; }
 
+# Adds the mounts of etcd's Secrets, so that preflight can check the peer certificate. The agent's own container never has that key.
+with_etcd_secrets() { # MOUNTS, as a JSON array
+    local mounts=$1 secrets volume path mount
+    {
+        read -r secrets
+        while read -r volume path mount; do
+            [[ -z $volume || " $secrets " != *" $volume "* || $mounts == *"\"mountPath\":\"$path\""* ]] || mounts="${mounts%]},$mount]"
+        done
+    } <<<"$(get new '{.spec.template.spec.volumes[?(@.secret)].name}{"\n"}{range .spec.template.spec.containers[?(@.name=="etcd")].volumeMounts[*]}{.name} {.mountPath} {@}{"\n"}{end}')"
+    printf %s "$mounts"
+}
+
+# Prints a line "NAME VALUE" for each part of the StatefulSet that the pod is made from, with one request.
+errand_parts() {
+    local name pod=.spec.template.spec usher='[?(@.name=="usher")]' end='{"\n"}' paths
+    paths="labels {.spec.template.metadata.labels}${end}service {.spec.serviceName}${end}claims {.spec.volumeClaimTemplates[*].metadata.name}$end"
+    for name in volumes serviceAccountName dnsPolicy securityContext hostAliases dnsConfig imagePullSecrets nodeSelector tolerations; do
+        paths="$paths$name {$pod.$name}$end"
+    done
+    for name in image env volumeMounts securityContext resources; do
+        paths="${paths}usher.$name {$pod.initContainers$usher.$name}{$pod.containers$usher.$name}$end"
+    done
+    get new "$paths"
+}
+errand_part() { sed -n "s/^$1 //p" <<<"$parts"; }
+
 # It stands where the first member will: under its name, which the headless Service gives it, and with its settings.
 errand_pod() {
-    local volumes claim
-    volumes=$(part volumes)
+    local parts volumes labels mounts name
+    parts=$(errand_parts) || return
+    volumes=$(errand_part volumes) labels=$(errand_part labels) mounts=$(errand_part usher.volumeMounts)
     volumes=${volumes#[} volumes=${volumes%]}
-    for claim in $(get new '{.spec.volumeClaimTemplates[*].metadata.name}'); do
-        volumes="$volumes${volumes:+,}{\"name\":\"$claim\",\"emptyDir\":{}}"
-    done
-    printf '{"apiVersion":"v1","kind":"Pod","metadata":{"name":"%s","labels":%s}' "$errand" "$(get new '{.spec.template.metadata.labels}')"
-    printf ',"spec":{"restartPolicy":"Never","activeDeadlineSeconds":7200,"hostname":"%s-0","subdomain":"%s"' "$to_set" "$(get new '{.spec.serviceName}')"
+    for name in $(errand_part claims); do volumes="$volumes${volumes:+,}{\"name\":\"$name\",\"emptyDir\":{}}"; done
+    if [ "$command" = move ]; then
+        labels="${labels%\}},\"statefulset.kubernetes.io/pod-name\":\"$to_set-0\"}" # for the load balancer of the first pod
+        mounts=$(with_etcd_secrets "$mounts")
+    fi
+    printf '{"apiVersion":"v1","kind":"Pod","metadata":{"name":"%s","labels":%s}' "$errand" "$labels"
+    printf ',"spec":{"restartPolicy":"Never","activeDeadlineSeconds":7200,"hostname":"%s-0","subdomain":"%s"' "$to_set" "$(errand_part service)"
     printf ',"readinessGates":[{"conditionType":"etcd-usher.io/never"}]' # no client is sent there
     printf ',"enableServiceLinks":false,"automountServiceAccountToken":false,"terminationGracePeriodSeconds":1'
-    for name in serviceAccountName dnsPolicy; do
-        [ -z "$(part $name)" ] || printf ',"%s":"%s"' $name "$(part $name)"
-    done
-    for name in securityContext hostAliases dnsConfig imagePullSecrets nodeSelector tolerations; do field $name "$(part $name)"; done
-    printf ',"volumes":[%s],"containers":[{"name":"usher","image":"%s","command":["etcd-usher","errand"]' "$volumes" "$(of_usher image)"
-    field env "$(of_usher env | sed 's/{"name":"POD_NAME","valueFrom":{"fieldRef":{[^}]*}}}/{"name":"POD_NAME","value":"'"$to_set"'-0"}/')"
-    for name in volumeMounts securityContext resources; do field $name "$(of_usher $name)"; done
+    for name in serviceAccountName dnsPolicy; do field $name "$(errand_part $name | sed 's/..*/"&"/')"; done
+    for name in securityContext hostAliases dnsConfig imagePullSecrets nodeSelector tolerations; do field $name "$(errand_part $name)"; done
+    printf ',"volumes":[%s],"containers":[{"name":"usher","image":"%s","command":["etcd-usher","errand"]' "$volumes" "$(errand_part usher.image)"
+    field env "$(errand_part usher.env | sed 's/{"name":"POD_NAME","valueFrom":{"fieldRef":{[^}]*}}}/{"name":"POD_NAME","value":"'"$to_set"'-0"}/')"
+    field volumeMounts "$mounts"
+    for name in securityContext resources; do field $name "$(errand_part "usher.$name")"; done
     printf '}]}}'
 }
 
 start_errand() {
+    local before=$activity
     errand=$to_set-errand has_errand=yes
     at_exit end_errand
     case $(new get pod "$errand" --ignore-not-found -o 'jsonpath={.metadata.deletionTimestamp}/{.status.phase}') in
@@ -33,8 +62,10 @@ start_errand() {
         '' | / | /Pending) ;;
         *) new delete pod "$errand" --ignore-not-found >/dev/null ;; # one that ends, too: this waits until it is gone
     esac
+    progress "starting the temporary pod $errand"
     { errand_pod | new apply -f - && new wait --for=condition=ContainersReady "pod/$errand" --timeout=2m; } >/dev/null ||
-        fail "the pod $errand does not start: $(line_of new describe pod "$errand")"
+        fail "the temporary pod $errand did not start.$(new get events --field-selector "involvedObject.name=$errand,type=Warning" -o 'jsonpath={range .items[*]}{"\n"}  {.message}{end}' 2>/dev/null | plain)"
+    progress "$before"
 }
 end_errand() {
     [ -z "$has_errand" ] || new delete pod "$errand" --ignore-not-found --wait=false >/dev/null 2>&1
@@ -46,7 +77,7 @@ find_pod() {
     local since=$SECONDS
     until find_member_pod; do
         [ "$(get new '{.spec.replicas}')" != 0 ] || { start_errand; container=usher pod=$errand; return; }
-        still_waiting $since "for a pod of $to_set whose container \"usher\" runs: $(line_of new get pods)" && since=$((SECONDS + 100))
+        still_waiting $since "for a pod of $to_set whose container \"usher\" runs: $(line_of new get pods -o wide)" && since=$((SECONDS + 100))
         sleep 1
     done
 }

@@ -42,45 +42,41 @@ names_of() { # SIDE POD
     say "$pod.$service $pod.$service.$space $pod.$service.$space.svc $pod.$service.$space.svc.cluster.local"
 }
 
-# What leads there from outside: the Service of its own that the pod has, else the pod itself, whose address goes with it.
-service_address_of() { # SIDE POD
-    "$1" get service "$2" --ignore-not-found -o 'jsonpath={.status.loadBalancer.ingress[0].ip}' 2>/dev/null
+host_entries() { # SIDE REPLICAS ADDRESSES: prints "ADDRESS NAME..."
+    local number name names address start
+    start=$(get "$1" '{.spec.ordinals.start}')
+    for ((number = ${start:-0}; number < ${start:-0} + $2; number++)); do
+        name="$(set_of "$1")-$number"
+        names=$(names_of "$1" "$name") address=$(awk -v pod="$name" '$1 == pod { print $2 }' <<<"$3")
+        for address in ${address:-ADDRESS}; do say "$address $names"; done
+    done
 }
-address_of() { # SIDE POD
-    local address
-    address=$(service_address_of "$1" "$2")
-    [ -n "$address" ] || address=$("$1" get pod "$2" --ignore-not-found -o 'jsonpath={.status.podIP}')
-    printf %s "$address"
+
+print_hosts() { # SIDE OTHER-SIDE
+    local replicas found entries address names
+    replicas=$(get "$1" '{.spec.replicas}') || fail "the $1 side cannot be read: kubectl says why"
+    [ -n "$replicas" ] || { say "# The $1 side has no StatefulSet $(set_of "$1") yet: ask again when it is installed."; return; }
+    [ "$replicas" -gt 0 ] || replicas=${members:-3}
+    found=$(addresses "$1" "$(get "$1" '{.spec.serviceName}')" "$(set_of "$1")") || exit
+    entries=$(host_entries "$1" "$replicas" "$found")
+    say "# The $1 side's pods, for those of the $2 side:"
+    say "hostAliases:"
+    while read -r address names; do say "  - {ip: $address, hostnames: [${names// /, }]}"; done <<<"$entries"
+    case $found in
+        '' | *' pod'*) say "# These are the pods' own addresses, which change when a pod restarts. A load balancer for each pod keeps them: kubectl usher names --services" ;;
+        *' hostname'*) say "# These are the current addresses of the load balancers' host names. Run this command again if they change." ;;
+    esac
+    say "# The same for CoreDNS of the $2 side:"
+    say "# hosts {"
+    say "$entries" | sed 's/^/#     /'
+    say "#     fallthrough"
+    say "# }"
 }
 
 hosts_command() {
-    local side other number name address names replicas
+    state='Nothing was changed.'
+    progress "reading the addresses of both sides"
     check_move_flags
-    for side in old new; do
-        other=new
-        [ "$side" = old ] || other=old
-        replicas=$(get "$side" '{.spec.replicas}') || fail "the $side side cannot be read: kubectl says why"
-        [ -n "$replicas" ] || {
-            say "# The $side side has no StatefulSet $(set_of "$side") yet: ask again when it is installed."
-            continue
-        }
-        [ "$replicas" -gt 0 ] || replicas=${members:-3}
-        say "# The $side side's pods, for those of the $other side:"
-        say "hostAliases:"
-        for ((number = 0; number < replicas; number++)); do
-            name="$(set_of "$side")-$number"
-            address=$(address_of "$side" "$name") names=$(names_of "$side" "$name")
-            say "  - {ip: ${address:-ADDRESS}, hostnames: [${names// /, }]}"
-        done
-        [ -n "$(service_address_of "$side" "$name")" ] ||
-            say "# These are the pods' own addresses: a pod that is restarted gets another. A Service for each keeps them (charts/etcd: service.perPod)."
-        say "# The same for CoreDNS of the $other side:"
-        say "# hosts {"
-        for ((number = 0; number < replicas; number++)); do
-            name="$(set_of "$side")-$number"
-            say "#     $(address_of "$side" "$name") $(names_of "$side" "$name")"
-        done
-        say "#     fallthrough"
-        say "# }"
-    done
+    print_hosts old new
+    print_hosts new old
 }

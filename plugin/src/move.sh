@@ -1,6 +1,6 @@
 # `kubectl usher move` carries out the steps that `etcd-usher move` decides from the member list and the two StatefulSets. It keeps no state,
 # so it may be killed at any time, and the same command resumes.
-losing=old gaining=new
+losing=old gaining=new both_sides_run=''
 
 remember_whole() { # SIDE REPLICAS WHOLE WANTED: prints the number
     local side=$1 replicas=$2 whole=$3 wanted=$4
@@ -17,67 +17,71 @@ remember_whole() { # SIDE REPLICAS WHOLE WANTED: prints the number
 # NAME/ADDRESS,... of the losing side: pods that are ready, and those that its set wants. One that restarts comes back, and is not dead meanwhile.
 kept_pods() { # REPLICAS
     local found start number
-    { start=$(get "$losing" '{.spec.ordinals.start}') &&
-        found=$("$losing" get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{.metadata.deletionTimestamp}/{.status.conditions[?(@.type=="Ready")].status}/{.metadata.name}/{.status.podIP}{"\n"}{end}'); } ||
+    { start=$(get "$losing" '{.spec.ordinals.start}') && found=$(ready_pods "$losing"); } ||
         fail "the pods of the $losing side cannot be read: kubectl says why"
     {
-        sed -n "s|^$(set_of "$losing")//True/||p" <<<"$found"
+        [ -z "$found" ] || say "$found"
         for ((number = ${start:-0}; number < ${start:-0} + $1; number++)); do say "$(set_of "$losing")-$number/"; done
     } | paste -sd, -
 }
 
 prepare() {
     local file=${snapshot:-etcd-before-the-move-$(date +%Y%m%d-%H%M%S).db}
-    say "  checks: etcd-usher preflight"
+    say "  checks: etcd-usher preflight${ignored_checks:+ --ignore-checks=$ignored_checks}"
+    progress "running the checks"
     [ -n "$dry" ] || check || case $? in
-        3) fail "the checks say that the move would fail: nothing was changed" 3 ;;
-        *) fail "the checks could not be made, and so no move: nothing was changed" ;;
+        2) fail "the agent did not accept the flags of the checks: nothing was changed" 2 ;;
+        3) fail "a check failed: nothing was changed. --ignore-checks=NAME overrides a check, except those of quorum, versions and cluster identity" 3 ;;
+        *) fail "the checks could not run, so quorum, versions and cluster identity are not checked: nothing was changed" ;;
     esac
     if [ "$file" != none ]; then
         say "  snapshot: $file"
-        [ -n "$dry" ] || take_snapshot "$file" || fail "no snapshot, and so no move: nothing was changed"
+        progress "downloading the snapshot"
+        [ -n "$dry" ] || take_snapshot "$file" || fail "the snapshot failed, so the migration did not start: nothing was changed"
     fi
-    say "  a small database: etcd-usher shrink${keep:+ --keep=$keep}"
-    [ -n "$dry" ] || confirmed 'files are (no larger than they have to be|small)' shrink ${keep:+--keep="$keep"} || fail "the database could not be made small; the same command goes on"
+    say "  defragmentation: etcd-usher shrink${keep:+ --keep=$keep}"
+    progress "defragmenting one member at a time"
+    [ -n "$dry" ] || confirmed "$released_shrink_result" shrink ${keep:+--keep="$keep"} || fail "the defragmentation failed. $state"
 }
 
 ask_for_clients() {
-    sides "  Point your clients at the new side. Both sides serve the same data, so they may move in any order."
-    case $words in
-        source=*:agent\ *) say "  Who uses the old side: $(line_of "$losing" exec "$(set_of "$losing")-0" -c usher -- etcd-usher status --output=table) (column CLIENTS)" ;;
+    local name
+    say "  Point your clients at the $gaining side. Both sides serve the same data, so they may move in any order."
+    name=$(ready_pods "$losing" | sed -n '1s|/.*||p')
+    case $name/$words in
+        ?*/source=*:agent\ *) say "  Clients of the $losing side (column CLIENTS): $(line_of "$losing" exec "$name" -c usher -- etcd-usher status --output=table)" ;;
     esac
     [ "$clients" = moved ] || [ -n "$dry" ] && return
-    [ -t 0 ] || { say "When they have moved, the same command with --clients=moved goes on."; exit 0; }
-    local answer=''
-    while [ "$answer" != yes ]; do
-        printf '  Have they moved? (yes) '
-        read -r answer || exit 1
-    done
+    [ -t 0 ] && ask_yes_no "  Have they moved?" && return
+    progress ''
+    say "The migration is paused. When the clients have moved: $(same_command) --clients=moved"
+    exit 0
 }
 
 # Whose member is taken out must not start again: the scripts of some charts would add it anew. So the pod that its set no longer wants has to be gone,
 # or ending; what cannot be read is no sign of that.
-until_it_goes() {
-    local number start found name='' since=$SECONDS
+until_it_goes() { # QUORUM
+    local number start found name=''
     while :; do
         if number=$(get "$losing" '{.spec.replicas}') && start=$(get "$losing" '{.spec.ordinals.start}') && name=$(set_of "$losing")-$((number + ${start:-0})) &&
             found=$("$losing" get pod "$name" --ignore-not-found -o 'jsonpath={.metadata.name}/{.metadata.deletionTimestamp}'); then
             case $found in ?*/) ;; *) return 0 ;; esac
         fi
-        still_waiting $since "until $(set_of "$losing") ends its pod $name: $(line_of "$losing" get pods -o wide)" && since=$((SECONDS + 100))
-        sleep 0.5
+        linger pod-deletion "$1" "the StatefulSet has not deleted the pod $name yet"
     done
 }
 
-take() { # STEP NUMBER MEMBER TEXT
+scale_side() { do_it "$1" scale statefulset "$(set_of "$1")" --replicas="$2"; }
+
+take_step() { # STEP NUMBER MEMBER QUORUM
     case $1 in
-        prepare) prepare ;;
-        scale-target) [ "$gaining" = old ] || end_errand; do_it "$gaining" scale statefulset "$(set_of "$gaining")" --replicas="$2" ;;
-        scale-source) do_it "$losing" scale statefulset "$(set_of "$losing")" --replicas="$2" ;;
-        handover) say "  etcd-usher handover ${3/#-/NEW-MEMBER}"; [ -n "$dry" ] || told handover "$3" ;;
-        retire) say "  etcd-usher retire $3"; [ -n "$dry" ] || { until_it_goes; told retire "$3"; } ;;
-        clients) ask_for_clients ;;
-        *) fail "etcd-usher in the pod $pod says \"$1\", which this plugin does not know: take the plugin of its version" 3 ;;
+        prepare) prepare && prepared=prepared ;;
+        scale-target) [ "$gaining" = old ] || end_errand; both_sides_run=yes; scale_side "$gaining" "$2" ;;
+        scale-source) scale_side "$losing" "$2" ;;
+        handover) say "  etcd-usher handover ${3/#-/NEW-MEMBER}"; [ -n "$dry" ] || within_seconds 90 told handover "$3" ;;
+        retire) say "  etcd-usher retire ${3/#-/OLD-MEMBER}"; [ -n "$dry" ] || { until_it_goes "$4"; within_seconds 90 told retire "$3"; } ;;
+        clients) ask_for_clients; moved='clients-moved' ;;
+        *) fail "etcd-usher in the pod $pod asks for the step \"$1\", which this plugin does not know. Install the plugin of its version" 3 ;;
     esac
 }
 
@@ -93,93 +97,80 @@ next() { # the words for the program, from how both sides are now
         "${target%%:*}" "$target_whole" "${target##*:}"
 }
 
-# On the way back the old side is the one that gets members.
-sides() {
-    [ -n "$back" ] || { say "$1"; return; }
-    say "$1" | sed 's/new side/NEW/g; s/old side/new side/g; s/NEW/old side/g'
-}
-
-# shellcheck disable=SC2086 # each of these is a word, or several, or none
-ask() { usher move $words $prepared $moved $back ${dry:+--dry-run}; }
-
-is_an_answer() { # each line: STEP NUMBER MEMBER REASON TEXT
-    [ -n "$1" ] && ! grep -vqE '^[a-z-]+ [0-9]+ [0-9a-f-]+ [a-z-]+ .' <<<"$1"
-}
-
-not_taken() { # by exit status: 2 and 3 want a person
-    case $1 in 2 | 3) fail "this step was refused, as it says above; nothing else was begun" 3 ;; esac
+# A refusal counts only the third time in a row: the agent also refuses while it cannot log in, as happens when members join or restart.
+not_taken() { # EXIT-CODE of the step
+    case $1 in 3) refusals=$((refusals + 1)) ;; *) refusals=0 ;; esac
+    case $1/$refusals in 2/* | 3/3) fail "this step was refused; the reason is above. $state" 3 ;; esac
     say "  not done yet; trying again"
     sleep 1
 }
 
-# Whoever waits long is told who does not reach whom: by the members' own word, and where there is no quorum by the checks.
-linger() { # REASON
-    local said
-    [ "$1" = "$waits_for" ] || waits_for=$1 waits_since=$SECONDS
-    if [ $((SECONDS - waits_since)) -ge 20 ]; then
-        say "  still waiting."
-        if [ "$1" = order-no-quorum ]; then
-            say "  What $pod sees:"
-            told preflight
-            said=unknown
-        else
-            said=$(usher move network 2>/dev/null)
-            [ -z "$said" ] || say "$said" | plain | sed "s/^this pod gets/$pod gets/; s/^/    /"
-        fi
-        [ -z "$said" ] || say "  Were pods restarted? They may have other addresses now. What each side has to know of the other: $(hosts_line)"
-        waits_since=$((SECONDS + 100))
-    fi
-    sleep 1
-}
-hosts_line() {
-    printf 'kubectl usher hosts%s --from %s --to %s' "$(printed_kubectl_flags)" "$from" "$to"
+# Prints a command of this plugin with the flags that name both sides.
+sides_command() { # COMMAND
+    printf 'kubectl usher %s%s %s' "$1" "$(printed_kubectl_flags)" "$(shell_words --from "$from" --to "$to")"
     [ -z "$from_space" ] || printf ' --from-namespace %s' "$from_space"
     [ -z "$to_space" ] || printf ' --to-namespace %s' "$to_space"
     [ "$from_set" = etcd ] || printf ' --from-set %s' "$from_set"
     [ "$to_set" = etcd ] || printf ' --to-set %s' "$to_set"
 }
-waits_for='' waits_since=0
+
+set_move_state() { # STEP TEXT QUORUM
+    local quorum
+    quorum=$(quorum_text "$3")
+    if [ -n "$dry" ]; then
+        state='Nothing was changed.'
+    elif [ "$1" = prepare ]; then
+        state="No member was added or removed. To start again: $(same_command)"
+    else
+        state="The migration is paused at: ${2%%. Next: *}${quorum:+ ($quorum)}. To resume: $(same_command)"
+    fi
+}
+
+# Carries out the steps in `answer`: one, or in a dry run all. Exits at the end of the migration.
+follow_answer() {
+    local step number member reason quorum text
+    while read -r step number member reason quorum text <&3; do
+        [ "$reason$text" = "$last_step" ] || say "$(date +%H:%M:%S)  $text"
+        last_step=$reason$text
+        set_move_state "$step" "$text" "$quorum"
+        [ "$step" = wait ] || progress "$text"
+        case $step in
+            done) [ -n "$dry" ] || finish; exit 0 ;;
+            refuse) exit 3 ;;
+            wait) [ -n "$dry" ] || linger "$reason" "$quorum" "$text" ;;
+            *) if take_step "$step" "$number" "$member" "$quorum"; then refusals=0; else not_taken $?; fi ;;
+        esac
+    done 3<<<"$(plain <<<"$answer")"
+}
 
 move_command() {
-    local words='' prepared='' moved='' answer step number member reason text said=''
+    local words='' prepared='' moved='' last_step='' refusals=0
+    state="This run has changed nothing. To start or resume the migration: $(same_command)"
+    progress "reading both StatefulSets"
     check_move_flags
     [ -z "$back" ] || { prepared=prepared losing=new gaining=old; }
     [ -z "$dry" ] || say "The plan; nothing is changed:"
     keep_names
     while :; do
         words=$(next) || exit
-        # A pod that went away in the meantime is no answer, nor are half a line's words: another one is asked.
-        if [ -z "$pod" ] || ! answer=$(ask 2>/dev/null) || ! is_an_answer "$answer"; then
-            find_pod
-            answer=$(ask)
-            is_an_answer "$answer" || fail "no answer from etcd-usher in the pod $pod: $(line_of new logs "$pod" -c "$container")"
-        fi
-        while read -r step number member reason text <&3; do
-            case $number$member in *[!0-9a-f-]*) fail "an answer that makes no sense: $step $number $member" ;; esac
-            [ "$reason$text" = "$said" ] || say "$(date +%H:%M:%S)  $(sides "$text")" | plain
-            said=$reason$text
-            case $step in
-                done) finish; return 0 ;;
-                refuse) exit 3 ;;
-                wait) [ -n "$dry" ] || linger "$reason" ;;
-                *) take "$step" "$number" "$member" || not_taken $? ;;
-            esac
-            [ "$step" != prepare ] || prepared=prepared
-            [ "$step" != clients ] || moved="clients-moved"
-        done 3<<TEXT
-$answer
-TEXT
-        [ -z "$dry" ] || return 0
+        case " $words" in *' source=0:'* | *' target=0:'*) both_sides_run='' ;; *) both_sides_run=yes ;; esac
+        # shellcheck disable=SC2086 # each of these is a word, or several, or none
+        ask_for_step $words $prepared $moved $back ${dry:+--dry-run}
+        follow_answer
+        [ -z "$dry" ] || { say "The plan is incomplete: the agent in $pod cannot plan beyond this step."; return 0; }
     done
 }
 
 finish() {
-    [ -z "$dry" ] || return 0
+    progress "comparing the data of all members"
     # At the end of the way back the pod that was asked until now may be the last one that ends.
-    until confirmed 'all voters hold the same keys' verify; do
-        ! enter "$pod" || fail "the members do not agree, or were not compared: $(line_of new exec "$pod" -c "$container" -- etcd-usher verify)"
+    until confirmed "$released_verify_result" verify; do
+        ! enter "$pod" || fail "the members differ, or could not be compared: $(line_of new exec "$pod" -c "$container" -- etcd-usher verify)"
         find_pod
     done
+    progress "removing the DNS names"
     forget_names --remove
-    say "The volumes of the other side still hold its old data; nothing needs them any more."
+    progress ''
+    say "The volumes of the $losing side still hold its old data, which is no longer needed."
+    [ -n "$back" ] || say "If $to_set is a release of charts/etcd: remove \`join\` from its values, confirm \`replicaCount: $(get new '{.spec.replicas}')\`, and upgrade it."
 }

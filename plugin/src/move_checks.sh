@@ -19,52 +19,79 @@ show_findings() {
         /^    "severity": / { severity = value($0); next }
         /^    "sentence": / { print severity "  " value($0) " (" name ")"; next }
         /^    "(seen|fix|paste)": / { text = value($0); if (text != "" && tolower(text) != "nothing") print "      " text; next }
-        /^(\[|\]|\[\]|  \{|  \},?|    "members": .*|    \]|      "[0-9a-f]+",?)$/ { next }
+        /^    "ignored": true/ { print "      IGNORED by --ignore-checks: this check failed"; next }
+        /^(\[|\]|\[\]|  \{|  \},?|    "[a-z_]+": .*|    \],?|      "[0-9a-f]+",?)$/ { next }
         { print }'
 }
 
-# The old side's pods try the peer port that the checks hold open: whoever joins under an address that leads nowhere from there stays a learner.
-# Where no etcd-usher is, etcdctl finds the way or not; a pod that cannot be asked knows nothing of it.
+finding() { printf '    "%s": "%s",\n' name "$1" severity "$2" sentence "$3" fix "$4"; } # NAME SEVERITY SENTENCE FIX
+
+# For a source pod without an agent. Prints a finding unless etcdctl has run and resolved the name; preflight itself sees whether it connected.
+knock_with_etcdctl() { # POD URL
+    local severity=stop
+    case ,$ignored_checks, in *,name-unknown,*) severity=warn ;; esac
+    case $(old exec "$1" -- etcdctl --endpoints="$2" --command-timeout=3s endpoint status 2>&1 </dev/null) in
+        *'no such host'*)
+            finding name-unknown "$severity" "the source could not reach the new members: its DNS does not know the host of $2" \
+                "Add the name to the DNS of the source: $(sides_command hosts)"
+            [ "$severity" = stop ] || say '    "ignored": true'
+            ;;
+        *'executable file not found'*) finding way-back-not-checked note "not checked: whether it reaches $2" "It has neither etcd-usher nor etcdctl" ;;
+        *'(Forbidden)'*) finding way-back-not-checked note "not checked: whether it reaches $2" "You may not run commands in it (pods/exec)" ;;
+    esac
+}
+
+# Each source pod tries the peer port that preflight holds open. A new member that the source cannot reach would stay a learner.
 knock() { # URL
     local name said
     for name in $(pods_of old); do
-        said=$(old exec "$name" -c usher -- etcd-usher preflight --reach="$1" --output=json 2>/dev/null </dev/null)
+        said=$(old exec "$name" -c usher -- etcd-usher preflight --reach="$1" --output=json ${ignored_checks:+"--ignore-checks=$ignored_checks"} 2>/dev/null </dev/null)
         checked "$said"
-        case $? in
-            0) continue ;;
-            1)
-                said=$(old exec "$name" -- etcdctl --endpoints="$1" --command-timeout=3s endpoint status 2>&1 </dev/null)
-                case $said in *'no such host'*) ;; *) continue ;; esac
-                said=$(printf '    "%s": "%s",\n' name no-name severity stop \
-                    sentence "members there would not reach the new ones: no name server there knows the name of $1" \
-                    fix "Make it known in that side's DNS, too: $(hosts_line)")
-                ;;
+        case $?/$said in
+            0/*'"ignored": true'*) ;;
+            0/*) said='' ;;
+            1/*) said=$(knock_with_etcdctl "$name" "$1") ;;
         esac
-        say "From the old side's $name:"
-        say "$said"
+        [ -z "$said" ] || printf 'From the source pod %s:\n%s\n' "$name" "$said"
     done
 }
 
-# Passes the checks' words on, and has the other side knock when they say that the port is open.
+# Passes the output of preflight on, and lets the source connect when preflight announces its port.
 relay() {
-    local line
+    local line url
     while IFS= read -r line; do
         case $line in
             '{"reach":"'*'"}') line=${line#*:\"}; knock "${line%\"\}}" ;;
-            'Our peer port is open'*--reach=*) knock "${line##*--reach=}" ;; # the first release
             'command terminated with exit code'*) ;;
+            [A-Z]*) if url=$(released_reach_url "$line"); then knock "$url"; else say "$line"; fi ;;
             *) say "$line" ;;
         esac
     done
 }
 
-# A name that is a moment old may not be known everywhere yet.
+# The settings of the target's etcd that preflight compares, from its variables and its command line.
+target_etcd_flags() {
+    local etcd='.spec.template.spec.containers[?(@.name=="etcd")]' name value
+    {
+        # shellcheck disable=SC2046 # one word for each ConfigMap
+        config_map_variables new $(get new "{$etcd.envFrom[*].configMapRef.name}") | as_flags
+        get new "{range $etcd.env[*]}{.name}={.value}{\"\\n\"}{end}" | as_flags
+        get new "{$etcd.command[*]} {$etcd.args[*]}" | from_words
+    } | while IFS='=' read -r name value; do
+        case $name in name | *cert-file | *key-file | *ca-file | config-file) ;; *) is_taken "$name" || continue ;; esac
+        case $value in '' | *' '*) ;; *) printf -- '--%s=%s ' "$name" "$value" ;; esac
+    done
+}
+
+# Returns 0 if nothing stops the migration, 1 if the checks could not run, 2 for wrong flags, and 3 if a check failed.
+# It tries three times, because new DNS names take a moment to appear.
 check() {
     local said try flags status
-    flags=$(get new '{.spec.template.spec.containers[?(@.name=="etcd")].command[*]} {.spec.template.spec.containers[?(@.name=="etcd")].args[*]}' |
-        tr ' ' '\n' | grep '^--..*=' | tr '\n' ' ')
+    flags=$(target_etcd_flags)
+    refresh_names
     for try in 1 2 3; do
-        said=$(usher preflight --output=json --listen-for=20s ${flags:+"--etcd-flags=$flags"} 2>&1 | relay)
+        said=$(usher preflight --output=json --listen-for=20s ${flags:+"--etcd-flags=$flags"} ${ignored_checks:+"--ignore-checks=$ignored_checks"} 2>&1 | relay)
+        [ $? -ne 2 ] || { status=2; break; }
         checked "$said"
         status=$?
         [ "$status" -ne 0 ] || break

@@ -1,33 +1,67 @@
-# Keeps the DNS names of both sides current during a migration, with `kubectl usher names`.
-names='' # the PID of the process that does it
+# Keeps the DNS names of both sides current while `move` runs, and warns when it exits in the middle of a migration.
+names_keeper='' # the PID of the process that does it
 
-known_names() { # in a shell of its own: the process is the program itself
-    exec "$BASH" "$self" names ${kubectl_flags[@]+"${kubectl_flags[@]}"} --from "$from" --to "$to" ${from_space:+--from-namespace "$from_space"} ${to_space:+--to-namespace "$to_space"} "$@"
-}
 keep_names() {
     [ "$from" != "$to" ] && [ -z "$dry" ] || return 0
-    (known_names --from-set "$from_set" --to-set "$to_set") || return 0
-    known_names --from-set "$from_set" --to-set "$to_set" --keep --while $$ >/dev/null 2>&1 &
-    names=$!
-    at_exit forget_names
-}
-forget_names() { # with --remove for good
-    [ -n "$names" ] || return 0
-    kill "$names" 2>/dev/null
-    wait "$names" 2>/dev/null
-    names=''
-    [ "${1:-}" != --remove ] || (known_names --from-set "$from_set" --to-set "$to_set" --remove)
+    { old_side=$(read_side old "$from_set") && new_side=$(read_side new "$to_set"); } 2>/dev/null || return 0 # the next step reports it
+    progress "publishing the DNS names of each side in the other"
+    renew
+    [ $? -ne 4 ] || return 0
+    owner=$$
+    keep_renewing >/dev/null 2>&1 9>&- &
+    names_keeper=$!
+    at_exit leave_names
+    progress "asking the agent for the next step"
 }
 
-# Names alone do not help where the pods' addresses lead nowhere: asked when the checks have found something, so that this is said first.
+# With peer TLS, etcd accepts a connection only if its address resolves to a name in the certificate. So a new pod is published at once.
+refresh_names() { [ -z "$names_keeper" ] || renew >/dev/null 2>&1; }
+
+forget_names() { # with --remove for good
+    [ -n "$names_keeper" ] || return 0
+    kill "$names_keeper" 2>/dev/null
+    wait "$names_keeper" 2>/dev/null
+    names_keeper=''
+    [ "${1:-}" != --remove ] || { remove_names new "$from_set" && remove_names old "$to_set"; }
+}
+
+record_warning_event() { # SIDE MESSAGE
+    local target now
+    target=$(get "$1" 'name: "{.metadata.name}", namespace: "{.metadata.namespace}", uid: "{.metadata.uid}"') || return
+    now=$(date -u +%Y-%m-%dT%H:%M:%SZ)
+    "$1" create -f - >/dev/null <<TEXT
+{apiVersion: v1, kind: Event, metadata: {generateName: $(set_of "$1").}, type: Warning, reason: MigrationNamesUnmaintained, source: {component: kubectl-usher},
+ involvedObject: {apiVersion: apps/v1, kind: StatefulSet, $target}, firstTimestamp: "$now", lastTimestamp: "$now", count: 1, message: $(quoted "$2")}
+TEXT
+}
+
+leave_names() {
+    local warning side
+    [ -n "$names_keeper" ] || return 0
+    forget_names
+    [ -n "$both_sides_run" ] || return 0
+    progress "updating the DNS names a last time"
+    renew >/dev/null 2>&1
+    warning=$({ unmaintained_names old; unmaintained_names new; } | sort -r | sed -n 1p)
+    [ -n "$warning" ] || return 0
+    say "WARNING: $warning" >&2
+    say "  To keep them current, run this on a machine that stays on: $(sides_command names) --keep" >&2
+    say "  To make them permanent, give each pod a load balancer: docs/migrate-between-clusters.md, \"Names\"" >&2
+    for side in old new; do
+        record_warning_event "$side" "$warning" 2>/dev/null || warn "could not record this as an event in $(context_of "$side")"
+    done
+}
+
+# Fails, with advice, if the target cannot reach the addresses of the source. No name helps then.
 addresses_reach() {
-    local found urls=''
-    [ -n "$names" ] || return 0
-    found=$(known_names --from-set "$from_set" --to-set "$to_set" --addresses)
-    urls=$(sed -n 's|.* \(.*:.*\)|http://[\1]:2380|p; s|.* \([0-9.]*\)$|http://\1:2380|p' <<<"$found" | paste -sd, -)
+    local urls
+    [ -n "$names_keeper" ] || return 0
+    urls=$(addresses old "${old_side#*/}" "$from_set" | awk '!seen[$1]++ { print "http://" ($2 ~ /:/ ? "[" $2 "]" : $2) ":2380" }' | paste -sd, -)
     case $(usher preflight --reach="$urls" --output=json 2>/dev/null) in *'"name": "silent"'*) ;; *) return 0 ;; esac
-    say "  No pod of $to reaches the addresses of $from's pods. Give each pod a Service of its own, on both sides, with an address that leads there from outside;"
-    say "  the same command then finds them. In charts/etcd: --set service.perPod.enabled=true,service.perPod.count=3. Elsewhere, for each pod:"
-    say "    $(line_of old expose pod "${found%% *}" "--name=${found%% *}" --type=LoadBalancer "--selector=statefulset.kubernetes.io/pod-name=${found%% *}")"
+    say "  The pods of $to cannot reach the source at $urls."
+    say "  Open that route, or give each pod a Service of its own. These commands create internal load balancers on AWS, Azure, Google Cloud and Yandex Cloud."
+    say "  WARNING: other providers may give them PUBLIC addresses, which exposes etcd. Read the manifests before you apply them."
+    say "    $(sides_command names) --services source | $(line_of old apply -f -)"
+    say "    $(sides_command names) --services target | $(line_of new apply -f -)"
     return 1
 }

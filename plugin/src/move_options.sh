@@ -1,5 +1,5 @@
 # The flags of `move` and `hosts`.
-from_named='' to_named='' members='' clients=ask snapshot='' keep='' back=''
+from_named='' to_named='' members='' clients=ask snapshot='' keep='' back='' ignored_checks=''
 
 move_help() {
     cat <<'TEXT'
@@ -21,6 +21,8 @@ flags:
   --clients ask|moved          ask whether all clients use the target (default), or continue because they do
   --snapshot FILE              where to save a snapshot first (default: etcd-before-the-move-TIME.db); none: take no snapshot
   --keep N                     compact all revisions but the last N, to make the database smaller (default: keep all)
+  --ignore-checks NAMES        continue although these checks fail (comma-separated); not for quorum, versions and cluster identity
+  -y, --yes                    accepted for scripts; only --clients=moved answers the question about clients
   --back                       migrate back: the source gets its members again, and the target leaves
   --dry-run                    print the whole plan, and change nothing
 
@@ -49,6 +51,7 @@ move_flag() { # FLAG VALUE
         --clients) clients=$2 ;;
         --snapshot) snapshot=$2 ;;
         --keep) keep=$2 ;;
+        --ignore-checks) ignored_checks=$ignored_checks${ignored_checks:+,}$2 ;;
         --back) back=back ;;
         *) side_flag "$@" ;;
     esac
@@ -64,13 +67,6 @@ check_move_flags() {
     [ -n "$from$to" ] || [ "$from_set$from_space" = "$to_set$to_space" ] || { from=$(current_context) || exit; to=$from; } # inside one cluster
     require_contexts
     case $members$keep in *[!0-9]*) fail "--members and --keep take a number" 2 ;; esac
-    find_sets
+    detect_sets
     [ "$from/$from_space/$from_set" != "$to/$to_space/$to_set" ] || fail "both sides are the same StatefulSet $from_set: give --to-set, or another context" 2
-}
-
-# A set that was installed with `kubectl usher values` says whom it follows.
-find_sets() {
-    local found=''
-    { [ -n "$from_named" ] && [ -n "$to_named" ]; } || found=$(known_names --sets ${from_named:+--from-set "$from_set"} ${to_named:+--to-set "$to_set"}) || exit
-    [ -z "$found" ] || read -r from_set to_set <<<"$found"
 }

@@ -1,14 +1,15 @@
-# `kubectl usher names` publishes the members of each side in the other side's DNS, with a headless Service without a selector and an EndpointSlice.
+# `kubectl usher names` publishes the members of each side in the other side's DNS, with a headless Service without a selector, an EndpointSlice
+# for CoreDNS, and Endpoints for kube-dns.
 # It changes and removes only objects that carry its label.
-label=etcd-usher.io/names-of # its value: the StatefulSet whose pods they name
-names_action=once owner=''
+label='etcd-usher.io/names-of' # its value: the StatefulSet whose pods they name
+names_action=once owner='' old_side='' new_side=''
 
 names_help() {
     cat <<'TEXT'
 usage: kubectl usher names --from CONTEXT --to CONTEXT [-n NAMESPACE] [FLAGS]
 
 Publishes the members of each side of a migration in the DNS of the other. `kubectl usher move` does this by itself.
-It needs permission to list pods, and to get, list, create, patch and delete Services and EndpointSlices, in the namespace of each side.
+It needs permission to list pods, and to get, list, create, patch and delete Services, EndpointSlices and (for kube-dns) Endpoints, in the namespace of each side.
 
 flags:
   --from CONTEXT               the kubectl context of the source
@@ -22,6 +23,7 @@ flags:
   --while PID                  with --keep: stop when that process exits
   --remove                     delete the names; without --from-set and --to-set, all that it has created there
   --addresses                  only print the pods of the source and their addresses
+  --services source|target     only print manifests: an internal load balancer for each pod of that side
   --sets                       only print the names of the two StatefulSets
 
 examples:
@@ -33,6 +35,7 @@ TEXT
 names_flag() { # FLAG VALUE
     case $1 in
         --keep | --remove | --sets | --addresses) names_action=${1#--} ;;
+        --services) names_action=$2-services ;;
         --while) owner=$2 ;;
         *) side_flag "$@" ;;
     esac
@@ -50,7 +53,9 @@ context_of() { [ "$1" = old ] && printf %s "$from" || printf %s "$to"; }
 # A set that was installed with `kubectl usher values` says whom it follows.
 detect_sets() {
     local name follows found='' count=0
-    if [ -z "$to_set" ]; then
+    [ -n "$from_named" ] || from_set=''
+    if [ -z "$to_named" ]; then
+        to_set=''
         while read -r name follows; do
             [ -n "$follows" ] || continue
             [ "${from_set:-$follows}" = "$follows" ] || continue
@@ -71,27 +76,20 @@ read_side() { # SIDE SET: prints NAMESPACE/SERVICE
 }
 
 # --- names of one side on the other ------------------------------------------------------------------------------------------------------------
-# "POD ADDRESS", sorted. A Service of its own with a balancer leads to a pod from anywhere; else its own address does, where that reaches.
-# A pod that ends is known until its successor has an address.
-addresses() { # SIDE SERVICE
-    local found
-    found=$("$1" get pods,services -o 'jsonpath={range .items[*]}{.kind}|{.metadata.name}|{.spec.subdomain}|{.spec.hostname}|{.status.phase}|{.status.podIP}|{.metadata.deletionTimestamp}|{.status.loadBalancer.ingress[0].ip}{"\n"}{end}') || return
-    awk -F'|' -v service="$2" '
-        $1 == "Service" && $8 != "" { balancer[$2] = $8 }
-        $1 == "Pod" && $3 == service && $6 != "" && $5 != "Succeeded" && $5 != "Failed" && ($7 == "" || !($4 in own)) { own[$4] = $6 }
-        END { for (pod in own) print pod, (pod in balancer) ? balancer[pod] : own[pod] }' <<<"$found" | sort
-}
-
 name_objects() { # NAMESPACE SERVICE SET ADDRESSES
     local pod address list='' type=IPv4
     case $4 in *:*) type=IPv6 ;; esac
-    while read -r pod address; do
+    while read -r pod address _; do
         [ -z "$pod" ] || list="$list${list:+, }{addresses: [\"$address\"], hostname: \"$pod\", conditions: {ready: true}}"
     done <<<"$4"
     cat <<TEXT
 apiVersion: v1
 kind: Service
-metadata: {name: $2, namespace: $1, labels: {$label: $3}}
+metadata:
+  name: $2
+  namespace: $1
+  labels: {$label: $3}
+  annotations: {etcd-usher.io/addresses: "$(cut -d' ' -f3 <<<"$4" | sort -r | sed -n 1p)", etcd-usher.io/refresh: $(quoted "$(kubectl_flags=(); sides_command names)")}
 spec: {clusterIP: None, ports: [{name: client, port: 2379}, {name: peer, port: 2380}]}
 ---
 apiVersion: discovery.k8s.io/v1
@@ -101,6 +99,31 @@ addressType: $type
 ports: [{name: client, port: 2379, protocol: TCP}, {name: peer, port: 2380, protocol: TCP}]
 endpoints: [$list]
 TEXT
+}
+
+# kube-dns reads only Endpoints. Kubernetes must not mirror them into a second EndpointSlice.
+endpoints_object() { # NAMESPACE SERVICE SET ADDRESSES
+    local pod address list=''
+    while read -r pod address _; do
+        [ -z "$pod" ] || list="$list${list:+, }{ip: \"$address\", hostname: \"$pod\"}"
+    done <<<"$4"
+    [ -z "$list" ] || list="{addresses: [$list], ports: [{name: client, port: 2379}, {name: peer, port: 2380}]}"
+    cat <<TEXT
+apiVersion: v1
+kind: Endpoints
+metadata: {name: $2, namespace: $1, labels: {$label: $3, endpointslice.kubernetes.io/skip-mirror: "true"}}
+subsets: [$list]
+TEXT
+}
+
+# CoreDNS does not need the Endpoints, so a failure there is only a warning. kubectl's warning that they are deprecated is dropped.
+apply_names() { # SIDE NAMESPACE SERVICE SET ADDRESSES
+    local side=$1 error
+    shift
+    name_objects "$@" | at "$side" apply -f - >/dev/null ||
+        { warn "no names were made in $(context_of "$side"): kubectl says why. \`kubectl usher names --help\` lists the permissions"; return 1; }
+    error=$(endpoints_object "$@" | at "$side" apply -f - 2>&1 >/dev/null) ||
+        warn "the names in $(context_of "$side") work with CoreDNS, but not with kube-dns, because Endpoints cannot be written: $(tail -n 1 <<<"$error" | plain)"
 }
 
 # ours: there is none, or one that we made; foreign: somebody else's; same: that of the pods themselves, since both contexts lead to one cluster.
@@ -119,10 +142,7 @@ publish_names() { # SIDE ITS-NAMESPACE OTHER SET NAMESPACE/SERVICE ADDRESSES
     local side=$1 here=$2 other=$3 set=$4 far=${5%%/*} service=${5#*/} space
     for space in "$far" $([ "$here" = "$far" ] || say "$here"); do
         case $(whose "$side" "$space" "$service" "$other" "$far") in
-            ours) name_objects "$space" "$service" "$set" "$6" | at "$side" apply -f - >/dev/null || {
-                printf 'kubectl usher names: no names were made in %s: kubectl says why (rights: see --help)\n' "$(context_of "$side")" >&2
-                return 1
-            } ;;
+            ours) apply_names "$side" "$space" "$service" "$set" "$6" || return ;;
             same) return 0 ;;
             foreign)
                 [ "$space" = "$far" ] || continue
@@ -139,10 +159,10 @@ publish_names() { # SIDE ITS-NAMESPACE OTHER SET NAMESPACE/SERVICE ADDRESSES
 was_old=none was_new=none
 renew() {
     local found
-    found=$(addresses old "${old_side#*/}") || return 1
+    found=$(addresses old "${old_side#*/}" "$from_set") || return 1
     [ "$found" = "$was_old" ] || publish_names new "${new_side%%/*}" old "$from_set" "$old_side" "$found" || return
     was_old=$found
-    found=$(addresses new "${new_side#*/}") || return 1
+    found=$(addresses new "${new_side#*/}" "$to_set") || return 1
     [ "$found" = "$was_new" ] || publish_names old "${old_side%%/*}" new "$to_set" "$new_side" "$found" || return
     was_new=$found
 }
@@ -170,21 +190,24 @@ remove_names() { # SIDE SET, whose names go; without one all that were ever made
     local space
     for space in $(printf '%s\n' "$(space_of old)" "$(space_of new)" | sort -u); do
         at "$1" -n "$space" delete endpointslices,services -l "$label${2:+=$2}" --ignore-not-found >/dev/null || return
+        at "$1" -n "$space" delete endpoints -l "$label${2:+=$2}" --ignore-not-found >/dev/null 2>&1 || : # Kubernetes also deletes them with their Service
     done
 }
 
 names_command() {
     require_contexts
-    [ -n "$from_named" ] || from_set=''
-    [ -n "$to_named" ] || to_set=''
-    [ "$names_action" != remove ] || { remove_names new "$from_set" && remove_names old "$to_set"; exit; }
+    state="The names may be incomplete. To finish: $(same_command)"
+    progress "updating the DNS names"
+    [ "$names_action" != remove ] || { remove_names new "${from_named:+$from_set}" && remove_names old "${to_named:+$to_set}"; exit; }
     detect_sets
     [ "$names_action" != sets ] || { say "$from_set $to_set"; exit; }
     old_side=$(read_side old "$from_set") || exit
-    [ "$names_action" != addresses ] || { addresses old "${old_side#*/}"; exit; }
+    [ "$names_action" != addresses ] || { addresses old "${old_side#*/}" "$from_set" | cut -d' ' -f1,2; exit; }
     new_side=$(read_side new "$to_set") || exit
     case $names_action in
-        keep) keep_renewing ;;
+        source-services) pod_services old ;;
+        target-services) pod_services new ;;
+        keep) renew; [ $? -ne 4 ] || exit 4; progress ''; keep_renewing ;;
         once) renew ;;
     esac
 }

@@ -76,7 +76,7 @@ summarize_context() { # FILE of status_pods
 }
 
 status_command() {
-    local context_list i pids=() report='' summary='' summary_json=''
+    local context_list i pids=() report='' summary='' summary_json='' warning=''
     [ -n "$contexts" ] || contexts=$(current_context) || exit
     IFS=, read -ra context_list <<<"$contexts"
     [ ${#context_list[@]} -eq 1 ] || refuse_single_cluster_flags
@@ -92,6 +92,7 @@ status_command() {
     for i in "${!context_list[@]}"; do
         to=${context_list[i]}
         summarize_context "$scratch/$i"
+        [[ -n $warning || ! -e $scratch/$i ]] || warning=$(unmaintained_names new)
     done
     if [ "$output" != json ]; then
         [ -z "$report" ] || printf '%s\n\n' "$report"
@@ -101,5 +102,6 @@ status_command() {
     else
         result="{\"ok\":false,\"contexts\":[$summary_json]}"
     fi
+    [ -z "$warning" ] || say "WARNING: $warning" >&2
     [ -n "$report" ] || fail "no etcd-usher answered in any of them: the cluster may serve all the same"
 }

@@ -56,7 +56,7 @@ is_taken() { # FLAG: is it one that the new side wants as well?
     case $1 in
         auto-compaction-* | backend-* | compact* | corrupt-check-time | downgrade-* | election-timeout | enable-* | experimental-* | feature-gates | grpc-* | heartbeat-interval | \
             initial-election-tick-advance | log-* | logger | max-* | memory-mlock | metrics | pre-vote | quota-backend-bytes | raft-* | snapshot-* | socket-* | strict-reconfig-check | \
-            warning-* | watch-* | auth-token* | bcrypt-cost | cipher-suites | tls-m* | cors | host-whitelist) return 0 ;;
+            warning-* | watch-* | auth-token* | bcrypt-cost | cipher-suites | tls-m* | cors | host-whitelist | peer-skip-client-san-verification) return 0 ;;
     esac
     return 1
 }
@@ -109,7 +109,7 @@ certificates() {
     values=$(tls_values client ''; tls_values peer peer-)
     [ -n "$values" ] || return 0
     say "# These Secrets have to exist on the new side, with an authority that both sides trust. In the certificates stand *.$new-headless.${to_space:-$space}.svc.cluster.local"
-    say "# and the other names of charts/etcd/README.md, \"TLS\"."
+    say "# and the other names of charts/etcd/README.md, \"TLS\", as well as the names that clients use today."
     say "tls:"
     say "$values" | grep -v '^#'
     file_names
@@ -151,6 +151,7 @@ endpoints() {
         list="$list${list:+, }$scheme://$set-$number.$service.$space.svc$domain:${port:-2379}"
     done
     say "join:"
+    say "  deferStart: true   # no pod starts before \`kubectl usher move\` has run its checks"
     say "  endpoints: [$list]"
 }
 
@@ -158,14 +159,15 @@ values_command() {
     from=${from:-$context} set=${from_named:+$from_set}
     [ -n "$from" ] || fail "--from is needed: a context of kubectl, as \`kubectl config get-contexts\` lists them" 2
     kubectl config get-contexts "$from" >/dev/null 2>&1 || fail "kubectl has no context \"$from\": \`kubectl config get-contexts\` lists them" 2
+    state='Nothing was changed.'
+    progress "reading the source StatefulSet"
     find_source_set
     read_source_set
     say "# The new side of a move: etcd as it is in $from, StatefulSet $set of the namespace $space, read by \`kubectl usher values\`. For charts/etcd of etcd-usher."
     say "fullnameOverride: $new   # not $set: so each side can know the other's members by name"
     say "annotations: {etcd-usher.io/from-set: $set}"
-    say "# The move scales it up, and \`helm upgrade\` keeps the number that runs. Argo CD does not: there write it here after the move."
-    say "replicaCount: 0"
-    say "scaledBy: kubectl"
+    say "replicaCount: $((replicas > 0 ? replicas : 3))"
+    say "scaledBy: kubectl   # \`helm upgrade\` keeps the number of members that runs"
     usher_values
     image_values
     flag_values
@@ -175,6 +177,6 @@ values_command() {
     certificates
     password
     old_name
-    say "# The cluster that it joins. When the move is done, this goes: until then no pod here founds a cluster of its own."
+    say "# The cluster to join. Remove this block when the migration is done."
     endpoints
 }

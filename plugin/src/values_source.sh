@@ -60,6 +60,14 @@ TEXT
 }
 value_part() { awk -v name="@$1" '/^@[a-z]+$/ { inside = $0 == name; next } inside && $0 != ""' <<<"$all"; }
 
+config_map_variables() { # SIDE CONFIGMAP...
+    local side=$1 map
+    shift
+    for map in "$@"; do
+        # shellcheck disable=SC2016 # variables of the template
+        "$side" get configmap "$map" -o 'go-template={{range $name, $value := .data}}{{$name}}={{$value}}{{"\n"}}{{end}}' 2>/dev/null
+    done
+}
 as_flags() { sed -n 's/^ETCD_\([A-Z0-9_]*=\)/\1/p' | awk -F= '{ name = tolower($1); gsub(/_/, "-", name); print name substr($0, length($1) + 1) }'; }
 from_words() { # also of a script: --flag=value, and --flag value
     tr -d "\"'" | tr -s ' \t\134' '\n' | awk '
@@ -87,10 +95,8 @@ read_source_set() {
     case $set in *-b) new=${set%-b} ;; *) new=${set:0:38}-b ;; esac
     # FLAG=VALUE, one on each line; the last of several counts.
     settings=$(
-        for map in $(value_part maps); do
-            # shellcheck disable=SC2016 # variables of the template
-            old get configmap "$map" -o 'go-template={{range $name, $value := .data}}{{$name}}={{$value}}{{"\n"}}{{end}}' 2>/dev/null
-        done | as_flags
+        # shellcheck disable=SC2046 # one word for each ConfigMap
+        config_map_variables old $(value_part maps) | as_flags
         value_part env | as_flags
         value_part words | from_words
     )

@@ -1,6 +1,7 @@
 """`kubectl usher names` before two real API servers: what it makes on each side, and what it leaves alone. Pods are written down, none runs."""
 import json
 import os
+import re
 import subprocess
 import sys
 import time
@@ -9,7 +10,7 @@ from pathlib import Path
 import charts
 import pytest
 
-PLUGIN = Path(charts.ROOT) / "plugin/kubectl-usher-names"
+PLUGIN = Path(charts.ROOT) / "plugin/kubectl-usher"
 
 
 @pytest.fixture(scope="module")
@@ -27,10 +28,16 @@ def types(api, other, tmp_path):
     import guides
     env = guides.kubeconfig(tmp_path / "kubeconfig", "default", west=api, east=other)
 
-    def run(*words, to="east"):
-        done = subprocess.run([PLUGIN, "--from=west", f"--to={to}", *words], capture_output=True, text=True, timeout=100, check=False, env={**os.environ, **env})
+    (tmp_path / "getent").write_text('#!/bin/sh\n[ "$2" != ready.balancer.example ] || printf "%s STREAM\\n" 10.9.8.2 10.9.8.1 fd00::1 10.9.8.1\n')
+    (tmp_path / "getent").chmod(0o755)
+    env["PATH"] = f"{tmp_path}:{env['PATH']}"
+
+    def run(*words, to="east", command="names"):
+        done = subprocess.run([PLUGIN, command, "--from=west", f"--to={to}", *words], capture_output=True, text=True, timeout=100, check=False,
+                              env={**os.environ, **env})
         print(words, done.returncode, done.stdout, done.stderr)
-        return done.returncode, done.stdout + done.stderr
+        run.stdout = done.stdout
+        return done.returncode, done.stdout + re.sub(r"(?m)^  .* \(\d+s\)\n", "", done.stderr)  # without progress
     return run
 
 
@@ -55,7 +62,12 @@ def move_pod(lab, space, pod, address):
 def known(lab, space, service):
     """POD -> address, as that side's name server has it from the plugin."""
     found = lab.get("endpointslices", "-n", space, "-l", f"kubernetes.io/service-name={service},etcd-usher.io/names-of")["items"]
-    return {endpoint["hostname"]: endpoint["addresses"][0] for item in found for endpoint in item["endpoints"] or []}
+    for_coredns = [(endpoint["hostname"], endpoint["addresses"][0]) for item in found for endpoint in item["endpoints"] or []]
+    # kube-dns makes the records of a headless Service from the ready addresses of its Endpoints, by their hostname.
+    found = lab.get("endpoints", "-n", space, "-l", "etcd-usher.io/names-of", f"--field-selector=metadata.name={service}")["items"]
+    for_kube_dns = [(address["hostname"], address["ip"]) for item in found for subset in item.get("subsets", []) for address in subset["addresses"]]
+    assert sorted(for_kube_dns) == sorted(for_coredns)
+    return {pod: ",".join(address for name, address in for_coredns if name == pod) for pod, _ in for_coredns}
 
 
 def test_each_side_knows_the_other(types, api, other):
@@ -103,3 +115,28 @@ def test_what_is_somebody_elses_stays(types, api, other):
     assert not known(other, "same", "etcd") and not known(api, "same", "etcd")
     assert types("-n", "same", to="west") == (0, "") and not known(api, "same", "etcd")  # one cluster: all know each other
     assert "there is no StatefulSet nobody" in types("-n", "same", "--from-set=nobody")[1]
+
+
+def test_a_load_balancer_with_a_host_name(types, api, other):
+    """The Services come from `--services`. The pod's own address never stands in for a host name that does not resolve."""
+    write_side(api, "aws", "etcd", "etcd", "10.9.3.1")
+    write_side(other, "aws", "etcd-b", "etcd-b", "10.9.3.2", follows="etcd")
+    api.kubectl("-n", "aws", "scale", "statefulset", "etcd", "--replicas=1")
+    code, said = types("-n", "aws", "--services=source")
+    assert code == 0 and "may be PUBLIC elsewhere" in said
+    api.kubectl("-n", "aws", "apply", "-f", "-", input=types.stdout)
+    service = api.get("service", "etcd-0", "-n", "aws")
+    assert service["metadata"]["annotations"]["service.beta.kubernetes.io/azure-load-balancer-internal"] == "true"
+    assert service["spec"]["publishNotReadyAddresses"] and [port["port"] for port in service["spec"]["ports"]] == [2379, 2380, 2383]
+
+    def assign(host):
+        api.kubectl("-n", "aws", "patch", "service", "etcd-0", "--subresource=status", "-p", json.dumps({"status": {"loadBalancer": {"ingress": [{"hostname": host}]}}}))
+
+    assign("new.balancer.example")
+    for command in ("names", "hosts"):
+        code, said = types("-n", "aws", command=command)
+        assert code == 1 and "new.balancer.example, which does not resolve" in said and "10.9.3.1" not in said
+    assert not known(other, "aws", "etcd")
+    assign("ready.balancer.example")
+    assert types("-n", "aws")[0] == 0 and known(other, "aws", "etcd") == {"etcd-0": "10.9.8.1,10.9.8.2"}
+    assert "{ip: 10.9.8.2, hostnames: [etcd-0.etcd," in types("-n", "aws", command="hosts")[1]

@@ -1,6 +1,7 @@
 """`kubectl usher values` before a real API server: what it reads of the sets that people have, and that charts/etcd takes it."""
 import json
 import os
+import re
 import subprocess
 from pathlib import Path
 
@@ -21,7 +22,7 @@ def person(api, namespace):  # noqa: F811
         done = subprocess.run([PLUGIN, "--from", context, "-n", namespace, *words], capture_output=True, text=True, timeout=100, check=False,
                               env={**os.environ, **api.env()})
         print(done.stdout, done.stderr)
-        return done.returncode, yaml.safe_load(done.stdout), done.stdout, done.stderr
+        return done.returncode, yaml.safe_load(done.stdout), done.stdout, re.sub(r"(?m)^  .* \(\d+s\)\n", "", done.stderr)  # without progress
     types.api, types.space = api, namespace
     return types
 
@@ -62,6 +63,8 @@ def test_a_release_of_this_chart(person, tmp_path):
     pod_set, pod = taken(person, text, tmp_path)
     assert pod_set["metadata"]["name"] == "etcd-b" and pod_set["spec"]["replicas"] == 0
     assert pod_set["metadata"]["annotations"]["etcd-usher.io/from-set"] == "etcd"
+    finished = charts.objects("-f", str(tmp_path / "east.yaml"), "--set-json", "join.endpoints=[]")
+    assert charts.only(finished, "StatefulSet")["spec"]["replicas"] == 5
     assert {"--quota-backend-bytes=4294967296", "--heartbeat-interval=300"} <= set(flags_of(pod))
     assert "cpu: " not in text and pod["containers"][0]["resources"]["requests"]["cpu"] == "2"
 
@@ -109,7 +112,7 @@ def test_wrong_input(person):
     for words, wanted in (((), "no StatefulSet in the namespace"), (("--from-set=db",), "there is no StatefulSet db"), (("--from=nowhere",), "kubectl has no context"),
                           (("--size=3",), "no such flag"), (("etcd",), "a word without a flag")):
         code, values, _, said = person(*words)
-        assert code in (2, 3) and values is None and wanted in said and said.count("\n") == 1, said
+        assert code in (2, 3) and values is None and wanted in said and said.count("\n") == 1 + ("--help`." in said), said
     own = json.loads(json.dumps(charts.objects_in(Path(charts.ROOT, "tests/kube/own-set.yaml").read_text(encoding="utf-8"))))
     own[0]["spec"]["template"]["spec"]["containers"][0].update(name="db", image="postgres:16")
     apply(person, own)

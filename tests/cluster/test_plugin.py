@@ -2,6 +2,7 @@
 import hashlib
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -12,11 +13,12 @@ import pytest
 from bed.bed import USHER
 from bed.network import is_possible
 from bed.process import wait_until
+from test_rolled_back import programs_of
 
 PLUGIN = Path(__file__).resolve().parents[2] / "plugin/kubectl-usher"
 # Two StatefulSets and their pods, each of a file; the new side's pod is a process here. What a command says ends after `cut[command]` bytes, as often as it is listed.
 KUBECTL = '''#!{python}
-import json, os, subprocess, sys
+import json, os, re, subprocess, sys, time
 state, pods = json.load(open({state!r})), json.load(open({pods!r}))
 words = sys.argv[1:]
 side = words[words.index("--context") + 1]
@@ -35,7 +37,12 @@ if words[0] == "exec":
         save()
     if state["ended"] == words[1]:
         sys.exit("container not found")
+    if words[1] in state["on_failed_node"]:
+        time.sleep(600)
     done = subprocess.run([*state["usher"], *command[1:]], stdout=subprocess.PIPE)
+    if state["rewords"]:
+        assert command[1] != "move" or "--output=json" in command
+        done.stdout = re.sub(rb'"message":"[^"]*"', lambda _: rb'"message":"done 0 - \\"step\\":\\"refuse\\""', done.stdout)
     cuts = state["cut"].get(command[1], [])
     if cuts:
         keep = cuts.pop(0)
@@ -51,6 +58,13 @@ if words[:2] == ["get", "statefulset"]:
         print(found["replicas"], found.get("members", ""), "/", found["containers"], end="")
     elif path == "{{.spec.replicas}}":
         print(found["replicas"], end="")
+    elif path == "{{.spec.volumeClaimTemplates[*].metadata.name}}":
+        print("data", end="")
+elif words[:2] == ["get", "node"]:
+    print("Unknown" if words[2] == "failed" else "True", end="")
+elif words[:2] == ["get", "pods"] and "nodeName" in path:
+    for name, pod in pods[side].items():
+        print(f"etcd|{{name}}|{{'failed' if side == 'east' and name in state['on_failed_node'] else 'fine'}}|{{pod['ready']}}|{{pod['ends']}}|")
 elif words[:2] == ["get", "pods"]:
     for name, pod in pods[side].items():
         print(f"etcd/{{name}}/{{pod['ends']}}" if "phase" in path else f"etcd/{{pod['ends']}}/{{pod['ready']}}/{{name}}/{{pod['ip']}}")
@@ -83,6 +97,7 @@ class Person:
     def has(self, west, east, **more):
         """What the API shows of the StatefulSets."""
         self.state.write_text(json.dumps({"usher": [*map(str, self.pod.wrap), str(USHER)], "cut": {}, "scaled": [], "etcdctl": "", "ends_at_scale": False, "pod_ends_at": "", "ended": "",
+                                          "rewords": False, "on_failed_node": [],
                                           "sets": {"west": west, "east": east}, **more}))
 
     def has_pods(self, west, east=()):
@@ -94,7 +109,7 @@ class Person:
         new.rename(self.pods)
 
     def begins(self, *words):
-        return subprocess.Popen([PLUGIN, "move", "--from=west", "--to=east", *words], cwd=self.folder, text=True, stdin=subprocess.DEVNULL,
+        return subprocess.Popen(["env", "--default-signal=INT", PLUGIN, "move", "--from=west", "--to=east", *words], cwd=self.folder, text=True, stdin=subprocess.DEVNULL,
                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True,
                                 env={**self.pod.env(), **self.settings, "PATH": f"{self.folder / 'bin'}:{os.environ['PATH']}"})
 
@@ -111,13 +126,14 @@ def person(bed, tmp_path):
     person = Person(tmp_path, east)
     person.has_pods([("etcd-0", west[0].ip, True, False)])
 
-    def types(cut, *words, members=None, replicas=3, etcdctl=""):
+    def types(cut, *words, members=None, replicas=3, etcdctl="", **more):
         person.has({"replicas": replicas, "containers": "etcd", **({"members": members} if members else {})}, {"replicas": 0, "containers": "etcd usher"},
-                   cut=cut, etcdctl=etcdctl, ends_at_scale=True)
+                   cut=cut, etcdctl=etcdctl, ends_at_scale=True, **more)
         said, _ = person.begins(*words).communicate(timeout=120)
         print(said)
         return said, person.seen()
 
+    types.settings = person.settings
     return types
 
 
@@ -147,24 +163,74 @@ def test_what_was_cut_off_is_no_success(person, tmp_path):
 
     (tmp_path / "before.db").unlink()
     said, state = person({"snapshot": [0, 9000, -32]}, "--snapshot=before.db")
-    assert "no snapshot, and so no move" in said and not list(tmp_path.glob("before*")) and not state["scaled"], said
+    assert "the snapshot failed" in said and not list(tmp_path.glob("before*")) and not state["scaled"], said
 
     said, state = person({"preflight": [-40] * 3}, "--snapshot=none")
-    assert "the checks could not be made" in said and not state["scaled"], said
+    assert "the checks could not run" in said and not state["scaled"], said
 
     said, state = person({"shrink": [5]}, "--snapshot=none")
-    assert "could not be made small" in said and not state["scaled"], said
+    assert "the defragmentation failed" in said and not state["scaled"], said
 
-    said, state = person({"move": [0, 9]}, "--snapshot=none")
+    said, state = person({"move": [0, 9, -2, -30]}, "--snapshot=none")
     assert "no answer from etcd-usher" in said and not state["scaled"], said
 
 
 def test_names_that_the_old_side_does_not_know(person):
     """The new members would stay learners for ever: an etcdctl over there says so, where no etcd-usher can."""
     said, state = person({}, "--snapshot=none", etcdctl="dialing: lookup etcd-0.east on 10.96.0.10:53: no such host")
-    assert "no name server there knows" in said and "nothing was changed" in said and not state["scaled"], said
+    assert "its DNS does not know" in said and "nothing was changed" in said and not state["scaled"], said
     said, state = person({}, "--snapshot=none", etcdctl="dialing: connection refused")
-    assert "warn  members may not reach this pod's peer URL" in said and state["scaled"], said
+    assert "warn  not checked: whether members reach this pod's peer URL" in said and state["scaled"], said
+
+
+@pytest.mark.one_version
+def test_steps_do_not_depend_on_messages(person):
+    said, state = person({}, "--snapshot=none", rewords=True)
+    assert 'done 0 - "step":"refuse"' in said and state["scaled"] == [["east", "--replicas=3"]], said
+
+
+@pytest.mark.slow
+@pytest.mark.one_version
+def test_pods_of_the_first_release(person):
+    old = [str(programs_of("e1081cf") / "etcd-usher")]
+    said, state = person({}, "--snapshot=none", "--dry-run", usher=old)
+    assert "scale statefulset etcd --replicas=0" in said and "incomplete" not in said and not state["scaled"], said
+    said, state = person({}, "--snapshot=none", usher=old)
+    assert state["scaled"] == [["east", "--replicas=3"]], said
+
+
+@pytest.mark.one_version
+def test_a_failed_check_is_ignored_by_name(person):
+    person.settings["ETCD_QUOTA_BACKEND_BYTES"] = "1000"
+    no_name = {"etcdctl": "lookup etcd-0.east: no such host"}
+    said, state = person({}, "--snapshot=none", "--ignore-checks=no-quorum", **no_name)
+    assert "is not a check that can be ignored" in said and not state["scaled"], said
+    said, state = person({}, "--snapshot=none", "--ignore-checks=quota-below-database,name-unknown", **no_name)
+    assert said.count("IGNORED by --ignore-checks") == 2 and state["scaled"], said
+
+
+@pytest.mark.one_version
+def test_a_failed_node_is_named(bed, tmp_path):
+    """Commands in its pod never return. The plugin keeps reporting, names the node, and says after Ctrl-C how to resume."""
+    west = bed.grow(bed.set(1))
+    east = bed.grow(bed.set(3, "east", join=west, bootstrap="never"))
+    failed = east[0].member_id
+    east[0].kill()
+    person = Person(tmp_path, east[1])
+    person.has({"replicas": 1, "members": 1, "containers": "etcd usher"}, {"replicas": 3, "members": 3, "containers": "etcd usher"}, on_failed_node=["etcd-0"])
+    person.has_pods([("etcd-0", west[0].ip, True, False)], [(pod.name, pod.ip, pod is not east[0], False) for pod in east])
+    move = person.begins("--snapshot=none")
+    said = ""
+    while f"no answer from etcd-0 ({failed:x}" not in said:
+        line = move.stdout.readline()
+        assert line, said
+        said += line
+    os.killpg(move.pid, signal.SIGINT)
+    said += move.communicate(timeout=60)[0]
+    print(said)
+    assert "The pod etcd-0 in east is on the node failed, which is not ready" in said and "kubectl --context east delete pvc data-etcd-0" in said
+    assert len(re.findall(r"waiting: .*3 of 4 voters are healthy, no more may fail", said)) >= 3 and "Check that these names resolve" not in said
+    assert move.returncode == 130 and "To resume: kubectl usher move --from=west --to=east --snapshot=none" in said
 
 
 def test_as_many_members_as_there_are_now(person):

@@ -20,6 +20,9 @@ side = sides[words[words.index("--context") + 1]]
 if side is None:
     print("Unable to connect to the server: dial tcp: i/o timeout", file=sys.stderr)
     sys.exit(1)
+if "services" in words:
+    print("pod kubectl usher names --from west --to south" if side[0][0] == "etcd-b-0" else "")
+    sys.exit()
 if "exec" in words:
     pod, command = words[words.index("exec") + 1], words[words.index("--") + 1:]
     os.execv({usher!r}, command) if pod == "etcd-0" else sys.exit("container not found")
@@ -38,6 +41,7 @@ def types(bed, tmp_path):
     sides.write_text(json.dumps({
         "west": [["etcd-1", "usher etcd", "False"], ["etcd-0", "usher etcd", "True"], ["web-0", "web", "True"]],
         "east": None,
+        "south": [["etcd-b-0", "usher etcd", "False"]],
         "north": [["web-0", "web", "True"]],
     }))
 
@@ -69,3 +73,8 @@ def test_nobody_answers(types):
 def test_wrong_words(types, words, said):
     done = types(*words)
     assert done.returncode == 2 and said in done.stderr
+
+
+def test_unmaintained_names_of_a_paused_migration(types):
+    assert "After any restart, run: kubectl usher names --from west --to south" in types("--contexts=west,south").stderr
+    assert "WARNING" not in types("--contexts=west").stderr

@@ -27,13 +27,13 @@ class Release:
         self.limit = 180  # seconds until all pods must be ready
 
     # -- helm and kubectl --
-    def helm(self, verb, replicas, **values):
+    def helm(self, verb, replicas, *words, **values):
         settings = {**VALUES, "replicaCount": str(replicas), **{key.replace("__", "."): value for key, value in values.items()}}
         flags = [part for key, value in settings.items() for part in ("--set", f"{key}={value}")]
-        return self.lab.helm(verb, self.name, CHART, "-n", self.namespace, *flags)
+        return self.lab.helm(verb, self.name, CHART, "-n", self.namespace, *words, *flags)
 
-    def install(self, replicas=3, **values):
-        self.helm("install", replicas, **values)
+    def install(self, replicas=3, *words, **values):
+        self.helm("install", replicas, *words, **values)
         return self.wait_ready(replicas)
 
     def kubectl(self, *args, **how):

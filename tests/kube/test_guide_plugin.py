@@ -92,7 +92,7 @@ def test_from_a_set_without_usher(sides):
     move = ("move", "--from=west", "--to=east", "--clients=moved", "--snapshot=before.db")
     prepare_east(person, west, east, "--set", f"advertise.peerUrl=http://$(POD_NAME).etcd-headless.{person.space}.svc.cluster.local:2380")
     code, said = person.types(*move)
-    assert code == 3 and "no name server there knows" in said and "nothing was changed" in said, said
+    assert code == 3 and "its DNS does not know" in said and "nothing was changed" in said, said
     prepare_east(person, west, east)
     code, plan = person.types(*move, "--dry-run")
     assert code == 0 and "scale statefulset etcd --replicas=3" in plan and plan.count("etcd-usher retire") == 3, plan
@@ -189,7 +189,7 @@ def test_the_guide(sides):
     walk.run("Names / The new side")
     walk.run("In three lines / The plan")
     code, said = person.types("move", "--from=west", "--to=east", "--snapshot=none")
-    assert code == 0 and "--clients=moved goes on" in said, said  # nobody is there to be asked
+    assert code == 0 and "The migration is paused" in said, said  # nobody is there to be asked
     assert voters(west) == 6
     walk.run("In three lines / When your clients have moved")
     assert voters(east) == 3 and not west.pods()

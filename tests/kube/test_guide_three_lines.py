@@ -1,6 +1,7 @@
 """A move typed in three lines, between two clusters that only have a route between their pods: no DNS of one knows the other's names."""
 import os
 import pty
+import re
 import signal
 import subprocess
 import threading
@@ -8,9 +9,10 @@ import time
 
 import guides
 import pytest
+import sources
 from lab import Lab, connect
 from release import Release
-from test_guide_migration import HERE, voters
+from test_guide_migration import voters
 from test_guide_plugin import Person
 
 GUIDE = "docs/migrate-between-clusters.md"
@@ -28,23 +30,22 @@ def labs():
 
 
 @pytest.fixture
-def sides(labs, tmp_path):
-    """A person with a namespace of that name on each side, the old side's three members, and the new side, which is not installed yet."""
+def sides(labs, tmp_path, request):
+    """A user, a source with three members, and a target that is not installed yet. The source has production settings, unless a test names another."""
     space = f"db-{time.time_ns() // 1000000 % 10 ** 9}"
     for lab in labs:
         lab.kubectl("create", "namespace", space)
     person, west, east = Person(tmp_path, space, *labs), *(Release(lab, space, name) for lab, name in zip(labs, ("etcd", "etcd-b")))
-    west.selector, east.selector = "app=etcd", "app.kubernetes.io/instance=etcd,app.kubernetes.io/component=etcd"
-    west.kubectl("apply", "-f", HERE / "own-set.yaml")
-    west.wait_ready(3)
-    yield person, west, east
+    east.selector = west.selector  # the target's release has the same name
+    with getattr(sources, getattr(request, "param", "production"))(west, east, tmp_path):
+        yield person, west, east
     for lab in labs:
         lab.kubectl("delete", "namespace", space, "--wait=false")
 
 
 def ours(release):
     """Services and EndpointSlices that the plugin made there."""
-    return release.kubectl("get", "services,endpointslices", "-l", "etcd-usher.io/names-of", "-o", "name").split()
+    return release.kubectl("get", "services,endpointslices,endpoints", "-l", "etcd-usher.io/names-of", "-o", "name").split()
 
 
 def counted(writer, east, west):
@@ -54,14 +55,17 @@ def counted(writer, east, west):
     print(f"{len(writer.acknowledged)} writes acknowledged, none of them lost, {writer.failures} failed, longest gap {writer.longest_gap:.1f} s")
 
 
+@pytest.mark.parametrize("sides", ["production", pytest.param("foreign", marks=pytest.mark.slow)], indirect=True)
 def test_the_guide(sides):
-    """The three lines as they stand, and home again: the way back needs the names, too."""
     person, west, east = sides
     walk = guides.Walk(GUIDE, person.folder, person.env, {})
     writer = east.write([west])
     began = time.monotonic()
     walk.run("In three lines")
     assert voters(west) == 6
+    assert not re.search(r"^ *(stop|warn)  |certificate-unreadable", walk.said, re.MULTILINE), "a correct cluster passes all checks"
+    assert "WARNING: the DNS names of this migration point to pod addresses" in walk.said
+    assert west.events("MigrationNamesUnmaintained") and east.events("MigrationNamesUnmaintained")
     walk.run("In three lines / When your clients have moved")
     print(f"{time.monotonic() - began:.0f} s")
     counted(writer, east, west)
@@ -115,7 +119,7 @@ def test_old_pods_restart_on_the_way(sides):
             west.wait_serving([east])
         wanted = {address.rsplit(":", 1)[0] for address in west.addresses()}
         assert not before & set(west.addresses())
-        west.lab.wait(lambda: known(east, "etcd") == wanted, f"the new side knows {wanted}", 30)
+        west.lab.wait(lambda: known(east, "etcd-headless") == wanted, f"the new side knows {wanted}", 30)
         move.type("yes\n")
         assert move.end() == 0
     finally:
@@ -160,6 +164,7 @@ def test_bad_luck_on_the_way(sides):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("sides", ["foreign"], indirect=True)
 def test_where_names_cannot_be_made(sides):
     """A Service that is somebody else's is left alone; addresses that lead nowhere are said first, with what does."""
     person, west, east = sides
@@ -178,7 +183,7 @@ def test_where_names_cannot_be_made(sides):
         code, said = person.types(*move)
     finally:
         west.lab.links[0].mend()
-    assert code == 3 and said.index("Give each pod a Service of its own") < said.index("(no-cluster)"), said
+    assert code == 3 and said.index("give each pod a Service of its own") < said.index("(no-cluster)"), said
     assert voters(west) == 3
     east.lab.wait(lambda: not east.pods(), "the errand's pod is gone", 60)
     person.types("names", "--from=west", "--to=east", "--remove")
@@ -186,13 +191,10 @@ def test_where_names_cannot_be_made(sides):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("sides", ["plain"], indirect=True)
 def test_a_release_goes_and_comes_back(sides):
     """From a release of this chart, whose clients find the new side under the old name; then home again, where members come back by themselves."""
     person, west, east = sides
-    west.kubectl("delete", "-f", HERE / "own-set.yaml")
-    west.kubectl("delete", "pvc", "--all")
-    west = Release(west.lab, person.space)
-    west.install(3, **{"extraArgs[0]": "--quota-backend-bytes=4294967296"})
     writer = east.write([west])
     walk = guides.Walk(GUIDE, person.folder, person.env, {})
     walk.run("In three lines")

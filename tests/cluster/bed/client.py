@@ -9,6 +9,7 @@ from .process import IS_SAMPLE
 
 HEADERS = {}  # added to each request: a token, where etcd's auth is on
 HEADERS_OF = {}  # the same for one address alone, instead: members of 3.4 and later ones take no token of each other
+ROOT_PASSWORD = []  # at most one: with it, a request that lacks a valid token logs in as root at that member, and is repeated
 TLS = []  # at most one ssl.SSLContext: members that speak TLS are asked with it
 # Between two writes. At the full rate one client and its cluster take half a processor: too much where many run side by side against the clock.
 PAUSE_S = 0.04 if IS_SAMPLE else 0.005
@@ -16,6 +17,17 @@ PAUSE_S = 0.04 if IS_SAMPLE else 0.005
 
 def call(address, path, body=None, timeout=5.0):
     """POST to one member. Raises OSError when it does not answer, RuntimeError with etcd's words when it refuses."""
+    try:
+        return post(address, path, body, timeout)
+    except RuntimeError as error:
+        if not ROOT_PASSWORD or not any(text in str(error) for text in ("invalid auth token", "user name is empty", "permission denied")):
+            raise
+    HEADERS_OF.pop(address, None)
+    HEADERS_OF[address] = {"Authorization": post(address, "/v3/auth/authenticate", {"name": "root", "password": ROOT_PASSWORD[0]}, timeout)["token"]}
+    return post(address, path, body, timeout)
+
+
+def post(address, path, body, timeout):
     host, port = address.rsplit(":", 1)
     host = host.strip("[]")
     connection = http.client.HTTPSConnection(host, int(port), timeout=timeout, context=TLS[0]) if TLS else \
