@@ -9,7 +9,7 @@
     X(169, ADD_VOTER, "add-voter", "J10", "no entry of ours exists, and etcd 3.3 knows no learners: this pod is added as a voter",         \
       "nothing")                                                                                                                           \
     X(172, SINGLE_MEMBER_TOO_OLD, "single-member-too-old", "J10",                                                                          \
-      "the only member runs etcd 3.3 or older, which has no learners: a failed join would cost the quorum permanently",                    \
+      "the only member runs etcd 3.3 or older: a failed join would cost the quorum permanently",                                           \
       "take a snapshot of that member and upgrade it in place to 3.4, one minor version at a time. This pod then joins as a learner")      \
     X(142, REPLACE_UNSTARTED, "replace-unstarted", "J11",                                                                                  \
       "an entry that never started holds our slot: it is removed, and this pod is added anew", "nothing")                                  \
