@@ -193,7 +193,7 @@ $(BUILD)/etcd-usher-exec: $(LAUNCHER_SOURCES) $(wildcard agent/launcher/*.h) inc
 UNITS ?= $(PREFIX)/lib/systemd/system
 ZSH ?= $(PREFIX)/share/zsh/site-functions
 SHARE := $(PREFIX)/share
-PLUGIN := build/plugin/kubectl-usher
+PLUGIN := plugin/kubectl-usher
 # The other names of the plugin are symbolic links to it.
 PLUGIN_LINKS := kubectl-usher-names kubectl-usher-status kubectl-usher-values
 # kubectl looks for one of these for each name.
@@ -205,14 +205,10 @@ INSTALLED := $(notdir $(MANUALS)) $(COMPLETERS)
 DATED = SOURCE_DATE_EPOCH=$${SOURCE_DATE_EPOCH:-$$(git log -1 --format=%ct 2>/dev/null || date +%s)}
 placed = sed 's|/usr/local/bin/|$(PREFIX)/bin/|' manifests/systemd/$(1) | install -D -m 0644 /dev/stdin $(DESTDIR)$(2)/$(1)
 
-plugin: $(PLUGIN) ## the kubectl plugin as one file, build/plugin/kubectl-usher (needs no compiler)
-	@:
+plugin: ## regenerate plugin/kubectl-usher from plugin/src
+	$(Q)plugin/assemble >$(PLUGIN).new && chmod 0755 $(PLUGIN).new && mv $(PLUGIN).new $(PLUGIN)
 
-$(PLUGIN): FORCE
-	@mkdir -p $(@D)
-	$(Q)plugin/assemble >$@.$$$$ && chmod 0755 $@.$$$$ && mv $@.$$$$ $@
-
-install: all plugin ## programs, units, man pages and completions, below $(DESTDIR)$(PREFIX)
+install: all ## programs, units, man pages and completions, below $(DESTDIR)$(PREFIX)
 	$(call say,TO,$(DESTDIR)$(PREFIX))
 	$(Q)install -D -m 0755 -t $(DESTDIR)$(PREFIX)/bin $(PROGRAMS) $(PLUGIN)
 	$(Q)for name in $(PLUGIN_LINKS) $(COMPLETERS); do ln -sf kubectl-usher $(DESTDIR)$(PREFIX)/bin/$$name || exit 1; done
@@ -239,7 +235,7 @@ deb: all ## a Debian package in build/packages, made by debhelper and looked at 
 	@tests/tools/deps build package
 	@tests/tools/deb $(PACKED)
 
-packages: all plugin ## the same, and its SBOM, both charts (.tgz, and an OCI layout for `skopeo copy`), the plugin with its krew manifest, SHA256SUMS; one commit, the same bytes
+packages: all ## the same, and its SBOM, both charts (.tgz, and an OCI layout for `skopeo copy`), the plugin with its krew manifest, SHA256SUMS; one commit, the same bytes
 	@rm -rf $(PACKED)
 	@$(MAKE) deb
 	@for chart in etcd etcd-usher; do $(DATED) tests/tools/pack-chart charts/$$chart $(PACKED) || exit 1; done

@@ -21,7 +21,7 @@ def user_of(release, folder):
     """Has a kuberc that makes `kubectl delete` ask first."""
     shell = Shell(release.lab, release.namespace, folder)
     plugin = folder / "store/kubectl-usher"
-    subprocess.run([ROOT / "tests/tools/pack-plugin", ROOT / "build/plugin/kubectl-usher", plugin.parent], check=True)
+    subprocess.run([ROOT / "tests/tools/pack-plugin", ROOT / "plugin/kubectl-usher", plugin.parent], check=True)
     (folder / "bin").mkdir()
     for name in ("kubectl-usher", "kubectl_complete-usher"):
         (folder / "bin" / name).symlink_to(plugin)
@@ -29,11 +29,6 @@ def user_of(release, folder):
     (folder / ".kube/kuberc").write_text(json.dumps(INTERACTIVE_DELETE))
     shell.env |= {"PATH": f"{folder / 'bin'}:{release.lab.env()['PATH']}", "HOME": str(folder)}
     return shell, guides.Walk(GUIDE, folder, shell.env, {})
-
-
-@pytest.fixture(autouse=True, scope="module")
-def built_plugin():
-    subprocess.run(["make", "-C", ROOT, "plugin"], check=True)
 
 
 @pytest.fixture

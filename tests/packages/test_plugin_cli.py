@@ -4,7 +4,6 @@ import json
 import os
 import re
 import shlex
-import shutil
 import signal
 import subprocess
 import tarfile
@@ -125,12 +124,6 @@ def test_the_released_file_names(user, from_checkout):
         if from_checkout:
             (user.home / f"kubectl-usher-{command}").symlink_to(f"{CHECKOUT}-{command}")
         assert user.run("--help", f"kubectl-usher-{command}")[1].startswith(f"usage: kubectl usher {command} ")
-
-
-def test_a_copy_of_the_launcher_in_the_checkout_says_what_to_do(user):
-    shutil.copy(CHECKOUT, user.home)
-    code, _, err = user.run("version")
-    assert code == 1 and "make plugin" in err
 
 
 def test_which_stateful_set(user):
