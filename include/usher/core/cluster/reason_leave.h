@@ -31,7 +31,7 @@
     X(418, LEAVE_UNPROVEN, "leave-unproven", "Leave", "the Kubernetes API does not say yet whether this seat is given up: etcd runs on",   \
       "nothing")                                                                                                                           \
     X(419, LEAVE_LAST_VOTER, "leave-last-voter", "I3",                                                                                     \
-      "this is the last voter and has the only copy of the data, so no member may fail: it waits until another pod has joined as a voter", \
+      "this last voter has the only copy of the data: it waits until another pod is a voter",                                              \
       "check the new pods of every site: each logs what it waits for. This pod stops when its grace period ends")                          \
     X(420, LEAVE_DEAD_FIRST, "leave-dead-first", "Leave",                                                                                  \
       "a dead member whose seat is given up, too, goes first: the rest keeps the quorum", "nothing")
