@@ -1,0 +1,99 @@
+"""A migration that pauses for the clients. Both sides restart during the pause, and then the target loses a node.
+
+Apart from the guide's three lines, only commands that the product prints are typed. Run with -s to see the figures.
+"""
+import contextlib
+import os
+import re
+import shutil
+import signal
+import subprocess
+
+import guides
+import pytest
+import sources
+from lab import Lab, connect, make_image, with_libraries
+from lab.image import people
+from release import Release
+from test_guide_migration import voters
+from test_guide_plugin import Person
+from test_guide_three_lines import GUIDE, Terminal, counted
+
+pytestmark = pytest.mark.slow
+SPACE = "db"
+
+
+def load_etcd_3_4(lab):
+    """Debian's, under the name that own-set.yaml uses, and the one that `kubectl usher values` derives from its version."""
+    version = subprocess.run(["/usr/bin/etcd", "--version"], capture_output=True, text=True, check=True).stdout.split()[2]
+    programs = {"/usr/local/bin/etcd": "/usr/bin/etcd", "/usr/local/bin/etcdctl": "/usr/bin/etcdctl", "/bin/sh": shutil.which("dash")}
+    files = {**people(), **with_libraries(*programs.values()), **programs}
+    files = {path: source for path, source in files.items() if not path.startswith("/usr/bin/etcd")}
+    lab.load_image(make_image(f"etcd-with-shell:1 gcr.io/etcd-development/etcd:v{version}", files, into=lab.folder / "images"))
+
+
+@pytest.fixture(params=["production", "foreign"])
+def sides(request, tmp_path):
+    with Lab() as west_lab, Lab(node_grace_s=20) as east_lab:
+        for lab, nodes in ((west_lab, 1), (east_lab, 2)):
+            lab.up(nodes=nodes)
+            guides.load_images(lab)
+            if request.param == "foreign":
+                load_etcd_3_4(lab)
+            lab.kubectl("create", "namespace", SPACE)
+        connect(west_lab, east_lab)
+        west, east = Release(west_lab, SPACE), Release(east_lab, SPACE, "etcd-b")
+        east.selector = west.selector
+        with getattr(sources, request.param)(west, east, tmp_path):
+            yield Person(tmp_path, SPACE, west_lab, east_lab), west, east
+
+
+@contextlib.contextmanager
+def running(person, *words):
+    terminal = Terminal(person, *words)
+    try:
+        yield terminal
+    finally:
+        if terminal.popen.poll() is None:
+            os.killpg(terminal.popen.pid, signal.SIGTERM)
+        terminal.end()
+
+
+def restart(release, pod, other):
+    release.delete_pod(pod)
+    release.wait_serving([other])
+
+
+def test_restarts_and_a_lost_node_during_the_pause(sides):
+    person, west, east = sides
+    walk = guides.Walk(GUIDE, person.folder, person.env, {})
+    writer = east.write([west])
+    walk.run("In three lines")
+    keep_names = re.search(r"stays on: kubectl usher (names .* --keep)", walk.said)[1]
+
+    # Without the plugin, one restart cuts a member off from the other side. Both kinds of `status` name the remedy.
+    uid = west.uid("etcd-2")
+    west.end_pods("etcd-2")
+    west.lab.wait(lambda: west.uids().get("etcd-2", uid) != uid, "etcd-2 is replaced", 120)
+    east.lab.wait(lambda: "kubectl usher names" in " ".join(person.types("status", "--context=east")[1].split("WARNING")[0].split()), "status", 90, 3)
+    assert "After any restart, run: kubectl usher names --from west --to east" in person.said
+
+    with running(person, *keep_names.split()):
+        west.wait_ready(3).wait_serving([east])
+        for pod in ("etcd-1", "etcd-0"):
+            restart(west, pod, east)
+        east.roll()
+        west.check(3, others=[east])
+
+    nodes = [pod["spec"]["nodeName"] for pod in east.pods().values()]
+    node = min(nodes, key=nodes.count)
+    east.lab.power_off(int(node.removeprefix("n")))
+    with running(person, "move", "--from=west", "--to=east", "--clients=moved") as move:
+        east.lab.wait(lambda: f"delete node {node}\n" in move.said, lambda: f"the node is named: {move.said}", 240)
+        assert "5 of 6 voters are healthy, 1 more may fail" in move.said and len(west.ready()) == 3
+        for command in re.findall(r"^ +(kubectl .* delete .*)$", move.said, re.MULTILINE):
+            assert walk.shell(command).returncode == 0
+        east.lab.wait(lambda: move.popen.poll() is not None, lambda: f"the migration ends: {move.said}", 420)
+        assert move.popen.returncode == 0, move.said
+    assert voters(east) == 3
+    counted(writer, east, west)
