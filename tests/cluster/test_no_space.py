@@ -50,7 +50,7 @@ def size_of(pod):
 
 def test_a_person_drops_the_history(bed):
     """etcd keeps all history: nothing is touched, and it is said what to do. When that is done the alarm ends."""
-    pods = set_of(bed, 3)
+    pods = set_of(bed, 3, "--auto-compaction-retention=0")
     fill(pods)
     leader = leader_of(pods)
     wait_until(lambda: "most of it is in use" in warnings(leader), lambda: warnings(leader))
