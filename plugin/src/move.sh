@@ -58,8 +58,8 @@ ask_for_clients() {
     exit 0
 }
 
-# Whose member is taken out must not start again: the scripts of some charts would add it anew. So the pod that its set no longer wants has to be gone,
-# or ending; what cannot be read is no sign of that.
+# A pod must not restart after its member is removed, because the scripts of some charts would add the member again. So this waits until the
+# scaled-down pod is terminating or gone. A failed read does not count as either.
 until_it_goes() { # QUORUM
     local number start found name=''
     while :; do

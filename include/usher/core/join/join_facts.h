@@ -163,7 +163,7 @@ struct join_facts {
     } restored;
     bool is_cluster_restored; /* the cluster that answers came from a snapshot; determined only while the record is unreadable */
     bool is_record_denied;    /* the record is unreadable because it is forbidden or does not exist */
-    bool plan_restores;       /* the start plan of this life founds from a snapshot */
+    bool plan_restores;       /* the current start plan bootstraps from a snapshot */
     bool
         others_may_run; /* of a set that gives its cluster up: a pod still ends, and where its node is cut off, its etcd goes on; or nobody says */
     struct stateful_set_facts set;    /* ours; asked only where an empty volume could found */
