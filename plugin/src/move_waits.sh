@@ -23,12 +23,22 @@ explain_failed_node() { # SIDE POD NODE QUORUM
     say "  $(line_of "$1" delete node "$3")"
 }
 
-# Prints a line for each pod that is not ready. Fails if one is on a failed node.
+# Prints the status of the node's Ready condition, "deleted", or nothing if the node cannot be read.
+node_status() { # SIDE NODE
+    local found
+    found=$("$1" get node "$2" --ignore-not-found -o 'jsonpath={.metadata.name}/{.status.conditions[?(@.type=="Ready")].status}' 2>/dev/null </dev/null) || return 0
+    found=${found:-/deleted}
+    say "${found#*/}"
+}
+
+# Prints a line for each pod that is not ready. Fails if one has no working node, which explains why its member is unreachable.
 explain_pods() { # SIDE QUORUM
     local owner name node ready ending cause status=0
     while IFS='|' read -r owner name node ready ending cause; do
         [[ $owner == "$(set_of "$1")" && $ready/$ending != True/ ]] || continue
-        case $([ -z "$node" ] || "$1" get node "$node" -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}' 2>/dev/null </dev/null) in
+        [ -n "$node" ] || status=1
+        case $([ -z "$node" ] || node_status "$1" "$node") in
+            deleted) say "The pod $name in $(context_of "$1") was on the deleted node $node. Kubernetes replaces the pod in about a minute."; status=1; continue ;;
             False | Unknown) explain_failed_node "$1" "$name" "$node" "$2" </dev/null; status=1; continue ;;
         esac
         [ -z "$ending" ] || cause='it is terminating'
