@@ -241,4 +241,5 @@ def test_two_of_three_volumes_are_lost(bed):
         pod.begin()
     for pod in pods[1:]:
         wait_until(lambda: "quorum-lost" in (pod.folder / "init.log").read_text(), f"{pod.name} says so", 60)
-        assert "Restore" in (pod.folder / "init.log").read_text()
+        # Once the volumes have reported, the command for the newest one replaces the general advice.
+        assert any(command in (pod.folder / "init.log").read_text() for command in ("kubectl usher rescue", "restore --from-volume"))
