@@ -70,23 +70,48 @@ void observe_snapshot_file(struct usher *usher, const char *path)
     observe_limits(usher);
 }
 
+static void add_urls(struct asked_volumes *asked, const char urls[][URL_BYTES], size_t count)
+{
+    for (size_t i = 0; i < count && asked->count < ASKED_VOLUMES_MAX; i++) {
+        size_t at = 0;
+        while (at < asked->count && !url_equals(asked->urls[at], urls[i]))
+            at++;
+        if (at == asked->count)
+            asked->urls[asked->count++] = urls[i];
+    }
+}
+
+/* An old endpoint may belong to an unrelated pod by now, whose answer must not be taken for a member's. */
+static void keep_successors(struct asked_volumes *asked, size_t first_old, struct cluster_id ours)
+{
+    size_t kept = first_old;
+
+    for (size_t i = first_old; i < asked->count; i++)
+        if (told_volume_replaced(&asked->volumes[i], ours)) {
+            asked->urls[kept] = asked->urls[i];
+            asked->volumes[kept++] = asked->volumes[i];
+        }
+    asked->count = kept;
+}
+
 void observe_volumes(const struct usher *usher, struct asked_volumes *out)
 {
     const struct world *world = usher->world;
+    const struct set_record *record = &usher->record;
+    size_t first_old;
 
     out->count = 0;
     for (size_t i = 0; i < usher->view.endpoint_count; i++)
         out->urls[out->count++] = usher->view.endpoints[i].address;
-    for (size_t i = 0; i < usher->record.endpoint_count; i++) {
-        size_t at = 0;
-        while (at < out->count && !url_equals(out->urls[at], usher->record.endpoints[i]))
-            at++;
-        if (at == out->count)
-            out->urls[out->count++] = usher->record.endpoints[i];
-    }
+    add_urls(out, record->endpoints, record->endpoint_count);
+    first_old = out->count;
+    /* The cluster that we restored may have been lost, and replaced by another site, before we saw that site join. */
+    if (!record->has_others)
+        add_urls(out, record->restore.old_endpoints, record->restore.old_endpoint_count);
     memset(out->volumes, 0, out->count * sizeof out->volumes[0]);
     if (world->told_volumes != NULL && out->count > 0)
         world->told_volumes(world->self, out->urls, out->count, deadline_in_ms(ASK_VOLUMES_MS), out->volumes);
+    keep_successors(out, first_old, record->cluster);
     for (size_t i = 0; i < out->count; i++)
         snprintf(out->volumes[i].url, URL_BYTES, "%s", out->urls[i]);
 }

@@ -18,7 +18,8 @@ struct asked_volumes {
 /* Fills facts.snapshot from `path`, and the limits that restore_object() compares it with. Call observe_disk() first. */
 void observe_snapshot_file(struct usher *usher, const char *path);
 /* Asks the agents at the endpoints of the last poll and of the record; 2 s at most. Being asked also makes each of them read the set record
- * in its next iteration, which is how a new request reaches them quickly. */
+ * in its next iteration, which is how a new request reaches them quickly. An agent at an endpoint from before our last restore is included
+ * only if it has replaced our cluster. */
 void observe_volumes(const struct usher *usher, struct asked_volumes *out);
 /* The same, only to have the other agents read the set record. */
 void observe_prompt_agents(const struct usher *usher);
