@@ -41,6 +41,7 @@ static void observe_wanted_pods(struct restore_run *run)
     struct stateful_set_facts set;
 
     restore_observe_set(run, &set);
+    wanted->is_unknown = set.answer == API_UNKNOWN && wanted->count == 0 && set.name[0] != '\0' && run->order->world->read_set != NULL;
     if (set.answer != API_FOUND)
         return;
     for (wanted->count = 0; (int64_t)wanted->count < set.replicas && wanted->count < MEMBERS_MAX; wanted->count++)

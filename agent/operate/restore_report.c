@@ -267,6 +267,12 @@ static void add_evidence(struct bounded_text *text, const struct restore_run *ru
     }
 }
 
+static const char unread_set[] =
+    "not checked: whether a pod that the set record does not list holds newer data" TEXT_SEEN
+    "no member list is left, and the StatefulSet cannot be read" TEXT_NEXT
+    "check that the Kubernetes API is available and that the pod's Role allows `get` on its StatefulSet, and run the command again. "
+    "If you are sure that no other pod runs etcd or holds newer data, add --allow-older";
+
 /* While a restore takes its usual time, there is nothing for the user to do. */
 static bool is_ordinary_wait(const struct restore_run *run, const struct restore_decision *decision)
 {
@@ -278,6 +284,10 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
     enum reason reason = decision->reason == REASON_SNAPSHOT_TOO_NEW ? REASON_RESTORE_UNUSABLE : decision->reason;
     struct bounded_text text;
 
+    if (reason == REASON_RESCUE_UNREAD && decision->slot == NULL) {
+        snprintf(out, ERROR_TEXT_BYTES, "%s", unread_set);
+        return;
+    }
     bounded_text_init(&text, 4 * ERROR_TEXT_BYTES);
     bounded_text_add_c(&text,
                        reason == REASON_RESTORE_AWAITED ? "the old cluster has stopped: waiting for the new one" : reason_sentence(reason));

@@ -17,7 +17,7 @@ static struct told_volume told[AGENTS];
 static const char *const urls[AGENTS] = {"http://pod-0:2379", "http://pod-1:2379", "http://pod-2:2379", "http://east:2379"};
 static enum member_presence by_api[AGENTS];
 static bool is_gone[AGENTS];
-static const struct wanted_pods wanted = {3, {"pod-0", "pod-1", "pod-2"}};
+static struct wanted_pods wanted;
 static const bool our_pods[AGENTS] = {true, true, true, false};
 
 static void tell(size_t n, uint64_t revision)
@@ -44,6 +44,7 @@ static void set_scene(void)
     bench = scene_new();
     facts = (struct restore_facts){.mode = RESTORE_FROM_SNAPSHOT, .local = &bench->facts, .is_staged = true, .is_patience_over = true};
     facts.chosen = (struct restore_source){.name = "s3://backups/west/one.db", .revision = SCENE_REVISION};
+    wanted = (struct wanted_pods){.count = 3, .names = {"pod-0", "pod-1", "pod-2"}};
     memset(told, 0, sizeof told);
     memset(by_api, 0, sizeof by_api);
     memset(is_gone, 0, sizeof is_gone);
@@ -133,6 +134,7 @@ static void third_is_lost(void) { third_is_silent(), third_is_gone(); }
 static void third_is_equal(void) { tell(2, SCENE_REVISION); }
 static void only_third_has_data(void) { lose(0), tell(2, SCENE_REVISION); }
 static void all_lost(void) { lose(0); }
+static void set_is_unread(void) { wanted = (struct wanted_pods){.is_unknown = true}; }
 static void east_runs(void) { tell(EAST, SCENE_REVISION); }
 static void east_stopped(void) { east_runs(), told[EAST].is_stopped = true; }
 static void east_is_gone(void) { is_gone[EAST] = true; }
@@ -202,6 +204,10 @@ static const struct row {
      STEP_REFUSE,
      REASON_RESTORE_UNREACHABLE},
     {"the same with an empty volume", {all_lost, third_has_not_joined}, PASSES},
+    {"an unread StatefulSet gets time", {all_lost, set_is_unread, impatient}, STEP_WAIT, REASON_RESCUE_UNREAD},
+    {"an unread StatefulSet", {all_lost, set_is_unread}, STEP_REFUSE, REASON_RESCUE_UNREAD},
+    {"the same with --allow-older", {all_lost, set_is_unread, allow_older}, PASSES},
+    {"a member list replaces the StatefulSet", {set_is_unread}, PASSES},
     {"a pod of the same name at another site", {third_is_silent, namesake_answers}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
     {"an old agent, before staging", {healthy, third_is_old, unstaged}, STEP_REFUSE, REASON_RESTORE_OLD_AGENT},
     {"an old agent without data", {third_is_old}, PASSES},

@@ -160,6 +160,11 @@ static bool may_hide_newer_data(const struct restore_facts *facts, size_t index)
     return has_not_reported(facts, index) && !facts->members.of[index].is_gone && !facts->allows_older && !is_given_up(facts);
 }
 
+static bool may_overlook_a_volume(const struct restore_facts *facts)
+{
+    return facts->members.may_lack_pods && facts->mode != RESTORE_BY_JOINING && !facts->allows_older;
+}
+
 /* Its old data stays, so the new data needs space of its own. */
 static bool lacks_space(const struct restore_facts *facts, size_t index)
 {
@@ -247,7 +252,7 @@ static struct restore_decision check(const struct restore_facts *facts)
         return step(STEP_REFUSE, REASON_RESTORE_SITE_RUNS, name);
     if ((name = find(facts, restore_member_is_unknown)) != NULL || facts->members.is_incomplete)
         return step(STEP_REFUSE, REASON_RESTORE_UNREACHABLE, name);
-    if ((name = find(facts, may_hide_newer_data)) != NULL)
+    if ((name = find(facts, may_hide_newer_data)) != NULL || may_overlook_a_volume(facts))
         return step(STEP_REFUSE, REASON_RESCUE_UNREAD, name);
     if (bootstraps && !accepts_newer_data(facts) && restore_newer_source(facts) != NULL)
         return refuse(REASON_RESTORE_OLDER);
@@ -273,7 +278,7 @@ struct restore_decision restore_decide(const struct restore_facts *facts)
         return decision;
     if ((name = find(facts, has_old_agent)) != NULL)
         return step(STEP_REFUSE, REASON_RESTORE_OLD_AGENT, name);
-    if ((name = find(facts, has_not_reported)) != NULL && !facts->is_patience_over)
+    if (((name = find(facts, has_not_reported)) != NULL || may_overlook_a_volume(facts)) && !facts->is_patience_over)
         return step(STEP_WAIT, REASON_RESCUE_UNREAD, name);
     if ((name = find(facts, restore_member_is_unknown)) != NULL && !facts->is_patience_over) /* its pod may be starting */
         return step(STEP_WAIT, REASON_RESTORE_UNREACHABLE, name);

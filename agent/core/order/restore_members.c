@@ -168,6 +168,7 @@ static void add_our_slots(const struct set_record *record, const struct cluster_
 static void add_wanted(const struct set_record *record, const struct cluster_view *view, const struct agent_answers *answers,
                        const struct wanted_pods *wanted, struct restore_members *out)
 {
+    out->may_lack_pods = wanted->is_unknown;
     for (size_t i = 0; i < wanted->count; i++) {
         bool is_recorded = false;
         for (size_t k = 0; k < record->slot_count; k++)
@@ -186,7 +187,7 @@ void restore_members_gather(const struct set_record *record, const struct cluste
 
     out->list.count = 0;
     out->min_revision = 0;
-    out->is_incomplete = out->is_replaced_elsewhere = false;
+    out->is_incomplete = out->is_replaced_elsewhere = out->may_lack_pods = false;
     for (size_t i = 0; i < answers->count; i++) {
         const struct told_volume *volume = &answers->volumes[i];
         out->min_revision = volume->min_revision > out->min_revision ? volume->min_revision : out->min_revision;

@@ -28,6 +28,7 @@ struct restore_members {
     uint64_t min_revision;      /* the highest lower bound for revisions that an agent of any site has in its set record */
     bool is_replaced_elsewhere; /* an agent of another set has replaced the cluster, or is about to */
     bool is_incomplete;         /* there are more than MEMBERS_MAX */
+    bool may_lack_pods;         /* no member list is left, and the wanted pods are unknown */
 };
 
 /* What the agent at a client URL answered. */
@@ -38,14 +39,16 @@ struct agent_answers {
     const bool *is_our_pod; /* it is known to be the pod of that name in our StatefulSet: other sites have pods of the same names */
 };
 
-/* The pods that the StatefulSet wants; none if that is unknown. */
+/* The pods that the StatefulSet wants; none where there is no StatefulSet. */
 struct wanted_pods {
+    bool is_unknown; /* the Kubernetes API has not answered */
     size_t count;
     char names[MEMBERS_MAX][NAME_BYTES];
 };
 
 /* Lists the record's slots, then the members of other sites: from the member list of `view` or `volumes`, or from the record's endpoints
- * if no list is left. Only then are the wanted pods added that the record does not know. The caller adds is_gone, and refines PRESENCE_SILENT with what the Kubernetes API says. */
+ * if no list is left. Only then are the wanted pods added that the record does not know. The caller adds is_gone, and refines
+ * PRESENCE_SILENT with what the Kubernetes API says. */
 void restore_members_gather(const struct set_record *record, const struct cluster_view *view, const struct rescue_facts *volumes,
                             const struct agent_answers *answers, const struct wanted_pods *wanted, struct restore_members *out);
 
