@@ -9,6 +9,7 @@ sys.path.insert(0, str(Path(__file__).parent))
 import guides  # noqa: E402
 from lab import Lab  # noqa: E402
 from release import Release, Writer  # noqa: E402
+from production import reset_client  # noqa: E402 (release.py completes the path)
 
 # USHER_HALF=1 or 2, as in CI, leaves the files of the other half out. The two take equally long, and each has a move. A file in neither always runs.
 HALVES = {"1": ("test_guide_three_lines", "test_restart", "test_ghost", "test_preflight", "test_lab"),
@@ -54,6 +55,7 @@ def pytest_terminal_summary(terminalreporter):
 def no_writer_goes_on():
     yield
     Writer.stop_all()
+    reset_client()
 
 
 @pytest.fixture(scope="session")

@@ -2,6 +2,7 @@
 import contextlib
 import http.client
 import math
+import os
 import sys
 import threading
 import time
@@ -11,6 +12,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/cluster"))
 from bed import client  # noqa: E402, F401
 from bed.client import Writer, call, encode, read_keys  # noqa: E402
+from production import Production, enable_auth  # noqa: E402
 
 RENEW_S = 2.0  # how old a client's list of addresses may be
 CHART = ROOT / "charts/etcd"
@@ -21,7 +23,10 @@ VALUES = {
 
 
 class Release:
-    def __init__(self, lab, namespace, name="etcd"):
+    """It has the settings of production.py. With `plain`, or USHER_PLAIN=1, it has only the values that the test gives it."""
+
+    def __init__(self, lab, namespace, name="etcd", plain=False):
+        self.plain = plain or os.environ.get("USHER_PLAIN") == "1"
         self.lab, self.namespace, self.name, self.writer = lab, namespace, name, None
         self.selector = f"app.kubernetes.io/instance={name},app.kubernetes.io/component=etcd"
         self.limit = 180  # seconds until all pods must be ready
@@ -30,11 +35,17 @@ class Release:
     def helm(self, verb, replicas, *words, **values):
         settings = {**VALUES, "replicaCount": str(replicas), **{key.replace("__", "."): value for key, value in values.items()}}
         flags = [part for key, value in settings.items() for part in ("--set", f"{key}={value}")]
+        if not self.plain:
+            Production.get().prepare(self)
+            words = ("-f", Production.get().values_file, *words)
         return self.lab.helm(verb, self.name, CHART, "-n", self.namespace, *words, *flags)
 
     def install(self, replicas=3, *words, **values):
         self.helm("install", replicas, *words, **values)
-        return self.wait_ready(replicas)
+        self.wait_ready(replicas)
+        if replicas > 0 and not self.plain:
+            enable_auth(self.addresses()[0])
+        return self
 
     def kubectl(self, *args, **how):
         return self.lab.kubectl("-n", self.namespace, *args, **how)
@@ -76,6 +87,10 @@ class Release:
         return self.wait_ready(count)
 
     # -- what there is --
+    @property
+    def scheme(self):
+        return "http" if self.plain else "https"
+
     def pods(self):
         return {pod["metadata"]["name"]: pod for pod in self.lab.items("pods", self.namespace, self.selector)}
 

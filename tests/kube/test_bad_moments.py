@@ -40,7 +40,7 @@ def test_scaled_down_while_the_api_server_restarts(alone, away_s):
 def test_ordered_pods_after_an_outage_with_silent_addresses(release):
     """OrderedReady, all pods gone at once, and an address among those that are asked that keeps silent: the controller creates the next pod all the
     same."""
-    nobody = f"http://10.{release.lab.addresses.octet}.0.200:2379"  # in the lab's own network
+    nobody = f"{release.scheme}://10.{release.lab.addresses.octet}.0.200:2379"  # in the lab's own network
     silent = {"usher.extraEnv[0].name": "USHER_REMOTE_ENDPOINTS", "usher.extraEnv[0].value": nobody}
     release.install(3, podManagementPolicy="OrderedReady", **silent)
     writer, before = release.write(), release.ids()
@@ -62,7 +62,7 @@ def test_a_mistyped_domain_stops_at_the_first_pod(release):
     release.install(3)
     writer, urls = release.write(), peer_urls(release)
     some_writes(release, writer)
-    release.helm("upgrade", 3, advertise__peerUrl=f"http://$(POD_NAME).etcd-headles.{release.namespace}.svc.cluster.local:2380")
+    release.helm("upgrade", 3, advertise__peerUrl=f"{release.scheme}://$(POD_NAME).etcd-headles.{release.namespace}.svc.cluster.local:2380")
     release.lab.wait(lambda: first_rolled_is_not_ready(release), "the first pod is not ready", 120)
     release.stays(lambda: first_rolled_is_not_ready(release), "only the first pod has the mistyped name", 30)
     some_writes(release, writer)
@@ -77,7 +77,7 @@ def test_a_mistyped_domain_stops_at_the_first_pod(release):
 @pytest.mark.slow
 def test_a_mistyped_domain_on_the_new_side_joins_nobody(lab, namespace):
     """Step 3 of a move: joiners whose names nobody resolves are not added, and say why."""
-    west, east = Release(lab, namespace, "west"), Release(lab, namespace, "east")
+    west, east = Release(lab, namespace, "west", plain=True), Release(lab, namespace, "east", plain=True)
     west.install(3, fullnameOverride="west")
     writer = west.write()
     some_writes(west, writer)

@@ -36,7 +36,7 @@ def s3_url(lab):
 @pytest.fixture
 def sites(town, namespace, tmp_path):
     """The source and the target of a migration, each in a namespace with its Secrets. The test's own requests use TLS meanwhile."""
-    source, target = Release(town, f"{namespace}-source"), Release(town, namespace, "etcd-b")
+    source, target = Release(town, f"{namespace}-source", plain=True), Release(town, namespace, "etcd-b", plain=True)
     authority = Authority(tmp_path / "authority")
     town.kubectl("create", "namespace", source.namespace)
     for release in (source, target):

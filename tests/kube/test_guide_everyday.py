@@ -33,7 +33,7 @@ def user_of(release, folder):
 
 @pytest.fixture
 def secure(lab, namespace, tmp_path):
-    release, authority = Release(lab, namespace), Authority(tmp_path / "authority")
+    release, authority = Release(lab, namespace, plain=True), Authority(tmp_path / "authority")
     for name in ("server", "peer"):
         authority.secret(release, name)
     release.kubectl("create", "secret", "generic", "root", f"--from-literal=password={PASSWORD}")

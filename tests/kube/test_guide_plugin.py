@@ -63,7 +63,7 @@ def sides(labs, tmp_path, request):
     space = f"db-{len(request.node.name)}"
     for lab in labs:
         lab.kubectl("create", "namespace", space)
-    yield Person(tmp_path, space, *labs), *(Release(lab, space) for lab in labs)
+    yield Person(tmp_path, space, *labs), *(Release(lab, space, plain=True) for lab in labs)
     for lab in labs:
         lab.kubectl("delete", "namespace", space, "--wait=false")
 

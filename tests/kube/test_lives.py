@@ -200,6 +200,7 @@ def tls_clients():
 def test_broken_certificates_stop_a_rollout(release, broken, policy, tmp_path, tls_clients):
     """Certificates of a stranger are rolled out, among members or for clients: the first pod is not ready with them, so the second is never
     touched."""
+    release.plain = True
     ours, stranger = Authority(tmp_path / "ours"), Authority(tmp_path / "stranger")
     ours.secret(release, "etcd-ours")
     stranger.secret(release, "etcd-broken", believed=ours if broken == "client" else None)

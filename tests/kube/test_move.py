@@ -31,7 +31,7 @@ def test_a_cluster_moves(sides):
             lab.load_usual_images()
             lab.kubectl("create", "namespace", SPACE)
         link = connect(west_lab, east_lab)
-        move(Release(west_lab, SPACE), west_values, Release(east_lab, SPACE), east_values, link)
+        move(Release(west_lab, SPACE, plain=True), west_values, Release(east_lab, SPACE, plain=True), east_values, link)
 
 
 def move(west, west_values, east, east_values, link):

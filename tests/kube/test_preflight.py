@@ -19,8 +19,8 @@ def test_a_new_side_looks_first(lab, namespace):
     try:
         east.helm("install", 1, usher__bootstrap="never")
         lab.wait(lambda: "wait-for-cluster" in east.log("etcd-0"), "east's pod waits", 120)
-        there = f"http://etcd-0.etcd-headless.{namespace}.svc.cluster.local"
-        here = f"http://etcd-0.etcd-headless.{namespace}-east.svc.cluster.local"
+        there = f"{west.scheme}://etcd-0.etcd-headless.{namespace}.svc.cluster.local"
+        here = f"{west.scheme}://etcd-0.etcd-headless.{namespace}-east.svc.cluster.local"
         found = preflight(east, f"--endpoints={there}:2379")
         assert not [name for name, finding in found.items() if finding["severity"] != "note"], found
         assert here in found["way-back-not-checked"]["paste"], found

@@ -50,6 +50,7 @@ def scale_up(release):
 @pytest.mark.slow
 def test_scale_up_and_down_repeatedly(release):
     """USHER_SCALE_ROUNDS times from 3 to 5 to 3. Every scale-down ends without a warning, long before the grace period. `pytest -s` shows the times."""
+    release.plain = True  # the default chart
     release.install(3, terminationGracePeriodSeconds=300, usher__leaveTimeoutSeconds=280)
     writer = release.write()
     ratios = []
