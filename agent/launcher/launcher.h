@@ -22,6 +22,8 @@ enum plan_reading { PLAN_READING_UNKNOWN = 0, PLAN_READING_ABSENT, PLAN_READING_
 
 const char *plan_directory(void); /* USHER_PLAN_DIR, else /run/etcd-usher */
 enum plan_reading plan_file_read(struct launch_plan *out);
+/* True if the agent has replaced the start plan by a hold. */
+bool plan_is_held_again(void);
 bool path_in_plan_directory(const char *name, char out[4096]);
 /* Writes a small file for the usher beside us, whole. */
 bool leave_in_plan_directory(const char *name, const char *text);
@@ -64,6 +66,10 @@ void tell_etcd_limits(char **argv);
 void stop_socket_open(void);
 /* Right before exec: from now on, a datagram on that socket sends SIGTERM to the calling process. */
 void stop_socket_arm(void);
+/* Binds ETCD_RESTART_SOCKET: a datagram sends SIGIO to the calling process, which must have blocked it. Best effort. */
+void restart_socket_open(void);
+/* After SIGIO: closes that socket. False if it was not open, so that etcd is restarted at most once. */
+bool restart_socket_take(void);
 
 /* The plan founds from a snapshot: has etcd's own tool make the data, and moves that into place. Whatever ends it, the next call goes on or begins anew; data that is
  * there is left alone. False: there is no data, and the reason was said; *out_is_final: nor will there be. */

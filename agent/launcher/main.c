@@ -169,14 +169,6 @@ static bool wait_for_plan(char **argv)
     }
 }
 
-/* The agent writes a hold and then looks for the stop socket; we open the socket and then look for a hold. One of us sees the other. */
-static bool is_held_again(void)
-{
-    static struct launch_plan latest; /* argv points into the first one */
-
-    return plan_file_read(&latest) == PLAN_READING_WHOLE && strcmp(latest.state, "start") != 0;
-}
-
 static int launch(char **argv, bool leaves_first)
 {
     bool is_listened_to, is_final = false;
@@ -196,8 +188,9 @@ static int launch(char **argv, bool leaves_first)
         say("cannot write the mark `launched` in the plan directory", END);
         return EXIT_FAILED;
     }
+    /* The agent writes a hold and then looks for the stop socket; we open the socket and then look for a hold. One of us sees the other. */
     stop_socket_open();
-    if (is_held_again()) {
+    if (plan_is_held_again()) {
         say("the plan changed while etcd was about to start: exiting, to be restarted", END);
         return EXIT_FAILED;
     }

@@ -129,3 +129,10 @@ enum plan_reading plan_file_read(struct launch_plan *out)
     out->text[length] = '\0';
     return parse(out) ? PLAN_READING_WHOLE : PLAN_READING_NOT_WHOLE;
 }
+
+bool plan_is_held_again(void)
+{
+    static struct launch_plan latest; /* argv points into the first one */
+
+    return plan_file_read(&latest) == PLAN_READING_WHOLE && strcmp(latest.state, "start") != 0;
+}

@@ -1,6 +1,6 @@
 /* Lets the agent stop etcd for a restore. The agent runs in another container, and cannot send it a signal. So etcd inherits a datagram
  * socket that it never reads, set up for signal-driven I/O (fcntl(2), F_SETSIG): the kernel turns a datagram into SIGTERM. No process has to
- * stay beside etcd for this. */
+ * stay beside etcd for this. A launcher that does stay takes a request to restart etcd in the same way. */
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>
@@ -12,24 +12,46 @@
 #include "launcher.h"
 #include "usher/core/join/trial_words.h"
 
-static int stop_socket = -1;
+static int stop_socket = -1, restart_socket = -1;
 
-void stop_socket_open(void)
+/* -1 if the socket cannot be created. */
+static int open_socket(const char *name, int flags)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     char path[4096];
+    int fd;
 
-    if (!path_in_plan_directory(ETCD_STOP_SOCKET, path) || strlen(path) >= sizeof address.sun_path)
-        return;
+    if (!path_in_plan_directory(name, path) || strlen(path) >= sizeof address.sun_path)
+        return -1;
     memcpy(address.sun_path, path, strlen(path) + 1);
     (void)unlink(path);
-    stop_socket = socket(AF_UNIX, SOCK_DGRAM, 0);
-    if (stop_socket >= 0 && bind(stop_socket, (const struct sockaddr *)&address, sizeof address) == 0)
+    fd = socket(AF_UNIX, SOCK_DGRAM | flags, 0);
+    if (fd >= 0 && bind(fd, (const struct sockaddr *)&address, sizeof address) == 0)
         (void)chmod(path, 0660);
+    return fd;
 }
 
-void stop_socket_arm(void)
+static void signal_on_datagram(int fd, int signal_number)
 {
-    if (stop_socket >= 0 && fcntl(stop_socket, F_SETSIG, SIGTERM) == 0 && fcntl(stop_socket, F_SETOWN, getpid()) == 0)
-        (void)fcntl(stop_socket, F_SETFL, O_ASYNC);
+    if (fd >= 0 && fcntl(fd, F_SETSIG, signal_number) == 0 && fcntl(fd, F_SETOWN, getpid()) == 0)
+        (void)fcntl(fd, F_SETFL, O_ASYNC);
+}
+
+void stop_socket_open(void) { stop_socket = open_socket(ETCD_STOP_SOCKET, 0); }
+
+void stop_socket_arm(void) { signal_on_datagram(stop_socket, SIGTERM); }
+
+void restart_socket_open(void)
+{
+    restart_socket = open_socket(ETCD_RESTART_SOCKET, SOCK_CLOEXEC);
+    signal_on_datagram(restart_socket, SIGIO);
+}
+
+bool restart_socket_take(void)
+{
+    if (restart_socket < 0)
+        return false;
+    close(restart_socket);
+    restart_socket = -1;
+    return true;
 }

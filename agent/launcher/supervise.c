@@ -1,5 +1,5 @@
 /* Runs etcd as a child process. With --leave-first, SIGTERM first asks the sidecar to remove the member, and is then passed on. As PID 1 it also
- * reaps orphans. Signals are blocked and taken one by one, without handlers. */
+ * reaps orphans. The sidecar may have etcd restarted once. Signals are blocked and taken one by one, without handlers. */
 #include <errno.h>
 #include <signal.h>
 #include <sys/wait.h>
@@ -46,6 +46,8 @@ static pid_t start_child(char **argv, const sigset_t *old_mask)
         say("cannot start ", argv[0], END);
         _exit(127);
     }
+    if (child < 0)
+        say("cannot fork", END);
     return child;
 }
 
@@ -85,40 +87,74 @@ static pid_t start_leave(void)
     return asker;
 }
 
+struct supervisor {
+    char **argv;
+    sigset_t old_mask;
+    pid_t child, asker;
+    bool is_stopping, restarts;
+};
+
+/* Returns the exit status for main, or -1 if etcd still runs, or runs again. */
+static int take_exits(struct supervisor *self)
+{
+    int result = reap(self->child, &self->asker);
+    bool has_hook_run;
+
+    if (result < 0)
+        return -1;
+    has_hook_run = take_stop_hook();
+    if (self->restarts && !self->is_stopping && !has_hook_run && !plan_is_held_again()) {
+        self->restarts = false;
+        self->child = start_child(self->argv, &self->old_mask);
+        return self->child < 0 ? EXIT_FAILED : -1;
+    }
+    if (self->asker > 0)
+        kill(self->asker, SIGKILL);
+    last_words_finish();
+    if (has_hook_run && !self->is_stopping)
+        await_stop_signal();
+    return result;
+}
+
+static void begin_restart(struct supervisor *self)
+{
+    if (!restart_socket_take() || self->is_stopping)
+        return;
+    say("restarting etcd at the request of the sidecar", END);
+    self->restarts = true;
+    kill(self->child, SIGTERM);
+}
+
 int supervise(char **argv, bool leaves_first)
 {
-    sigset_t all, old_mask;
-    pid_t child, asker = 0;
-    bool is_stopping = false;
+    struct supervisor self = {.argv = argv};
+    const char *program = program_of(argv);
+    sigset_t all;
 
     (void)take_stop_hook(); /* of an earlier container */
     sigfillset(&all);
-    sigprocmask(SIG_SETMASK, &all, &old_mask);
-    child = start_child(argv, &old_mask);
-    if (child < 0) {
-        say("cannot fork", END);
+    sigprocmask(SIG_SETMASK, &all, &self.old_mask);
+    if (program != NULL && is_etcd(program)) /* a script might not pass SIGTERM on */
+        restart_socket_open();
+    self.child = start_child(argv, &self.old_mask);
+    if (self.child < 0)
         return EXIT_FAILED;
-    }
     for (;;) {
         siginfo_t info;
         int signal_number = sigwaitinfo(&all, &info);
-        is_stopping |= signal_number == SIGTERM || signal_number == SIGINT;
+        self.is_stopping |= signal_number == SIGTERM || signal_number == SIGINT;
         if (signal_number == SIGCHLD) {
-            int result = reap(child, &asker);
-            if (result >= 0) {
-                if (asker > 0)
-                    kill(asker, SIGKILL);
-                last_words_finish();
-                if (take_stop_hook() && !is_stopping)
-                    await_stop_signal();
+            int result = take_exits(&self);
+            if (result >= 0)
                 return result;
-            }
-        } else if (signal_number == SIGTERM && asker == 0 && leaves_first) {
-            asker = start_leave();
-            if (asker < 0)
-                kill(child, SIGTERM);
-        } else if (signal_number > 0 && (signal_number != SIGTERM || asker < 0 || !leaves_first)) {
-            kill(child, signal_number);
+        } else if (signal_number == SIGIO) {
+            begin_restart(&self);
+        } else if (signal_number == SIGTERM && self.asker == 0 && leaves_first) {
+            self.asker = start_leave();
+            if (self.asker < 0)
+                kill(self.child, SIGTERM);
+        } else if (signal_number > 0 && (signal_number != SIGTERM || self.asker < 0 || !leaves_first)) {
+            kill(self.child, signal_number);
         } else if (signal_number < 0 && errno != EINTR) {
             return EXIT_FAILED;
         }

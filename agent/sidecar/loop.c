@@ -33,6 +33,7 @@ static const struct {
     {&duty_inherited_alarms, EACH_TURN},  /* from the snapshot; must run before duty_keep confirms the bootstrap */
     {&duty_keep, EACH_TURN},              /* the plan, the notes, the set record; and what follows when our member was removed */
     {&duty_snapshot, EACH_TURN},          /* by the schedule: is one due, and is it our turn? */
+    {&duty_missed_publish, UNLESS_ASKED}, /* our learner has its data, and its etcd waits for a timeout */
     {&duty_promote, UNLESS_ASKED},        /* our learner becomes a voter, and our voter ready */
     {&duty_peers, UNLESS_ASKED},          /* no quorum: has the StatefulSet created the others, and does it want them? */
     {&duty_last_data, AS_TIME_ALLOWS},    /* no quorum for a while: what does our volume hold? */

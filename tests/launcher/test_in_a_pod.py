@@ -1,6 +1,7 @@
 """The launcher as PID 1 of a pod's container. The container ends when PID 1 does."""
 import os
 import signal
+import socket
 import subprocess
 
 import pytest
@@ -25,6 +26,10 @@ class Container:
 
     def run_hook(self):
         subprocess.run([LAUNCHER, "leave"], env=self.env, capture_output=True, timeout=30)
+
+    def request_restart(self):
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sidecar:
+            sidecar.sendto(b"\0", f"{self.env['USHER_PLAN_DIR']}/etcd-restart.sock")
 
     def let_etcd_exit(self, code):
         self.process.stdin.write(f"{code}\n")
@@ -62,3 +67,31 @@ def test_an_ordinary_stop_is_not_an_error(container):
     container.start()
     container.run_hook()
     assert container.stop() == 0
+
+
+def test_the_sidecar_can_restart_etcd_once(container):
+    container.start()
+    container.request_restart()
+    assert container.process.stdout.readline() == "up\n"
+    with pytest.raises(ConnectionRefusedError):
+        container.request_restart()
+    container.let_etcd_exit(7)
+    assert container.process.wait(20) == 7
+
+
+def test_etcd_is_not_restarted_against_a_hold(container, bed):  # noqa: F811
+    container.start()
+    write_plan(bed, state="hold")
+    container.request_restart()
+    container.process.wait(20)
+    assert container.process.stdout.read() == ""
+
+
+def test_etcd_is_not_restarted_in_a_terminating_pod(container):
+    container.start()
+    container.run_hook()
+    container.request_restart()
+    with pytest.raises(subprocess.TimeoutExpired):
+        container.process.wait(1)
+    container.stop()
+    assert container.process.stdout.read() == ""

@@ -19,7 +19,7 @@ struct duty {
 extern const struct duty duty_restore, duty_join, duty_keep, duty_clusters, duty_promote, duty_peers, duty_last_data, duty_orphan,
     duty_blocker, duty_ghost, duty_janitor, duty_urls, duty_data, duty_flags, duty_certificates, duty_grace, duty_snapshot, duty_quota,
     duty_room, duty_lead, duty_leave;
-extern const struct duty duty_archives, duty_inherited_alarms, duty_alarms, duty_split_brain, duty_auth;
+extern const struct duty duty_archives, duty_inherited_alarms, duty_alarms, duty_split_brain, duty_auth, duty_missed_publish;
 
 /* -- what any duty may say and ask for (agent/sidecar/turn.c) -- */
 /* A decision, for /status and the log (as INFO); "" = the reason's own sentence. turn_note() only remembers one that was logged already. */

@@ -21,6 +21,8 @@
 #define ETCD_QUOTA_FILE "etcd-quota"
 /* A datagram socket that etcd inherits from the launcher. A datagram makes the kernel send it SIGTERM. */
 #define ETCD_STOP_SOCKET "etcd.sock"
+/* A datagram socket of a launcher that stays etcd's parent. The first datagram makes it restart etcd, and close the socket. */
+#define ETCD_RESTART_SOCKET "etcd-restart.sock"
 
 /* Beside member/, while a cluster is founded from a snapshot: the usher fetches, the launcher restores. It all goes when the member serves. */
 #define RESTORE_SNAPSHOT ".usher-restore.db" /* whole, or not there; locked while it is restored */
