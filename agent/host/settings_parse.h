@@ -53,7 +53,7 @@ struct setting {
     const char *help;
 };
 
-enum { SETTING_COUNT = 88 };
+enum { SETTING_COUNT = 89 };
 extern const struct setting settings_table[SETTING_COUNT];
 
 /* "snapshot-to" of USHER is USHER_SNAPSHOT_TO. */

@@ -124,6 +124,8 @@ LOOSE_SETTING(set_s3_credentials, s3.credentials_file)
 LOOSE_SETTING(set_s3_kms_key_id, s3.kms_key_id)
 WORD_SETTING(set_s3_addressing, s3.addressing, enum s3_addressing, {"auto", S3_ADDRESSING_UNKNOWN}, {"path", S3_ADDRESSING_PATH},
              {"virtual", S3_ADDRESSING_VIRTUAL})
+WORD_SETTING(set_s3_identity, s3.identity, enum s3_identity_kind, {"auto", S3_IDENTITY_UNKNOWN}, {"web-identity", S3_IDENTITY_WEB},
+             {"container", S3_IDENTITY_CONTAINER}, {"ec2", S3_IDENTITY_EC2}, {"gke", S3_IDENTITY_GKE})
 WORD_SETTING(set_s3_sse, s3.encryption, enum s3_encryption, {"AES256", S3_ENCRYPTION_AES256}, {"aws:kms", S3_ENCRYPTION_KMS})
 WORD_SETTING(set_list, only_lists, bool, {"true", 1}, {"false", 0})
 
@@ -358,6 +360,13 @@ const struct setting settings_table[] = {
      "FILE",
      FOR_STORE,
      "AWS credentials file, directory of a mounted Secret, or - for standard input (or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)"},
+    {"s3-identity",
+     {NULL},
+     set_s3_identity,
+     "auto",
+     "SOURCE",
+     FOR_STORE,
+     "auto | web-identity | container | ec2 | gke: where to get credentials if there are no static ones (auto never uses ec2 or gke)"},
     {"s3-addressing",
      {NULL},
      set_s3_addressing,

@@ -2,6 +2,7 @@
 #ifndef USHER_STORE_S3_H
 #define USHER_STORE_S3_H
 
+#include "s3_renew.h"
 #include "s3_retry.h"
 #include "store_parts.h"
 

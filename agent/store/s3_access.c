@@ -127,18 +127,47 @@ static bool read_encryption(const struct s3_settings *settings, struct s3_access
     return true;
 }
 
+/* Google Cloud Storage rejects x-amz-* headers beside its own, and its token is as good as a password. */
+static bool check_bearer(const struct s3_access *access, struct usher_error *err)
+{
+    if (access->encryption != NULL)
+        return store_refuse(err, "--s3-sse and --s3-sse-kms-key-id cannot be combined with --s3-identity=gke",
+                            "remove them: Google Cloud Storage always encrypts, with the bucket's default key");
+    return s3_url_is_confidential(access->base) ||
+           store_refuse(err, "--s3-identity=gke would send its access token over the network unencrypted", "use https:// in --s3-endpoint");
+}
+
+/* AWS_ENDPOINT_URL does not apply to STS: the chart sets it to the S3 server. */
+static bool select_identity(const struct s3_settings *settings, char *const environment[], struct s3_access *out, struct usher_error *err)
+{
+    char sts_url[S3_REGION_BYTES + 64];
+
+    snprintf(sts_url, sizeof sts_url, "https://sts.%s.%s/", out->region, domain_of_aws(out->region));
+    if (!s3_identity_select(settings->identity, sts_url, environment, &out->identity, err))
+        return false;
+    if (out->identity.kind == S3_IDENTITY_UNKNOWN)
+        return store_refuse(err, "there are no keys for S3",
+                            "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or --s3-credentials=FILE; or give the pod an IAM role and "
+                            "restart it; or set --s3-identity to ec2 or gke");
+    return out->identity.kind != S3_IDENTITY_GKE || check_bearer(out, err);
+}
+
 bool s3_access_read(const char *bucket, const struct s3_settings *settings, char *const environment[], struct s3_access *out,
                     struct usher_error *err)
 {
+    bool defaults_to_google = settings->identity == S3_IDENTITY_GKE && settings->endpoint[0] == '\0';
+    const char *endpoint = defaults_to_google ? "https://storage.googleapis.com" : settings->endpoint;
+
     *out = (struct s3_access){0};
     snprintf(out->cacert, sizeof out->cacert, "%s", settings->cacert);
     if (!read_region(settings->region, out->region, err))
         return false;
-    if (settings->endpoint[0] == '\0')
+    if (endpoint[0] == '\0')
         address_of_aws(bucket, settings->addressing, out);
-    else if (!read_endpoint(bucket, settings->endpoint, settings->addressing, out, err))
+    else if (!read_endpoint(bucket, endpoint, settings->addressing, out, err))
         return false;
-    return read_encryption(settings, out, err) && s3_credentials_read(settings, environment, out, err);
+    return read_encryption(settings, out, err) && s3_credentials_read(settings, environment, out, err) &&
+           (out->key[0] != '\0' || select_identity(settings, environment, out, err));
 }
 
 void s3_access_forget(struct s3_access *access) { OPENSSL_cleanse(access, sizeof *access); }

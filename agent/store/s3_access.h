@@ -2,10 +2,11 @@
 #ifndef USHER_STORE_S3_ACCESS_H
 #define USHER_STORE_S3_ACCESS_H
 
-#include "usher/host/settings.h"
+#include "s3_identity.h"
+#include "usher/host/deadline.h"
 #include "usher/store/place.h"
 
-enum { S3_URL_BYTES = PATH_BYTES + STORE_BUCKET_BYTES + 16, S3_KEY_BYTES = 512, S3_TOKEN_BYTES = 8 * 1024, S3_REGION_BYTES = 64 };
+enum { S3_URL_BYTES = PATH_BYTES + STORE_BUCKET_BYTES + 16, S3_REGION_BYTES = 64 };
 
 struct s3_access {
     char base[S3_URL_BYTES]; /* of the bucket, without a slash behind it; "/KEY" follows */
@@ -16,9 +17,12 @@ struct s3_access {
     char kms_key_id[PATH_BYTES];
     char region[S3_REGION_BYTES], cacert[PATH_BYTES];
     char key[S3_KEY_BYTES], secret[S3_KEY_BYTES], token[S3_TOKEN_BYTES]; /* "" = no session token */
+    struct s3_identity identity;                                         /* if there is one, s3_renew() fills in those three */
+    struct deadline renewal, expires;                                    /* of its credentials; zeroed = there are none yet */
 };
 
-/* Reads the address from the settings, and the credentials as s3_credentials_read() does.
+/* Reads the address from the settings, and static credentials as s3_credentials_read() does. If there are none, it selects an identity
+ * with s3_identity_select(). It sends no request.
  * False: err names what is missing or mistyped, and contains no secret. */
 USHER_MUST_CHECK bool s3_access_read(const char *bucket, const struct s3_settings *settings, char *const environment[],
                                      struct s3_access *out, struct usher_error *err);
@@ -26,7 +30,8 @@ USHER_MUST_CHECK bool s3_access_read(const char *bucket, const struct s3_setting
  *   1. standard input, if credentials_file is "-";
  *   2. a mounted Secret, if credentials_file is a directory with the files AWS_ACCESS_KEY_ID and so on;
  *   3. the variables AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN;
- *   4. the profile AWS_PROFILE in credentials_file, or else in ~/.aws/credentials. */
+ *   4. the profile AWS_PROFILE in credentials_file, or else in ~/.aws/credentials (unless settings->identity is set).
+ * If there are none, it succeeds and leaves the key empty. */
 USHER_MUST_CHECK bool s3_credentials_read(const struct s3_settings *settings, char *const environment[], struct s3_access *out,
                                           struct usher_error *err);
 void s3_access_forget(struct s3_access *access);

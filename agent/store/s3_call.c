@@ -92,8 +92,24 @@ static bool add_header(struct s3_call *call, const char *name, const char *value
 
 static const char *unless_empty(const char *text) { return text[0] != '\0' ? text : NULL; }
 
+/* Google Cloud Storage with an OAuth token. Only a single PUT can have a precondition there. */
+static bool set_bearer_headers(struct s3_call *call)
+{
+    const struct s3_request *request = &call->request;
+    char authorization[S3_TOKEN_BYTES + 8];
+    bool is_set;
+
+    snprintf(authorization, sizeof authorization, "Bearer %s", call->access->token);
+    is_set = add_header(call, "Authorization", authorization) && (request->sum == NULL || add_header(call, "Content-MD5", request->sum)) &&
+             (request->body == NULL || add_header(call, "Content-Type", "application/xml")) &&
+             (!request->replaces_nothing || strcmp(request->method, "PUT") != 0 || add_header(call, "x-goog-if-generation-match", "0")) &&
+             curl_easy_setopt(call->easy, CURLOPT_HTTPHEADER, call->headers) == CURLE_OK;
+    OPENSSL_cleanse(authorization, sizeof authorization);
+    return is_set;
+}
+
 /* `path` is that of the URL. All headers that are set here are signed. */
-static bool set_headers(struct s3_call *call, const char *path)
+static bool set_signed_headers(struct s3_call *call, const char *path)
 {
     const struct s3_request *request = &call->request;
     const struct s3_access *access = call->access;
@@ -133,9 +149,12 @@ static bool set_url_and_headers(struct s3_call *call)
     bounded_text_init(&url, 32 * 1024);
     (void)bounded_text_printf(&url, "%s%s", call->access->base, "/");
     s3_encode(call->request.key, "/", &url);
-    is_set = !url.overflowed && set_headers(call, bounded_text_c(&url) + call->access->origin_bytes) &&
-             (call->request.query == NULL || bounded_text_printf(&url, "?%s", call->request.query)) &&
-             curl_easy_setopt(call->easy, CURLOPT_URL, bounded_text_c(&url)) == CURLE_OK;
+    is_set =
+        !url.overflowed &&
+        (call->access->identity.kind == S3_IDENTITY_GKE ? set_bearer_headers(call)
+                                                        : set_signed_headers(call, bounded_text_c(&url) + call->access->origin_bytes)) &&
+        (call->request.query == NULL || bounded_text_printf(&url, "?%s", call->request.query)) &&
+        curl_easy_setopt(call->easy, CURLOPT_URL, bounded_text_c(&url)) == CURLE_OK;
     bounded_text_done(&url);
     return is_set;
 }
@@ -327,6 +346,19 @@ bool s3_call_has_code(const struct s3_call *call, const char *code)
     char found[64];
 
     return s3_element(&at, "Code", found, sizeof found) && strcmp(found, code) == 0;
+}
+
+/* MinIO responds InvalidAccessKeyId or InvalidTokenId once it has dropped an expired session; Google Cloud Storage responds 401. */
+bool s3_call_needs_renewal(const struct s3_call *call)
+{
+    static const char *const codes[] = {"ExpiredToken", "TokenRefreshRequired", "InvalidToken", "InvalidTokenId", "InvalidAccessKeyId"};
+
+    if (!s3_call_has_response(call) || call->access->identity.kind == S3_IDENTITY_UNKNOWN)
+        return false;
+    for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++)
+        if (s3_call_has_code(call, codes[i]))
+            return true;
+    return call->status == 401;
 }
 
 /* A server without a key service says NotImplemented about the encryption headers too. */

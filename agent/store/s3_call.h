@@ -69,6 +69,7 @@ const char *s3_call_header(const struct s3_call *call, const char *name);
 /* These examine a call that failed. */
 bool s3_call_has_response(const struct s3_call *call); /* its status is valid; a refusal counts even if the connection then broke */
 bool s3_call_has_code(const struct s3_call *call, const char *code);
+bool s3_call_needs_renewal(const struct s3_call *call);     /* the server rejects the temporary credentials of an identity */
 bool s3_call_rejects_condition(const struct s3_call *call); /* the server does not support If-None-Match */
 
 /* For a query: %XX for all but letters, digits and -._~ */

@@ -1,4 +1,4 @@
-/* Finds the credentials for S3. No file is cached, so a changed file takes effect with the next snapshot or restore. */
+/* Finds the static credentials for S3. No file is cached, so a changed file takes effect with the next snapshot or restore. */
 #include <openssl/crypto.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,16 +13,6 @@
 enum { CREDENTIALS_BYTES = 64 * 1024, S3_PROBLEM_BYTES = 1200 };
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf" /* of an editor on Windows */
-
-static const char *find_variable(char *const environment[], const char *name)
-{
-    size_t length = strlen(name);
-
-    for (; *environment != NULL; environment++)
-        if (strncmp(*environment, name, length) == 0 && (*environment)[length] == '=')
-            return *environment + length + 1;
-    return "";
-}
 
 /* Without what a file, a YAML block or an editor left around it. It is never repeated in a message. */
 static bool take_secret(const char *name, const char *text, size_t length, char *out, size_t out_bytes, struct usher_error *err)
@@ -49,7 +39,7 @@ static bool take_secret(const char *name, const char *text, size_t length, char 
 
 static bool take_variable(char *const environment[], const char *name, char *out, size_t out_bytes, struct usher_error *err)
 {
-    const char *text = find_variable(environment, name);
+    const char *text = s3_variable(environment, name);
     return take_secret(name, text, strlen(text), out, out_bytes, err);
 }
 
@@ -178,14 +168,14 @@ static bool take_mounted(const char *directory, struct s3_access *out, struct us
  * S3_SECRET_INITIAL_KEY_ID: if AWS_ACCESS_KEY_ID differs from that, it was set on purpose (`kubectl exec -- env`, `kubectl set env`). */
 static bool is_overridden(char *const environment[])
 {
-    const char *initial = find_variable(environment, "S3_SECRET_INITIAL_KEY_ID"), *key = find_variable(environment, "AWS_ACCESS_KEY_ID");
+    const char *initial = s3_variable(environment, "S3_SECRET_INITIAL_KEY_ID"), *key = s3_variable(environment, "AWS_ACCESS_KEY_ID");
 
     return initial[0] != '\0' && key[0] != '\0' && strcmp(initial, key) != 0;
 }
 
 static bool take_usual(const struct s3_settings *settings, char *const environment[], struct s3_access *out, struct usher_error *err)
 {
-    const char *profile = find_variable(environment, "AWS_PROFILE"), *home = find_variable(environment, "HOME");
+    const char *profile = s3_variable(environment, "AWS_PROFILE"), *home = s3_variable(environment, "HOME");
     const char *file = settings->credentials_file;
     char usual[PATH_BYTES];
     struct stat entry;
@@ -197,7 +187,7 @@ static bool take_usual(const struct s3_settings *settings, char *const environme
         !take_variable(environment, "AWS_SESSION_TOKEN", out->token, sizeof out->token, err))
         return false;
     snprintf(usual, sizeof usual, "%s/.aws/credentials", home);
-    if (file[0] == '\0' && home[0] != '\0' && access(usual, F_OK) == 0)
+    if (file[0] == '\0' && home[0] != '\0' && settings->identity == S3_IDENTITY_UNKNOWN && access(usual, F_OK) == 0)
         file = usual;
     if (out->key[0] == '\0' && out->secret[0] == '\0' && file[0] != '\0') {
         out->token[0] = '\0'; /* it belongs to other keys */
@@ -206,26 +196,10 @@ static bool take_usual(const struct s3_settings *settings, char *const environme
     return true;
 }
 
-static bool lacks_credentials(char *const environment[], struct usher_error *err)
-{
-    static const char *const roles[] = {"AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_CREDENTIALS_FULL_URI",
-                                        "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"};
-    char next[256] = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or --s3-credentials=FILE";
-
-    for (size_t i = 0; i < sizeof roles / sizeof roles[0]; i++)
-        if (find_variable(environment, roles[i])[0] != '\0')
-            snprintf(next, sizeof next, "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; a pod's role (%s) is not asked for any",
-                     roles[i]);
-    return store_refuse(err, "there are no keys for S3", next);
-}
-
 bool s3_credentials_read(const struct s3_settings *settings, char *const environment[], struct s3_access *out, struct usher_error *err)
 {
     if (!(strcmp(settings->credentials_file, "-") == 0 ? take_sent(out, err) : take_usual(settings, environment, out, err)))
         return false;
-    if (out->key[0] != '\0' && out->secret[0] != '\0')
-        return true;
-    if (out->key[0] != '\0' || out->secret[0] != '\0')
-        return store_refuse(err, "half of the keys for S3 is missing", "set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
-    return lacks_credentials(environment, err);
+    return (out->key[0] == '\0') == (out->secret[0] == '\0') ||
+           store_refuse(err, "half of the keys for S3 is missing", "set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
 }

@@ -10,7 +10,7 @@
 
 enum { WORD_BYTES = 512, LINE_BYTES = STORE_TEXT_BYTES + 256 };
 
-/* In both texts %p is the place, %b the bucket, %h the server. */
+/* In both texts %p is the place, %b the bucket, %h the server, %i the identity. */
 struct advice {
     const char *code, *headline, *next;
 };
@@ -101,6 +101,7 @@ static void fill(const struct answer *answer, const char *text, char out[LINE_BY
         const char *word = text[0] != '%'   ? NULL
                            : text[1] == 'p' ? place
                            : text[1] == 'b' ? answer->place->bucket
+                           : text[1] == 'i' ? s3_identity_name(&answer->call->access->identity)
                                             : answer->call->access->host;
         snprintf(out + used, LINE_BYTES - used, word != NULL ? "%s" : "%.1s", word != NULL ? word : text);
         used += strlen(out + used);
@@ -176,10 +177,23 @@ static const struct advice *advice_by_message(const struct answer *answer, bool 
                : NULL;
 }
 
+static const char *permissions_for(enum s3_identity_kind kind, bool reads)
+{
+    if (kind == S3_IDENTITY_GKE)
+        return reads ? "grant it roles/storage.objectViewer on the bucket %b"
+                     : "grant it roles/storage.objectCreator on the bucket %b; on Compute Engine, also check the instance's access scopes";
+    return reads ? "allow the role s3:GetObject and s3:ListBucket on the bucket %b"
+                 : "allow the role s3:PutObject on the bucket %b; if it has that, check whether the bucket policy requires encryption "
+                   "(--s3-sse)";
+}
+
 static bool tell_denied(const struct answer *answer, bool reads, const char *seen, struct usher_error *err)
 {
     if (answer->code[0] == '\0')
         return tell(answer, "%h denies access to %p", seen, "the response is not from S3: check proxies, firewalls and --s3-endpoint", err);
+    if (answer->call->access->identity.kind != S3_IDENTITY_UNKNOWN)
+        return tell(answer, reads ? "%i may not read %p" : "%i may not write %p", seen,
+                    permissions_for(answer->call->access->identity.kind, reads), err);
     if (reads)
         return tell(answer, "the keys may not read %p", seen, "allow them s3:GetObject and s3:ListBucket on the bucket %b", err);
     return tell(answer, "the keys may not write %p", seen,
@@ -217,6 +231,9 @@ static bool explain_answer(const struct answer *answer, struct usher_error *err)
         return tell_clock(answer, seen, err);
     if (is_about_region(answer))
         return tell_region(answer, seen, err);
+    if (s3_call_needs_renewal(answer->call))
+        return tell(answer, "%h rejects the temporary credentials of %i", seen,
+                    "check that --s3-endpoint and the identity belong to the same provider", err);
     if (advice != NULL)
         return tell(answer, advice->headline, seen, advice->next, err);
     if (status == 404 && answer->call->access->host_may_be_bucket)

@@ -9,7 +9,7 @@
 
 enum { TIMEOUTS_MAX = 2, SLICE_MS = 50 };
 
-static bool is_transient_result(CURLcode result)
+enum s3_failure s3_failure_of_result(CURLcode result)
 {
     static const CURLcode results[] = {
         CURLE_COULDNT_RESOLVE_HOST, CURLE_COULDNT_RESOLVE_PROXY, CURLE_COULDNT_CONNECT, CURLE_SSL_CONNECT_ERROR, CURLE_SEND_ERROR,
@@ -17,8 +17,18 @@ static bool is_transient_result(CURLcode result)
 
     for (size_t i = 0; i < sizeof results / sizeof results[0]; i++)
         if (result == results[i])
-            return true;
-    return false;
+            return S3_FAILURE_TRANSIENT;
+    return result == CURLE_OPERATION_TIMEDOUT ? S3_FAILURE_TIMEOUT : S3_FAILURE_UNKNOWN;
+}
+
+enum s3_failure s3_failure_of_status(long status)
+{
+    static const long statuses[] = {408, 429, 500, 502, 503, 504};
+
+    for (size_t i = 0; i < sizeof statuses / sizeof statuses[0]; i++)
+        if (status == statuses[i])
+            return S3_FAILURE_TRANSIENT;
+    return S3_FAILURE_UNKNOWN;
 }
 
 /* The code matters too: RequestTimeout comes with status 400, and CompleteMultipartUpload reports errors inside a 200. */
@@ -27,14 +37,12 @@ static bool is_transient_response(const struct s3_call *call)
     static const char *const codes[] = {"InternalError",    "SlowDown",   "ServiceUnavailable",  "RequestTimeout",
                                         "OperationAborted", "Throttling", "ThrottlingException", "KMS.ThrottlingException",
                                         "IncompleteBody",   "BadDigest"};
-    static const long statuses[] = {408, 429, 500, 502, 503, 504};
 
     for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++)
         if (s3_call_has_code(call, codes[i]))
             return true;
-    for (size_t i = 0; i < sizeof statuses / sizeof statuses[0]; i++)
-        if (call->status == statuses[i])
-            return true;
+    if (s3_failure_of_status(call->status) == S3_FAILURE_TRANSIENT || s3_call_needs_renewal(call))
+        return true;
     /* A result that breaks off after the 200 says nothing about the request. */
     return call->is_unconfirmed && call->request.result != NULL;
 }
@@ -45,8 +53,9 @@ enum s3_failure s3_failure_of(const struct s3_call *call)
         return S3_FAILURE_TIMEOUT;
     if (call->has_told || !call->is_over)
         return S3_FAILURE_UNKNOWN;
-    return (s3_call_has_response(call) ? is_transient_response(call) : is_transient_result(call->result)) ? S3_FAILURE_TRANSIENT
-                                                                                                          : S3_FAILURE_UNKNOWN;
+    if (!s3_call_has_response(call))
+        return s3_failure_of_result(call->result);
+    return is_transient_response(call) ? S3_FAILURE_TRANSIENT : S3_FAILURE_UNKNOWN;
 }
 
 bool s3_retry_wait(struct s3_retry *retry, enum s3_failure failure, int64_t backoff_ms, const struct store_limits *limits)
@@ -72,5 +81,6 @@ bool s3_retry_wait(struct s3_retry *retry, enum s3_failure failure, int64_t back
 
 bool s3_may_have_stored(const struct s3_call *call)
 {
-    return call->request.stores_object && call->sent_bytes == call->request.length_bytes && s3_failure_of(call) != S3_FAILURE_UNKNOWN;
+    return call->request.stores_object && call->sent_bytes == call->request.length_bytes && s3_failure_of(call) != S3_FAILURE_UNKNOWN &&
+           !s3_call_needs_renewal(call);
 }

@@ -224,6 +224,9 @@ static bool begin_stream(struct s3 *s3, struct usher_error *err)
                                        .replaces_nothing = !s3->mode.omits_condition,
                                        .max_reply_bytes = S3_REPLY_BYTES};
 
+    /* The server authenticates a request when it begins, so the credentials may expire during this one. */
+    if (!s3_renew(&s3->access, s3->backoff_ms, s3->write.limits, err))
+        return false;
     s3->write.is_streaming = true;
     return s3_call_begin(&s3->write.stream, &s3->access, s3->write.limits, &request, err);
 }
@@ -233,6 +236,8 @@ static bool fail_stream(struct s3 *s3, struct usher_error *err)
 {
     const struct s3_call *call = &s3->write.stream;
 
+    if (s3_call_needs_renewal(call))
+        s3_renew_expire(&s3->access);
     s3->mode.is_buffered = needs_buffering(call);
     s3->mode.may_have_landed |= s3_may_have_stored(call);
     s3->write.has_new_mode = s3->mode.is_buffered || drop_condition(s3, call);

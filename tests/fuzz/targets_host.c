@@ -178,6 +178,41 @@ static void feed_s3(const char *bytes, size_t length)
         }
 }
 
+static bool is_printable(const char *text, size_t size, char lowest)
+{
+    if (!fuzz_is_terminated(text, size))
+        return false;
+    for (; *text != '\0'; text++)
+        if (*text < lowest || *text > '~')
+            return false;
+    return true;
+}
+
+static void feed_identity(const char *bytes, size_t length)
+{
+    static const enum s3_identity_kind kinds[] = {S3_IDENTITY_WEB, S3_IDENTITY_CONTAINER, S3_IDENTITY_GKE};
+    static struct s3_temporary_credentials found;
+    char role[S3_ROLE_NAME_BYTES], refusal[S3_REFUSAL_BYTES];
+
+    (void)length;
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        bool is_parsed = s3_identity_parse(kinds[i], bytes, 1798761600, &found);
+        fuzz_require(is_parsed == ((kinds[i] == S3_IDENTITY_GKE ? found.token : found.secret)[0] != '\0'), "all credentials, or none");
+        fuzz_require(is_printable(found.key, sizeof found.key, '!') && is_printable(found.secret, sizeof found.secret, '!') &&
+                         is_printable(found.token, sizeof found.token, '!'),
+                     "credentials are safe in a header");
+        fuzz_require(found.lifetime_s >= 0 && found.lifetime_s <= 86400, "the lifetime is at most a day");
+    }
+    if (s3_identity_parse_role(bytes, role))
+        fuzz_require(is_printable(role, sizeof role, '!') && role[0] != '\0' && strpbrk(role, "/?#%") == NULL,
+                     "a role is one path segment");
+    s3_identity_parse_refusal(400, bytes, "", refusal);
+    fuzz_require(is_printable(refusal, sizeof refusal, ' '), "an explanation is one printable line");
+    s3_identity_parse_refusal(400, bytes, bytes, refusal);
+    fuzz_require(refusal[0] == '\0', "an explanation never repeats the token");
+    fuzz_require(!s3_url_is_confidential(bytes) || strncasecmp(bytes, "http", 4) == 0, "only HTTP and HTTPS are accepted");
+}
+
 static enum data_health check_database(const char *bytes, size_t length, size_t piece_bytes)
 {
     struct usher_error err = {0};
@@ -245,5 +280,6 @@ const struct fuzz_target fuzz_host[] = {
     {"typed values", feed_typed, {"fuzz/corpus/typed"}, NULL},
     {"places", feed_place, {"fuzz/corpus/places"}, NULL},
     {"S3", feed_s3, {"fuzz/corpus/s3"}, NULL},
+    {"credential services", feed_identity, {"fuzz/corpus/identity"}, NULL},
     {0},
 };

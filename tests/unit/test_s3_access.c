@@ -135,8 +135,8 @@ static void what_is_wrong_with_keys(void **state)
         const char *key, *secret, *more, *expected;
     } rows[] = {
         {"", "", "", "there are no keys for S3. Next: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or --s3-credentials=FILE"},
-        {"", "", "AWS_WEB_IDENTITY_TOKEN_FILE=/x", "a pod's role (AWS_WEB_IDENTITY_TOKEN_FILE) is not asked for any"},
-        {"", "", "AWS_CONTAINER_CREDENTIALS_FULL_URI=x", "a pod's role (AWS_CONTAINER_CREDENTIALS_FULL_URI)"},
+        {"", "", "AWS_WEB_IDENTITY_TOKEN_FILE=/x", "needs both AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE"},
+        {"", "", "AWS_CONTAINER_CREDENTIALS_FULL_URI=x", "AWS_CONTAINER_CREDENTIALS_FULL_URI does not give a valid"},
         {"AKIA", "", "", "half of the keys for S3 is missing"},
         {"", "wJalr", "", "half of the keys for S3 is missing"},
         {"AKIA", "\"wJalr\"", "", "AWS_SECRET_ACCESS_KEY has a quote, a blank or a line end in it"},

@@ -78,6 +78,7 @@ static const struct row {
     TEXT_ROW("s3-credentials", "AWS_SHARED_CREDENTIALS_FILE", "/aws/credentials", s3.credentials_file),
     TEXT_ROW("s3-sse-kms-key-id", NULL, "alias/backups", s3.kms_key_id),
     INT_ROW("s3-sse", NULL, "aws:kms", s3.encryption, S3_ENCRYPTION_KMS),
+    INT_ROW("s3-identity", NULL, "gke", s3.identity, S3_IDENTITY_GKE),
     INT_ROW("s3-addressing", NULL, "virtual", s3.addressing, S3_ADDRESSING_VIRTUAL),
     TEXT_ROW("data-dir", "ETCD_DATA_DIR", "/d", data_dir),
     TEXT_ROW("wal-dir", "ETCD_WAL_DIR", "/w", wal_dir),

@@ -29,6 +29,8 @@ struct tls_settings {
 enum s3_addressing { S3_ADDRESSING_UNKNOWN = 0, S3_ADDRESSING_PATH, S3_ADDRESSING_VIRTUAL };
 /* The server-side encryption to request. UNKNOWN leaves it to the bucket. */
 enum s3_encryption { S3_ENCRYPTION_UNKNOWN = 0, S3_ENCRYPTION_AES256, S3_ENCRYPTION_KMS };
+/* Where temporary credentials come from if there are no static ones. UNKNOWN is "auto": WEB or CONTAINER, if their variables are set. */
+enum s3_identity_kind { S3_IDENTITY_UNKNOWN = 0, S3_IDENTITY_WEB, S3_IDENTITY_CONTAINER, S3_IDENTITY_EC2, S3_IDENTITY_GKE };
 
 /* Of a server for s3://BUCKET/PREFIX, as written and not looked at; "" = not given. The secrets stand in no setting (include/usher/store/store.h). */
 struct s3_settings {
@@ -36,6 +38,7 @@ struct s3_settings {
     char kms_key_id[PATH_BYTES];
     enum s3_addressing addressing;
     enum s3_encryption encryption;
+    enum s3_identity_kind identity;
 };
 
 /* Of `etcd-usher restore`. */

@@ -26,7 +26,9 @@ struct store_limits {
 
 /* Nothing is asked of the place yet; that it can be meant, and that its credentials are there, is looked at. Of `settings` the s3_ fields count; the secrets come from
  * `environment` (a NULL-terminated KEY=VALUE array) or the file that it names: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN,
- * AWS_SHARED_CREDENTIALS_FILE, or a mounted Secret. They are read once, so open a store for each use. No metadata service is ever asked. */
+ * AWS_SHARED_CREDENTIALS_FILE, or a mounted Secret. They are read once, so open a store for each use.
+ * Without those, the first request obtains temporary credentials for the pod's identity, and later ones renew them. A metadata service is
+ * contacted only if settings->s3.identity selects it. */
 USHER_MUST_CHECK bool store_open(const char *text, const struct settings *settings, char *const environment[], struct store **out_store,
                                  struct usher_error *err);
 void store_close(struct store *store); /* cleanses the secrets; NULL is fine */
