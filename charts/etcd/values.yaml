@@ -442,6 +442,10 @@ snapshots:
   s3:
     # Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and AWS_SESSION_TOKEN if you have one. Changes apply without a restart
     secretName: ""
+    # Use the pod's own identity instead of a Secret: web-identity (IRSA), container (EKS Pod Identity), ec2 (the node's role) or gke (Workload Identity)
+    identity: ""
+    # URL of STS for web-identity, such as a VPC endpoint. Empty: that of AWS in `region`
+    stsEndpoint: ""
     # URL of the S3 server, if it is not Amazon's, such as https://minio.example.com:9000
     endpoint: ""
     # Region of the bucket, if it has one

@@ -288,6 +288,7 @@ def test_every_setting_of_the_library_reaches_the_agent(rendered):
     others = {"USHER_TIMEOUT", "USHER_RENDER_CONFIG", "USHER_WITH_INIT", "USHER_PROMOTE_SAMPLES", "USHER_POD_NAME", "USHER_POD_NAMESPACE", "USHER_POD_UID",
               "USHER_WAL_DIR", "USHER_RESTORE_BUMP", "USHER_TLS_SERVER_NAME", "USHER_REMOTE_TLS_SERVER_NAME"}
     others |= {f"USHER_S3_{name}" for name in ("ENDPOINT", "REGION", "CACERT")}  # it gives them by AWS's own names
+    others |= {"USHER_S3_IDENTITY"}  # it excludes the Secret of `everything`; see test_backup_identity.py
     assert charts.help_flags("init") | charts.help_flags("sidecar") == used | others
     assert not used & others
 

@@ -130,8 +130,15 @@
 {{- if and $v.snapshots.s3.sseKmsKeyId (eq (toString $v.snapshots.s3.sse) "AES256") }}
 {{- $problems = append $problems "snapshots.s3.sseKmsKeyId cannot be combined with snapshots.s3.sse=AES256: use aws:kms" }}
 {{- end }}
-{{- if and (hasPrefix "s3:" $to) (not $v.snapshots.s3.secretName) (not $v.usher.extraEnv) }}
-{{- $problems = append $problems "snapshots.to is a bucket, and snapshots.s3.secretName is empty: name the secret with its keys" }}
+{{- if and $v.snapshots.s3.identity $v.snapshots.s3.secretName }}
+{{- $problems = append $problems "snapshots.s3.identity cannot be combined with snapshots.s3.secretName: the Secret would always be used" }}
+{{- end }}
+{{- if and (eq (toString $v.snapshots.s3.identity) "gke") (or $v.snapshots.s3.sse $v.snapshots.s3.sseKmsKeyId) }}
+{{- $problems = append $problems "snapshots.s3.identity=gke cannot be combined with snapshots.s3.sse or sseKmsKeyId: set the bucket's default key instead" }}
+{{- end }}
+{{- $hasRole := and $v.serviceAccount.create (hasKey ($v.serviceAccount.annotations | default dict) "eks.amazonaws.com/role-arn") }}
+{{- if and (hasPrefix "s3:" $to) (not (or $v.snapshots.s3.secretName $v.snapshots.s3.identity $hasRole $v.usher.extraEnv)) }}
+{{- $problems = append $problems "snapshots.to is a bucket, and snapshots.s3.secretName is empty: name the Secret with the credentials, or set snapshots.s3.identity to use the pod's own identity" }}
 {{- end }}
 {{- range $name, $value := dict "usher.orphanAfter" $v.usher.orphanAfter "usher.ghostAfter" $v.usher.ghostAfter "usher.janitorAfter" $v.usher.janitorAfter }}
 {{- if not (regexMatch "^(|off|[0-9]+(ms|s|m|h))$" $value) }}

@@ -200,6 +200,12 @@ annotations: {{- tpl (toYaml .) $root | nindent 2 }}
 - name: S3_SECRET_INITIAL_KEY_ID
   valueFrom: {secretKeyRef: {name: {{ tpl $s3.secretName $ | quote }}, key: AWS_ACCESS_KEY_ID}}
 {{- end }}
+{{- with $s3.identity }}
+- {name: USHER_S3_IDENTITY, value: {{ . | quote }}}
+{{- end }}
+{{- with $s3.stsEndpoint }}
+- {name: AWS_ENDPOINT_URL_STS, value: {{ . | quote }}}
+{{- end }}
 {{- with $s3.endpoint }}
 - {name: AWS_ENDPOINT_URL, value: {{ . | quote }}}
 {{- end }}

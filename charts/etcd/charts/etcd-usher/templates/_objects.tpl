@@ -92,6 +92,9 @@ metadata:
   labels: {{- include "etcd-usher.labels" . | nindent 4 }}
   annotations:
     helm.sh/resource-policy: keep
+    {{- with omit ((include "etcd-usher.settings" . | fromYaml).serviceAccountAnnotations | default dict) "helm.sh/resource-policy" }}
+    {{- tpl (toYaml .) $ | nindent 4 }}
+    {{- end }}
 automountServiceAccountToken: false
 {{- end }}
 

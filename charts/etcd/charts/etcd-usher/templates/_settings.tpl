@@ -14,6 +14,8 @@ mode: auto
 # The StatefulSet whose pods this is about; part of the names of the set record and of the Role.
 statefulSet: "{{ .Release.Name }}"
 serviceAccount: "{{ .Release.Name }}"
+# For the ServiceAccount that etcd-usher.serviceAccount renders, such as eks.amazonaws.com/role-arn for backups.
+serviceAccountAnnotations: {}
 # false: no token, no rights, no set record. Needs leave: asked (or always, never) and bootstrap: never (or once:NAME).
 api: true
 setRecord: ""
