@@ -1,6 +1,7 @@
 /* `etcd-usher replace POD`: removes the member of a pod of this StatefulSet. `kubectl usher replace` then deletes the pod, which joins again. */
 #include <string.h>
 
+#include "maintenance_lock.h"
 #include "result_line.h"
 #include "usher/core/order/replace_decision.h"
 #include "usher/core/order/retire_decision.h"
@@ -9,6 +10,7 @@
 enum { SET_READ_MS = 3000 };
 
 struct run {
+    struct maintenance_lock lock;
     struct stateful_set_facts set;
     struct member_id confirmed, found; /* `found` is the pod's member in the first list */
     const char *found_state;           /* NULL until that list and the set record were read */
@@ -63,12 +65,13 @@ static struct order_decision decide(const struct order *order)
     const struct replace_facts facts = {.cluster = &order->facts,
                                         .pod = order->settings->words[0],
                                         .may_rejoin = order->settings->join.rejoin != REJOIN_NEVER,
+                                        .holds_lock = order->settings->is_dry_run || maintenance_lock_is_fresh(&run->lock, order),
                                         .confirmed = run->confirmed};
 
     return replace_decide(&facts);
 }
 
-static bool take(struct order *order, const struct order_decision *decision)
+static bool remove_member(struct order *order, const struct order_decision *decision)
 {
     struct retire_rest rest = retire_rest_without(&order->facts, decision->target);
     bool is_dry = order->settings->is_dry_run;
@@ -83,6 +86,17 @@ static bool take(struct order *order, const struct order_decision *decision)
     return true;
 }
 
+static bool take(struct order *order, const struct order_decision *decision)
+{
+    struct run *run = order->own;
+    struct etcd_answer answer = {0};
+
+    if (decision->action != ORDER_LOCK)
+        return remove_member(order, decision);
+    maintenance_lock_acquire(&run->lock, order, &answer);
+    return order_took(order, &answer);
+}
+
 static enum usher_exit run_steps(struct order *order, struct usher_error *err)
 {
     static const struct order_kind steps = {.check = check, .observe = observe, .decide = decide, .take = take};
@@ -92,6 +106,7 @@ static enum usher_exit run_steps(struct order *order, struct usher_error *err)
 
     order->own = &run;
     result = order_run(order, &steps, err);
+    maintenance_lock_release(&run.lock, order);
     order->own = NULL;
     order->facts.set = NULL;
     result_line_print(&line, result, order->decision.reason, err,

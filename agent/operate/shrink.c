@@ -2,8 +2,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "maintenance_lock.h"
 #include "result_line.h"
-#include "shrink_lock.h"
 #include "usher/core/order/shrink_decision.h"
 #include "usher/host/text_parts.h"
 
@@ -13,7 +13,7 @@ enum { SLOW_BYTES_PER_MS = 4 * 1000, LEAST_MS = 60 * 1000, STATUS_MS = 2000, REC
 enum { FREE_SPACE_MS = 1000 };
 
 struct run {
-    struct shrink_lock lock;
+    struct maintenance_lock lock;
     int64_t free_bytes[MEMBERS_MAX];  /* by index in the last list; -1 = unknown */
     json_t *defragmented, *unchecked; /* member IDs, for the result line */
 };
@@ -37,7 +37,7 @@ static struct shrink_facts facts_of(const struct order *order)
                                  .keep = order->settings->keep_revisions,
                                  .progress = &order->shrink,
                                  .free_bytes = run->free_bytes,
-                                 .holds_lock = order->settings->is_dry_run || shrink_lock_is_fresh(&run->lock, order)};
+                                 .holds_lock = order->settings->is_dry_run || maintenance_lock_is_fresh(&run->lock, order)};
 }
 
 static struct order_decision decide(const struct order *order)
@@ -198,7 +198,7 @@ static bool defragment(struct order *order, const struct order_decision *decisio
         tell_step(order, decision, endpoint);
     if (!order->settings->is_dry_run) {
         world->defragment(world->self, endpoint->address, deadline_for(order, endpoint), &answer);
-        shrink_lock_release(&run->lock, order);
+        maintenance_lock_release(&run->lock, order);
         if (!order_took(order, &answer)) {
             order->shrink.open = decision->target;
             order->shrink.tries += answer.outcome == CALL_NOT_SENT ? 0 : 1;
@@ -216,7 +216,7 @@ static bool lock(struct order *order)
     struct run *run = order->own;
     struct etcd_answer answer = {0};
 
-    shrink_lock_acquire(&run->lock, order, &answer);
+    maintenance_lock_acquire(&run->lock, order, &answer);
     return order_took(order, &answer);
 }
 
@@ -262,7 +262,7 @@ static enum usher_exit run_steps(struct order *order, struct usher_error *err)
 
     order->own = &run;
     result = order_run(order, &steps, err);
-    shrink_lock_release(&run.lock, order);
+    maintenance_lock_release(&run.lock, order);
     if (order->decision.reason == REASON_SHRINK_NO_SPACE)
         explain_no_space(order, err);
     order->own = NULL;

@@ -50,7 +50,7 @@ static void make(const char *pods)
     view.cluster.value = record.cluster.value = CLUSTER;
     set = (struct stateful_set_facts){.answer = API_FOUND, .name = "etcd", .replicas = (int64_t)strlen(pods)};
     cluster = (struct leave_facts){.view = &view, .cluster = {CLUSTER}, .record = &record, .set = &set, .peer_urls = &own_urls};
-    facts = (struct replace_facts){.cluster = &cluster, .pod = "etcd-0", .may_rejoin = true, .confirmed = {1}};
+    facts = (struct replace_facts){.cluster = &cluster, .pod = "etcd-0", .may_rejoin = true, .holds_lock = true, .confirmed = {1}};
     for (size_t i = 0; pods[i] != '\0'; i++) {
         snprintf(record.slots[i].name, NAME_BYTES, "etcd-%zu", i);
         record.slots[record.slot_count++].id.value = i + 1;
@@ -145,6 +145,36 @@ static void test_only_the_confirmed_member_is_removed(void **state)
     }
 }
 
+static void test_only_changes_need_the_lock(void **state)
+{
+    static const struct {
+        const char *pods;
+        enum order_action action;
+        enum reason reason;
+    } rows[] = {{"vLv", ORDER_LOCK, REASON_REPLACEMENT_LOCK},    {"dLv", ORDER_LOCK, REASON_REPLACEMENT_LOCK},
+                {"lLv", ORDER_LOCK, REASON_REPLACEMENT_LOCK},    {"Lvv", ORDER_LOCK, REASON_REPLACEMENT_LOCK},
+                {"-Lv", ORDER_DONE, REASON_REPLACEMENT_REMOVED}, {"vL-", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        make(rows[i].pods);
+        facts.holds_lock = false;
+        expect(rows[i].pods, rows[i].action, rows[i].reason, 0);
+    }
+}
+
+static void test_with_voters_of_other_sites(void **state)
+{
+    (void)state;
+    make("v");
+    add_member('L', 1, UNRECORDED_ID);
+    view.endpoints[0].leader = view.endpoints[1].leader = cluster.leader;
+    expect("one", ORDER_REFUSE, REASON_REPLACEMENT_OTHER_SITE, UNRECORDED_ID);
+    add_member('v', 2, UNRECORDED_ID + 1);
+    view.endpoints[2].leader = cluster.leader;
+    expect("two", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
+}
+
 static void test_during_a_corrupt_alarm(void **state)
 {
     (void)state;
@@ -159,9 +189,10 @@ static void test_during_a_corrupt_alarm(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_by_the_state_of_the_members), cmocka_unit_test(test_unknown_is_not_absent),
-                                       cmocka_unit_test(test_only_the_confirmed_member_is_removed),
-                                       cmocka_unit_test(test_during_a_corrupt_alarm)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_by_the_state_of_the_members),          cmocka_unit_test(test_unknown_is_not_absent),
+        cmocka_unit_test(test_only_the_confirmed_member_is_removed), cmocka_unit_test(test_only_changes_need_the_lock),
+        cmocka_unit_test(test_with_voters_of_other_sites),           cmocka_unit_test(test_during_a_corrupt_alarm)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

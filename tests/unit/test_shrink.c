@@ -321,8 +321,8 @@ static void ask(void *self, const char *address, const char *path, const char *b
     if (error != NULL)
         assert_true(bounded_text_printf(&out->text, "{\"message\":\"%s\"}", error));
     else
-        assert_true(bounded_text_printf(&out->text, "{\"header\":{},\"grantedTTL\":\"%d\",\"roles\":[\"root\",\"%s\",\"%s\"]}",
-                                        was.has_lease ? 30 : 0, was.role, was.other_role));
+        assert_true(bounded_text_printf(&out->text, "{\"header\":{},\"TTL\":\"%d\",\"roles\":[\"root\",\"%s\",\"%s\"]}",
+                                        was.has_lease ? 30 : -1, was.role, was.other_role));
 }
 
 static void free_space(void *self, const struct member_list *list, struct deadline deadline, int64_t out_bytes[MEMBERS_MAX])
@@ -481,9 +481,9 @@ static void the_lease_of_another_run_is_respected(void **state)
 {
     (void)state;
     was.has_lease = true;
-    expect(USHER_EXIT_TIMEOUT, "", "another `etcd-usher shrink` holds the lock");
+    expect(USHER_EXIT_TIMEOUT, "", "another `shrink` or `replace` holds the lock");
     was.has_lease = was.has_no_space = true;
-    expect(USHER_EXIT_TIMEOUT, "", "another `etcd-usher shrink` holds the lock");
+    expect(USHER_EXIT_TIMEOUT, "", "another `shrink` or `replace` holds the lock");
 }
 
 static void an_abandoned_role_is_deleted_after_the_ttl(void **state)

@@ -55,10 +55,22 @@ static bool every_pod_has_a_member(const struct leave_facts *cluster)
     return count >= cluster->set->replicas;
 }
 
+/* The pods of other sites are invisible. With one member in each of three sites, two voters may mean that the third is being replaced. */
+static const struct member *only_other_voter_if_remote(const struct leave_facts *cluster, struct member_id target)
+{
+    const struct member_list *list = &cluster->view->list;
+
+    for (size_t i = 0; i < list->count && member_list_voter_count(list) == 2; i++)
+        if (!member_id_equals(list->members[i].id, target) && !set_record_has_id(cluster->record, list->members[i].id))
+            return &list->members[i];
+    return NULL;
+}
+
 /* Removing a voter that works costs fault tolerance, and etcd adds no member while another voter is down. */
 static struct order_decision object_to_healthy_voter(const struct leave_facts *cluster, struct member_id target)
 {
     const struct member_list *list = &cluster->view->list;
+    const struct member *remote = only_other_voter_if_remote(cluster, target);
 
     for (size_t i = 0; i < list->count; i++) {
         const struct member *other = &list->members[i];
@@ -67,7 +79,9 @@ static struct order_decision object_to_healthy_voter(const struct leave_facts *c
         if (!member_id_equals(other->id, target) && !is_fit)
             return decided(ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, other->id);
     }
-    return every_pod_has_a_member(cluster) ? (struct order_decision){0} : refuse(REASON_REPLACEMENT_DEGRADED);
+    if (!every_pod_has_a_member(cluster))
+        return refuse(REASON_REPLACEMENT_DEGRADED);
+    return remote != NULL ? decided(ORDER_REFUSE, REASON_REPLACEMENT_OTHER_SITE, remote->id) : (struct order_decision){0};
 }
 
 /* The member that is replaced may then hold the only intact copy. */
@@ -112,7 +126,7 @@ static struct order_decision remove_voter(const struct leave_facts *cluster, con
                                     : decided(ORDER_WAIT, REASON_HANDOVER_NOBODY_FIT, (struct member_id){0});
 }
 
-struct order_decision replace_decide(const struct replace_facts *facts)
+static struct order_decision next_step(const struct replace_facts *facts)
 {
     const struct leave_facts *cluster = facts->cluster;
     struct order_decision objection = order_objection(cluster->view);
@@ -138,4 +152,12 @@ struct order_decision replace_decide(const struct replace_facts *facts)
     if (member->is_learner && !cluster_view_may_vote(cluster->view, cluster->view->cluster, member))
         return decided(ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, member->id);
     return remove_voter(cluster, member);
+}
+
+struct order_decision replace_decide(const struct replace_facts *facts)
+{
+    struct order_decision step = next_step(facts);
+    bool changes_cluster = step.action == ORDER_REMOVE || step.action == ORDER_MOVE_LEADER;
+
+    return changes_cluster && !facts->holds_lock ? decided(ORDER_LOCK, REASON_REPLACEMENT_LOCK, (struct member_id){0}) : step;
 }

@@ -172,7 +172,7 @@ struct world {
     /* The version that the cluster has agreed on, "3.5": the lowest that one of them tells; "" = none does. It does not rise while a member of an older one is
      * in the list, silent or not. NULL = nobody is asked. */
     void (*cluster_version)(void *self, const char *const *addresses, size_t count, struct deadline deadline, char out[VERSION_BYTES]);
-    /* For `import-v2` and the lock of `shrink`: one call to one member, in etcd's own JSON. `body` NULL = a GET, of the v2 API; it may bring all that etcd holds. Whatever it writes
+    /* For `import-v2` and the maintenance lock: one call to one member, in etcd's own JSON. `body` NULL = a GET, of the v2 API; it may bring all that etcd holds. Whatever it writes
      * has to bear being sent twice. */
     void (*ask)(void *self, const char *address, const char *path, const char *body, struct deadline deadline, struct plain_answer *out);
     /* Is etcd's authentication enabled? Sends no credentials. NULL = it is never checked. */

@@ -23,6 +23,11 @@
     X(1507, REPLACEMENT_NO_REJOIN, "replacement-no-rejoin", "Replacing a member", "--rejoin=never would keep the pod from joining again",  \
       "set --rejoin (USHER_REJOIN) to at-start first")                                                                                     \
     X(1508, REPLACEMENT_OTHER_CORRUPT, "replacement-other-corrupt", "Replacing a member", "a CORRUPT alarm names another member",          \
-      "this one may hold the only intact copy: run `kubectl usher verify` first")
+      "this one may hold the only intact copy: run `kubectl usher verify` first")                                                          \
+    X(1509, REPLACEMENT_OTHER_SITE, "replacement-other-site", "Replacing a member",                                                        \
+      "only one voter would remain, and it belongs to another site",                                                                       \
+      "if a member of a third site is being replaced, wait until it has joined. Otherwise add a member first")                             \
+    X(1510, REPLACEMENT_LOCK, "replacement-lock", "Replacing a member", "take the lock that lets only one replacement begin at a time",    \
+      "wait until the other `etcd-usher replace` or `shrink` has finished")
 
 #endif

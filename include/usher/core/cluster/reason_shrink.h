@@ -30,7 +30,7 @@
     X(944, SHRINK_AFTER_ALL, "shrink-after-all", "Orders", "that member answers again, and its file has become small", "nothing")          \
     X(945, SHRINK_RECOUNT, "shrink-recount", "Orders", "etcd counts anew how much of its files is in use", "nothing")                      \
     X(946, SHRINK_LOCK, "shrink-lock", "Room", "take the lock that lets only one `shrink` pause a member at a time",                       \
-      "wait until the other `etcd-usher shrink` has finished")                                                                             \
+      "wait until the other `etcd-usher shrink` or `replace` has finished")                                                                \
     X(947, SHRINK_NO_SPACE, "shrink-no-space", "Room", "its volume has too little free space to defragment the database",                  \
       "expand that volume or free some space on it; or compact first (`etcd-usher shrink --keep=0`), so that less has to be copied")
 

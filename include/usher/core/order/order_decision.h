@@ -17,7 +17,7 @@ enum order_action {
     ORDER_COMPACT,     /* drop the history of keys */
     ORDER_RECOUNT,     /* everybody counts what is free in its file */
     ORDER_DEFRAGMENT,  /* `target` writes its file anew */
-    ORDER_LOCK,        /* take the lock that one run holds while it pauses a voter */
+    ORDER_LOCK,        /* take the lock that one run holds while it pauses or removes a member */
 };
 
 struct order_decision {

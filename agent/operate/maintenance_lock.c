@@ -1,4 +1,4 @@
-#include "shrink_lock.h"
+#include "maintenance_lock.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -13,7 +13,7 @@ enum { TTL_S = 30, TTL_MS = TTL_S * 1000, FRESH_MS = 20 * 1000, CALL_MS = 5000, 
 
 static int64_t now_ms(const struct order *order) { return order->world->now_ms(order->world->self); }
 
-static void note_leader(struct shrink_lock *lock, const struct order *order)
+static void note_leader(struct maintenance_lock *lock, const struct order *order)
 {
     const char *address = usher_address_of(&order->usher, order->facts.leader);
 
@@ -22,7 +22,8 @@ static void note_leader(struct shrink_lock *lock, const struct order *order)
 }
 
 /* Returns the response, which the caller releases, or NULL with the error's text in out->message. */
-static json_t *call(const struct shrink_lock *lock, const struct order *order, const char *path, const char *body, struct etcd_answer *out)
+static json_t *call(const struct maintenance_lock *lock, const struct order *order, const char *path, const char *body,
+                    struct etcd_answer *out)
 {
     struct plain_answer answer = {0};
     json_t *response;
@@ -40,7 +41,8 @@ static json_t *call(const struct shrink_lock *lock, const struct order *order, c
     return response;
 }
 
-static bool change(const struct shrink_lock *lock, const struct order *order, const char *path, const char *body, struct etcd_answer *out)
+static bool change(const struct maintenance_lock *lock, const struct order *order, const char *path, const char *body,
+                   struct etcd_answer *out)
 {
     json_t *response = call(lock, order, path, body, out);
     bool is_done = response != NULL;
@@ -51,11 +53,11 @@ static bool change(const struct shrink_lock *lock, const struct order *order, co
 
 static bool is_taken(struct etcd_answer *out)
 {
-    snprintf(out->message, sizeof out->message, "another `etcd-usher shrink` holds the lock; an abandoned lock expires in %d s", TTL_S);
+    snprintf(out->message, sizeof out->message, "another `shrink` or `replace` holds the lock; an abandoned lock expires in %d s", TTL_S);
     return false;
 }
 
-static void delete_role(const struct shrink_lock *lock, const struct order *order, const char *role)
+static void delete_role(const struct maintenance_lock *lock, const struct order *order, const char *role)
 {
     struct etcd_answer ignored;
     char body[BODY_BYTES];
@@ -65,7 +67,7 @@ static void delete_role(const struct shrink_lock *lock, const struct order *orde
 }
 
 /* A role does not expire, and clocks differ, so the run that has waited for it for the whole TTL deletes it. */
-static void expire_role(struct shrink_lock *lock, const struct order *order, const char *role)
+static void expire_role(struct maintenance_lock *lock, const struct order *order, const char *role)
 {
     if (strcmp(role, lock->other_role) != 0) {
         snprintf(lock->other_role, sizeof lock->other_role, "%s", role);
@@ -83,7 +85,7 @@ static bool is_lock_role(const char *role)
            strspn(role + length, "0123456789abcdef") == 16;
 }
 
-static bool has_no_other_role(struct shrink_lock *lock, const struct order *order, struct etcd_answer *out)
+static bool has_no_other_role(struct maintenance_lock *lock, const struct order *order, struct etcd_answer *out)
 {
     json_t *response = call(lock, order, "/v3/auth/role/list", "{}", out);
     const json_t *roles = json_object_get(response, "roles");
@@ -100,19 +102,20 @@ static bool has_no_other_role(struct shrink_lock *lock, const struct order *orde
     return is_free;
 }
 
-/* etcd reports a missing lease as TTL -1, and up to 3.2 as an error. */
-static bool has_no_lease(const struct shrink_lock *lock, const struct order *order, struct etcd_answer *out)
+/* etcd reports a missing lease as TTL -1, and up to 3.2 as an error. During a CORRUPT alarm it cannot revoke an expired lease, whose TTL
+ * becomes negative. */
+static bool has_no_lease(const struct maintenance_lock *lock, const struct order *order, struct etcd_answer *out)
 {
     json_t *response = call(lock, order, "/v3/kv/lease/timetolive", "{\"ID\":\"" LEASE_ID "\"}", out);
-    const char *granted = json_string_value(json_object_get(response, "grantedTTL"));
+    const char *ttl = json_string_value(json_object_get(response, "TTL"));
     bool is_free =
-        response == NULL ? strstr(out->message, "lease not found") != NULL : granted == NULL || strcmp(granted, "0") == 0 || is_taken(out);
+        response == NULL ? strstr(out->message, "lease not found") != NULL : ttl == NULL || ttl[0] == '-' || ttl[0] == '0' || is_taken(out);
 
     json_decref(response);
     return is_free;
 }
 
-static bool acquire_role(struct shrink_lock *lock, const struct order *order, struct etcd_answer *out)
+static bool acquire_role(struct maintenance_lock *lock, const struct order *order, struct etcd_answer *out)
 {
     const struct world *world = order->world;
     char body[BODY_BYTES];
@@ -123,36 +126,36 @@ static bool acquire_role(struct shrink_lock *lock, const struct order *order, st
     snprintf(body, sizeof body, "{\"name\":\"%s\"}", lock->role);
     if (change(lock, order, "/v3/auth/role/add", body, out) && has_no_other_role(lock, order, out) && has_no_lease(lock, order, out))
         return true;
-    shrink_lock_release(lock, order);
+    maintenance_lock_release(lock, order);
     (void)world->wait(world->self, deadline_in_ms((int64_t)(world->random(world->self) % BACK_OFF_MS))); /* both runs may have yielded */
     return false;
 }
 
-void shrink_lock_acquire(struct shrink_lock *lock, const struct order *order, struct etcd_answer *out)
+void maintenance_lock_acquire(struct maintenance_lock *lock, const struct order *order, struct etcd_answer *out)
 {
     char body[BODY_BYTES];
 
-    shrink_lock_release(lock, order);
+    maintenance_lock_release(lock, order);
     lock->since_ms = now_ms(order);
     snprintf(body, sizeof body, "{\"ID\":\"" LEASE_ID "\",\"TTL\":\"%d\"}", TTL_S);
     lock->has_lease = change(lock, order, "/v3/lease/grant", body, out);
     if (lock->has_lease)
         lock->is_held = has_no_other_role(lock, order, out);
-    else if (strstr(out->message, "database space exceeded") != NULL)
+    else if (strstr(out->message, "database space exceeded") != NULL || strstr(out->message, "corrupt cluster") != NULL)
         lock->is_held = acquire_role(lock, order, out);
     else if (strstr(out->message, "lease already exists") != NULL)
         lock->is_held = is_taken(out);
     out->outcome = lock->is_held ? CALL_OK : CALL_REFUSED;
     if (!lock->is_held)
-        shrink_lock_release(lock, order);
+        maintenance_lock_release(lock, order);
 }
 
-bool shrink_lock_is_fresh(const struct shrink_lock *lock, const struct order *order)
+bool maintenance_lock_is_fresh(const struct maintenance_lock *lock, const struct order *order)
 {
     return lock->is_held && now_ms(order) - lock->since_ms < FRESH_MS;
 }
 
-void shrink_lock_release(struct shrink_lock *lock, const struct order *order)
+void maintenance_lock_release(struct maintenance_lock *lock, const struct order *order)
 {
     struct etcd_answer ignored;
 
