@@ -124,23 +124,35 @@ confirm_replacement() {
     confirm "Replace $subject?"
 }
 
+# Sets `pod_uid`. kubectl deletes by name, so the agent's answer counts only if the pod was not recreated while it was on its way.
+remove_member() { # PLAN
+    local asked_about
+    pod_uid=$(uid_of pod "$subject") || fail "cannot read the pod $subject. $state"
+    state="The member of $subject may have been removed, but the pod was not deleted. To continue: $(same_command)"
+    while :; do
+        progress "removing the member of $subject"
+        call_agent replace "$subject" --expect-plan="$1" --dry-run=false </dev/null || agent_failed "The pod was not deleted. To try again: $(same_command)"
+        asked_about=$pod_uid
+        pod_uid=$(uid_of pod "$subject") || fail "cannot read the pod $subject. $state"
+        [ "$pod_uid" != "$asked_about" ] || return 0
+        [ "$pod" != "$subject" ] || enter_for_replace
+    done
+}
+
 remove_and_delete() {
-    local plan uid
+    local plan pod_uid
     progress "checking whether $subject can be replaced"
     call_agent replace "$subject" --dry-run --timeout=15s </dev/null || agent_failed "$state"
     plan=$(json_field "$answer" plan) old_member=$(json_field "$answer" member)
     [ -z "$new_volume" ] || find_claims
     delete_subject --dry-run=server || fail "you cannot delete the pod or its claims, so the replacement could not be finished. $state" 3
     confirm_replacement
-    uid=$(uid_of pod "$subject") || fail "cannot read the pod $subject. $state"
-    state="The member of $subject may have been removed, but the pod was not deleted. To continue: $(same_command)"
-    progress "removing the member of $subject"
-    call_agent replace "$subject" --expect-plan="$plan" --dry-run=false </dev/null || agent_failed "The pod was not deleted. To try again: $(same_command)"
+    remove_member "$plan"
     state="The member of $subject was removed, but the pod may not be deleted yet. To continue: $(same_command)"
     progress "deleting the pod $subject"
     delete_subject || fail "cannot delete the pod or its claims. $state"
     say "Deleted the pod $subject${claims:+ and $(claim_names)}."
-    await_rejoin "$uid"
+    await_rejoin "$pod_uid"
 }
 
 replace_command() {
