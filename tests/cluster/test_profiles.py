@@ -1,11 +1,15 @@
-"""The life cycle of a cluster under combinations of the supported settings. Together the profiles contain every pair of values."""
+"""The life cycle, a migration and a restore under combinations of the supported settings. Together the profiles contain every pair of values."""
 import itertools
 import json
 import subprocess
 
 import pytest
+from bed import Writer, client
+from bed.everyday import members, result_of
+from bed.migration import deploy_site_fixture  # noqa: F401
 from bed.network import is_possible, run
 from bed.process import wait_until
+from bed.restore import COMPLETE, Cluster, assert_replaced, put
 from test_rows import can_mount
 from test_tls_and_auth import Authority, check_with_auth, enable_auth, secret  # noqa: F401 (secret is a fixture)
 
@@ -56,16 +60,16 @@ def configure_ports(pod, profile):
 def configure_tls(bed, pods):
     authority = Authority(bed.folder, "ours")
     # etcd checks the source address of a peer against its certificate, and loopback connections come from 127.0.0.1.
-    server, client = authority.server(["127.0.0.1", *(pod.ip.strip("[]") for pod in pods)]), authority.client()
+    server, credentials = authority.server(["127.0.0.1", *(pod.ip.strip("[]") for pod in pods)]), authority.client()
     for pod in pods:
-        pod.flags |= {"cacert": authority.ca, **client}
+        pod.flags |= {"cacert": authority.ca, **credentials}
         for prefix in ("--", "--peer-"):
             pod.etcd_flags += [f"{prefix}cert-file={server['cert']}", f"{prefix}key-file={server['key']}",
                                f"{prefix}trusted-ca-file={authority.ca}", f"{prefix}client-cert-auth"]
 
 
 def configure_wal_mount(pod):
-    disk = pod.folder / "wal-disk"
+    disk = pod.folder.with_name(f"{pod.folder.name}-wal")
     disk.mkdir()
     pod.wrap = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" "$0" && exec "$@"', disk]
     pod.flags["wal-dir"] = disk / "wal"
@@ -97,26 +101,40 @@ def reports_healthy_voters(pod, count):
     return len(members) == count and all(member["is_healthy"] for member in members)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("profile", PROFILES, ids=lambda profile: "+".join(profile) or "defaults")
-def test_life_cycle(bed, profile, secret, ipv6_address, monkeypatch):  # noqa: F811
-    if "grpc-only" in profile and bed.version == "3.4":
+@pytest.fixture(params=PROFILES, ids=lambda profile: "+".join(profile) or "defaults")
+def profile(request, bed):
+    if "grpc-only" in request.param and bed.version == "3.4":
         pytest.skip("etcd 3.4 has no --listen-client-http-urls")
-    if ("ipv6" in profile and not is_possible()) or ("wal-mount" in profile and not can_mount()):
+    if ("ipv6" in request.param and not is_possible()) or ("wal-mount" in request.param and not can_mount()):
         pytest.skip("needs root and namespaces")
-    pods = bed.set(3, leave="asked", **({"user": "root", "password_file": secret} if "auth" in profile else {}))
-    for pod in pods:
-        pod.ip = ipv6_address() if "ipv6" in profile else pod.ip
-        configure_ports(pod, profile)
-        if "wal-mount" in profile:
-            configure_wal_mount(pod)
-    for pod in pods:
-        pod.flags["endpoints"] = ",".join(other.flags["client-url"] for other in pods)
-    if "tls" in profile:
-        configure_tls(bed, pods)
+    return request.param
+
+
+@pytest.fixture
+def configure(bed, profile, secret, ipv6_address, monkeypatch):  # noqa: F811
+    """Returns a function that applies the profile to all pods of the test."""
     if "auth" not in profile:
         monkeypatch.delenv("ETCDCTL_USER")
 
+    def apply():
+        for pod in bed.pods:
+            pod.ip = ipv6_address() if "ipv6" in profile else pod.ip
+            configure_ports(pod, profile)
+            if "wal-mount" in profile:
+                configure_wal_mount(pod)
+            if "auth" in profile:
+                pod.flags |= {"user": "root", "password-file": secret}
+        for pod in bed.pods:
+            pod.flags["endpoints"] = ",".join(other.flags["client-url"] for other in bed.seeds_of(pod))
+        if "tls" in profile:
+            configure_tls(bed, bed.pods)
+    return apply
+
+
+@pytest.mark.slow
+def test_life_cycle(bed, profile, configure):
+    pods = bed.set(3, leave="asked")
+    configure()
     start(pods[0], profile)
     if "auth" in profile:
         enable_auth(pods[0])
@@ -140,3 +158,52 @@ def test_life_cycle(bed, profile, secret, ipv6_address, monkeypatch):  # noqa: F
         check_with_auth(bed, pods)
     else:
         bed.check(pods)
+
+
+def migrate(west, east):
+    """By the manual: the plan, the migration up to the pause for the clients, and the rest."""
+    def move(*flags):
+        done = east.kubectl.usher("move", "--from-namespace=west", "--to-namespace=east", "-o", "json", *flags)
+        assert done.code == 0
+        return result_of(done)
+
+    plan = move("--dry-run")
+    assert (plan["status"], plan["steps"][0]["step"], plan["steps"][-1]["step"]) == ("planned", "prepare", "done")
+    assert not west.kubectl.changes and not east.kubectl.changes
+    paused = move("--snapshot=before.db")
+    assert (paused["status"], paused["snapshot"]) == ("paused", "before.db") and len(members(east.pods[0])) == len(west.pods + east.pods)
+    assert move("--clients=moved")["status"] == "complete"
+    assert west.replicas == 0 and set(members(east.pods[0])) == {pod.peer for pod in east.pods}
+    wait_until(lambda: not west.running, "the pods of the source have terminated")
+
+
+@pytest.mark.slow
+def test_migrate_replace_and_restore(bed, profile, configure, deploy_site, monkeypatch):
+    """With the plugin. The target keeps the settings with which it joined the source."""
+    source = bed.set(2, "west")
+    target = bed.set(2, "east", join=source, bootstrap="never")
+    configure()
+    west, east = (deploy_site(pods, native_sidecar="native-sidecar" in profile) for pods in (source, target))
+    west.start()
+    if "auth" in profile:
+        enable_auth(source[0])
+        client.HEADERS.clear()  # from here on, the test logs in whenever a member asks for it
+        monkeypatch.setattr(client, "ROOT_PASSWORD", ["secret"])
+    put(source[0], "kept")
+    original = Cluster.of(source[0])
+    writer = Writer(lambda: [pod.client for site in (west, east) for pod in list(site.running)])
+    writer.start()
+    migrate(west, east)
+
+    before = members(target[0])
+    assert east.kubectl.usher("replace", "etcd-1", "-y").code == 0
+    assert {url for url, member in members(target[0]).items() if before[url] != member} == {target[1].peer}
+    writer.stop()
+    assert writer.acknowledged and set(writer.acknowledged) <= client.read_keys(target[1].client)
+    assert Cluster.of(target[0]).id == original.id
+
+    assert east.kubectl.usher("snapshot", "save", "after.db").code == 0
+    put(target[0], "later")
+    migrated = Cluster.of(target[0])
+    assert east.kubectl.usher("restore", "--from=after.db", "-y").outcome == COMPLETE
+    assert_replaced(migrated, target, has=["kept", writer.acknowledged[-1]], lacks=["later"])

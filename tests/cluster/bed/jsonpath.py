@@ -2,7 +2,7 @@
 import json
 import re
 
-STEP = re.compile(r'\.(?P<key>(?:\\\.|[\w/-])+)|\[(?P<index>\d+|\*)\]|\[\?\(@(?P<field>[\w.]+)(?P<operator>[=!]=)"(?P<value>[^"]*)"\)\]')
+STEP = re.compile(r'\.(?P<key>(?:\\\.|[\w/-])+)|\[(?P<index>\d+|\*)\]|\[\?\(@(?P<field>[\w.]+)(?:(?P<operator>[=!]=)"(?P<value>[^"]*)")?\)\]')
 
 
 def apply_step(step, node):
@@ -11,11 +11,13 @@ def apply_step(step, node):
         return [node[key]] if key in node else []
     if step["index"]:
         return node if step["index"] == "*" else node[int(step["index"]):][:1]
+    if not step["operator"]:
+        return [item for item in node if select(step["field"], item)]
     return [item for item in node if (select(step["field"], item) == [step["value"]]) == (step["operator"] == "==")]
 
 
 def select(path, root):
-    nodes = [root]
+    nodes, path = [root], path.removeprefix("@")
     while path:
         step = STEP.match(path)
         assert step, f"unsupported JSONPath: {path}"

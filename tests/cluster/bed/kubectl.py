@@ -19,13 +19,16 @@ from .process import DIE_WITH_PARENT, wait_until
 
 PLUGIN = ROOT / "plugin/kubectl-usher"
 CLIENT = f"""#!{sys.executable} -IS
-import marshal, socket, sys
+import marshal, os, socket, sys
 arguments = sys.argv[1:]
 with socket.socket(socket.AF_UNIX) as server:
     server.connect(%r)
     server.sendall(marshal.dumps((arguments, sys.stdin.buffer.read() if "-i" in arguments or "apply" in arguments else b"")))
     server.shutdown(socket.SHUT_WR)
-    code, out, err = marshal.loads(server.makefile("rb").read())
+    reply = marshal.loads(server.makefile("rb").read())
+if isinstance(reply, dict):  # a command to run here, so that its output is not held back
+    os.execvpe(reply["command"][0], reply["command"], reply["env"])
+code, out, err = reply
 sys.stdout.buffer.write(out)
 sys.stderr.buffer.write(err)
 sys.exit(code)
@@ -108,15 +111,19 @@ class Kubectl:
     def _serve(self, connection, *_):
         with connection.makefile("rb") as reader:
             arguments, stdin = marshal.loads(reader.read())
+        flags = {}
         while arguments[0] in ("--context", "--namespace", "-n"):
-            arguments = arguments[2:]
+            flags[arguments[0]], arguments = arguments[1], arguments[2:]
         try:
-            reply = self._run(arguments[0], arguments[1:], stdin)
+            reply = self._in_namespace(flags.get("--namespace"))._run(arguments[0], arguments[1:], stdin)
         except Exception as error:  # the plugin would take it for an ordinary failure of kubectl
             self.errors.append(f"kubectl {' '.join(arguments)}: {error!r}")
             reply = 1, b"", b""
         with contextlib.suppress(OSError):  # the test has killed the plugin
             connection.sendall(marshal.dumps(reply))
+
+    def _in_namespace(self, namespace):
+        return self
 
     def _run(self, verb, arguments, stdin):
         if verb == "exec":
