@@ -25,8 +25,7 @@ confirmed() { # PHRASE COMMAND [FLAGS...]
         case $line in
             '{"ok":true,'*'}') status=0 ;;
             '{"ok":'*) ;;
-            *'--output: no such flag'* | *'--output: not a flag'*) status=old ;;
-            *) [ "$status" = old ] || say "    $line" ;;
+            *) if [ "$status" = old ] || rejects_output_flag "$line"; then status=old; else say "    $line"; fi ;;
         esac
     done < <(usher "$@" --output=json 2>&1 | plain)
     [ "$status" = old ] || return "$status"
@@ -35,5 +34,5 @@ confirmed() { # PHRASE COMMAND [FLAGS...]
     grep -qE "$phrase" <<<"$line"
 }
 
-# What an order says, below the step that it belongs to.
-told() { usher "$@" 2>&1 | plain | sed '/^who was to go is out/d; s/^/    /'; }
+# Runs a command of the agent, and indents its text below the step that it belongs to.
+told() { usher "$@" 2>&1 | plain | without_retire_advice | sed 's/^/    /'; }

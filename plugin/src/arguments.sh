@@ -22,6 +22,7 @@ flags_of() { # COMMAND...
             ! declare -F "${name}_unlisted_flags" >/dev/null || "${name}_unlisted_flags"
         done
         kubectl_flags_help
+        say '  -y, --yes   (every command accepts it, for scripts)'
     } | flag_table
 }
 
@@ -80,7 +81,9 @@ find_command() {
 is_command() { case $1 in *[!a-z]*) return 1 ;; esac; declare -F "${1}_command" >/dev/null && declare -F "${1}_help" >/dev/null; }
 
 choose_command() { # WORD
-    is_command "$1" || usage_error "unknown command \"$1\".$(commands | suggest "$1")"
+    local meant=$1
+    case $1 in migrate) meant=move ;; backup) meant=snapshot ;; compact | defragment | shrink) meant=defrag ;; permit) meant=approve ;; esac
+    is_command "$1" || usage_error "unknown command \"$1\".$(commands | suggest "$meant")"
     command=$1
 }
 
@@ -156,11 +159,11 @@ parse_arguments() {
 
 # The command line that the user typed, for a message that says how to resume.
 same_command() {
-    local word previous='' safe=()
-    for word in "${typed_words[@]}"; do
+    local word previous='' line='kubectl usher'
+    for word in ${typed_words[@]+"${typed_words[@]}"}; do
         case $previous/$word in --token/*) word=TOKEN ;; */--token=*) word=--token=TOKEN ;; esac
-        safe+=("$word")
+        line="$line $(shell_words "$word")"
         previous=$word
     done
-    printf 'kubectl usher %s' "$(shell_words "${safe[@]}")"
+    printf %s "$line"
 }

@@ -106,7 +106,7 @@ await_new_cluster() { # OLD-ID REPLICAS
 }
 
 stop_and_permit() { # OLD-ID REPLICAS LOCATION
-    state="$to_set may be scaled to 0. The same command resumes the restore."
+    state="$to_set may be scaled to 0. To resume the restore: $(same_command)"
     do_it new annotate --overwrite statefulset "$to_set" "etcd-usher.io/members=$2" "etcd-usher.io/restoring=$1" || fail "cannot annotate the StatefulSet"
     do_it new scale statefulset "$to_set" --replicas=0 || fail "kubectl says why"
     until_all_ended
@@ -218,6 +218,11 @@ question_of_old_pod() {
 
 # --- migration with pods of the first release ---
 released_shrink_result='files are (no larger than they have to be|small)' released_verify_result='all voters hold the same keys'
+
+rejects_output_flag() { case $1 in *'--output: no such flag'* | *'--output: not a flag'*) return 0 ;; esac; return 1; } # LINE
+
+# `retire` ends with the advice to stop the member's pod, which `move` has done. Only the display depends on this released phrase.
+without_retire_advice() { sed '/^who was to go is out/d'; }
 
 # Their `move` prints lines of STEP NUMBER MEMBER REASON TEXT, and calls the side that is left "old" on the way back too.
 steps_from_released_pod() { # WORD...

@@ -1,20 +1,14 @@
 # `kubectl usher hosts` prints host entries for clusters whose DNS cannot be extended by `kubectl usher names`.
 hosts_help() {
-    cat <<'TEXT'
+    cat <<TEXT
 usage: kubectl usher hosts --from CONTEXT --to CONTEXT [-n NAMESPACE] [FLAGS]
 
 Prints the names and addresses that each side of a migration needs of the other, as hostAliases and for CoreDNS. It changes nothing.
 
 flags:
-  --from CONTEXT               the kubectl context of the source
-  --to CONTEXT                 the kubectl context of the target
-  -n, --namespace NAMESPACE    the namespace on both sides (default: that of each context)
-  --from-namespace NAMESPACE   the namespace of the source, if they differ
-  --to-namespace NAMESPACE     the namespace of the target, if they differ
-  --from-set STATEFULSET       the source (default: the one that the target names, else etcd)
-  --to-set STATEFULSET         the target (default: the one installed with `kubectl usher values`, else etcd)
-  --context CONTEXT            instead of --from and --to, within one Kubernetes cluster (default: the current context)
+$(sides_help)
   --members N                  the number of pods to list for a StatefulSet that is scaled to 0 (default: 3)
+$(output_help)
 
 examples:
   kubectl usher hosts --from west --to east -n prod
@@ -52,13 +46,25 @@ host_entries() { # SIDE REPLICAS ADDRESSES: prints "ADDRESS NAME..."
     done
 }
 
+# The address is null for a pod that has none yet.
+aliases_json() {
+    local address names list=''
+    while read -r address names; do
+        list="$list${list:+,}{\"ip\":$(json_string "${address#ADDRESS}"),\"hostnames\":$(json_strings $names)}"
+    done
+    printf '[%s]' "$list"
+}
+
+# With -o json, it sets `aliases` instead: an array, or null if the side is not installed.
 print_hosts() { # SIDE OTHER-SIDE
     local replicas found entries address names
+    aliases=null
     replicas=$(get "$1" '{.spec.replicas}') || fail "the $1 side cannot be read: kubectl says why"
     [ -n "$replicas" ] || { say "# The $1 side has no StatefulSet $(set_of "$1") yet: ask again when it is installed."; return; }
     [ "$replicas" -gt 0 ] || replicas=${members:-3}
     found=$(addresses "$1" "$(get "$1" '{.spec.serviceName}')" "$(set_of "$1")") || exit
     entries=$(host_entries "$1" "$replicas" "$found")
+    [ "$output" != json ] || { aliases=$(aliases_json <<<"$entries"); return; }
     say "# The $1 side's pods, for those of the $2 side:"
     say "hostAliases:"
     while read -r address names; do say "  - {ip: $address, hostnames: [${names// /, }]}"; done <<<"$entries"
@@ -74,9 +80,12 @@ print_hosts() { # SIDE OTHER-SIDE
 }
 
 hosts_command() {
+    local aliases source
     state='Nothing was changed.'
     progress "reading the addresses of both sides"
     check_move_flags
     print_hosts old new
+    source=$aliases
     print_hosts new old
+    result="{\"ok\":true,\"source\":$source,\"target\":$aliases}"
 }

@@ -1,5 +1,6 @@
 # Reads the agent's JSON, and writes the result of `-o json`.
 result='' last_error=''
+error_file='' # carries `last_error` out of a subshell
 
 # Turns one JSON object into lines of "PATH<tab>VALUE", such as "snapshots.0.bytes<tab>4096". Null values are left out, and control characters
 # become spaces. Prints nothing and fails unless the object is complete: `kubectl exec` can lose the end of the output and still exit with 0.
@@ -49,11 +50,20 @@ json_string() { # TEXT
     printf '"%s"' "$text"
 }
 
+# Prints the words as a JSON array of strings.
+json_strings() {
+    local word list=''
+    for word in "$@"; do list="$list${list:+,}$(json_string "$word")"; done
+    printf '[%s]' "$list"
+}
+
 output_help() { say '  -o, --output table|json      json: print the result as one line of JSON, and all other text on standard error'; }
 
 # With -o json, standard output carries exactly one object: `result`, or else one with "ok" and the last error.
 begin_json_output() {
     [ "$output" = json ] || return 0
+    make_scratch
+    error_file=$scratch/error
     exec 8>&1 1>&2
     at_exit print_json_result
     trap interrupted TERM HUP # otherwise the exit handlers would see the status of the last command

@@ -63,7 +63,7 @@ main() {
     parse_arguments "$@"
     case $command in names | status | values) program="kubectl usher $command" ;; esac
     trap run_exit_handlers EXIT
-    trap interrupted INT
+    trap_interrupts
     begin_json_output
     "${command}_command" ${operands[@]+"${operands[@]}"}
 }

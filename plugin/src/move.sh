@@ -27,6 +27,7 @@ kept_pods() { # REPLICAS
 
 prepare() {
     local file=${snapshot:-etcd-before-the-move-$(date +%Y%m%d-%H%M%S).db}
+    [ -z "$snapshot" ] || [ "$file" = none ] || check_snapshot_file "$file"
     say "  checks: etcd-usher preflight${ignored_checks:+ --ignore-checks=$ignored_checks}"
     progress "running the checks"
     [ -n "$dry" ] || check || case $? in
@@ -38,6 +39,7 @@ prepare() {
         say "  snapshot: $file"
         progress "downloading the snapshot"
         [ -n "$dry" ] || take_snapshot "$file" || fail "the snapshot failed, so the migration did not start: nothing was changed"
+        [ -n "$dry" ] || saved_snapshot=$file
     fi
     say "  defragmentation: etcd-usher shrink${keep:+ --keep=$keep}"
     progress "defragmenting one member at a time"
@@ -54,6 +56,7 @@ ask_for_clients() {
     [ "$clients" = moved ] || [ -n "$dry" ] && return
     [ -t 0 ] && ask_yes_no "  Have they moved?" && return
     progress ''
+    move_status=paused
     say "The migration is paused. When the clients have moved: $(same_command) --clients=moved"
     exit 0
 }
@@ -130,13 +133,16 @@ set_move_state() { # STEP TEXT QUORUM
 follow_answer() {
     local step number member reason quorum text
     while read -r step number member reason quorum text <&3; do
-        [ "$reason$text" = "$last_step" ] || say "$(date +%H:%M:%S)  $text"
+        if [ "$reason$text" != "$last_step" ]; then
+            say "$(date +%H:%M:%S)  $text"
+            record_step "$step" "$number" "$member" "$reason" "$quorum" "$text"
+        fi
         last_step=$reason$text
         set_move_state "$step" "$text" "$quorum"
         [ "$step" = wait ] || progress "$text"
         case $step in
-            done) [ -n "$dry" ] || finish; exit 0 ;;
-            refuse) exit 3 ;;
+            done) move_status=planned; [ -n "$dry" ] || { finish; move_status=complete; }; exit 0 ;;
+            refuse) last_error=$text; exit 3 ;;
             wait) [ -n "$dry" ] || linger "$reason" "$quorum" "$text" ;;
             *) if take_step "$step" "$number" "$member" "$quorum"; then refusals=0; else not_taken $?; fi ;;
         esac
@@ -146,6 +152,7 @@ follow_answer() {
 move_command() {
     local words='' prepared='' moved='' last_step='' refusals=0
     state="This run has changed nothing. To start or resume the migration: $(same_command)"
+    [ "$output" != json ] || at_exit set_move_result
     progress "reading both StatefulSets"
     check_move_flags
     [ -z "$back" ] || { prepared=prepared losing=new gaining=old; }
@@ -157,7 +164,7 @@ move_command() {
         # shellcheck disable=SC2086 # each of these is a word, or several, or none
         ask_for_step $words $prepared $moved $back ${dry:+--dry-run}
         follow_answer
-        [ -z "$dry" ] || { say "The plan is incomplete: the agent in $pod cannot plan beyond this step."; return 0; }
+        [ -z "$dry" ] || { move_status=partly-planned; say "The plan is incomplete: the agent in $pod cannot plan beyond this step."; return 0; }
     done
 }
 

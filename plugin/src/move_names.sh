@@ -8,7 +8,7 @@ keep_names() {
     renew
     [ $? -ne 4 ] || return 0
     owner=$$
-    keep_renewing >/dev/null 2>&1 9>&- &
+    keep_renewing >/dev/null 2>&1 7>&- 8>&- 9>&- &
     names_keeper=$!
     at_exit leave_names
     progress "asking the agent for the next step"

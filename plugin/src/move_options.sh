@@ -1,22 +1,15 @@
 # The flags of `move` and `hosts`.
-from_named='' to_named='' members='' clients=ask snapshot='' keep='' back='' ignored_checks=''
+members='' clients=ask snapshot='' keep='' back='' ignored_checks=''
 
 move_help() {
-    cat <<'TEXT'
+    cat <<TEXT
 usage: kubectl usher move --from CONTEXT --to CONTEXT [-n NAMESPACE] [FLAGS]
        kubectl usher move --from-set NAME --to-set NAME [-n NAMESPACE] [FLAGS]
 
 Migrates etcd to another Kubernetes cluster, or to another StatefulSet in the same one, while clients keep writing. After an interruption, the same command resumes.
 
 flags:
-  --from CONTEXT               the kubectl context of the source
-  --to CONTEXT                 the kubectl context of the target
-  -n, --namespace NAMESPACE    the namespace on both sides (default: that of each context)
-  --from-namespace NAMESPACE   the namespace of the source, if they differ
-  --to-namespace NAMESPACE     the namespace of the target, if they differ
-  --from-set STATEFULSET       the source (default: the one that the target names, else etcd)
-  --to-set STATEFULSET         the target (default: the one installed with `kubectl usher values`, else etcd)
-  --context CONTEXT            instead of --from and --to, within one Kubernetes cluster (default: the current context)
+$(sides_help)
   --members N                  the number of members of the target (default: as many as the source has)
   --clients ask|moved          ask whether all clients use the target (default), or continue because they do
   --snapshot FILE              where to save a snapshot first (default: etcd-before-the-move-TIME.db); none: take no snapshot
@@ -25,24 +18,13 @@ flags:
   -y, --yes                    accepted for scripts; only --clients=moved answers the question about clients
   --back                       migrate back: the source gets its members again, and the target leaves
   --dry-run                    print the whole plan, and change nothing
+$(output_help)
 
 examples:
   kubectl usher move --from west --to east -n prod --dry-run
   kubectl usher move --from west --to east -n prod
   kubectl usher move --from-set db-etcd --to-set etcd -n prod
 TEXT
-}
-
-side_flag() { # FLAG VALUE: the flags that name the source and the target
-    case $1 in
-        --from) from=$2 ;;
-        --to) to=$2 ;;
-        --namespace) from_space=$2 to_space=$2 ;;
-        --from-namespace) from_space=$2 ;;
-        --to-namespace) to_space=$2 ;;
-        --from-set) from_set=$2 from_named=yes ;;
-        --to-set) to_set=$2 to_named=yes ;;
-    esac
 }
 
 move_flag() { # FLAG VALUE
@@ -57,16 +39,10 @@ move_flag() { # FLAG VALUE
     esac
 }
 
-require_contexts() {
-    { [ -n "$from" ] && [ -n "$to" ]; } || fail "--from and --to are needed: contexts of kubectl, as \`kubectl config get-contexts\` lists them" 2
-    [ "$from" = "$to" ] || refuse_single_cluster_flags
-}
-
 check_move_flags() {
-    [ -z "$context" ] || [ -z "$from$to" ] || fail "--context cannot be combined with --from and --to" 2
-    [ -n "$from$to" ] || [ "$from_set$from_space" = "$to_set$to_space" ] || { from=$(current_context) || exit; to=$from; } # inside one cluster
-    require_contexts
+    choose_contexts
     case $members$keep in *[!0-9]*) fail "--members and --keep take a number" 2 ;; esac
+    case $members in 0*) fail "--members takes a number from 1, without leading zeros" 2 ;; esac
     detect_sets
     [ "$from/$from_space/$from_set" != "$to/$to_space/$to_set" ] || fail "both sides are the same StatefulSet $from_set: give --to-set, or another context" 2
 }

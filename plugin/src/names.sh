@@ -1,30 +1,22 @@
-# `kubectl usher names` publishes the members of each side in the other side's DNS, with a headless Service without a selector, an EndpointSlice
-# for CoreDNS, and Endpoints for kube-dns.
-# It changes and removes only objects that carry its label.
-label='etcd-usher.io/names-of' # its value: the StatefulSet whose pods they name
-names_action=once owner='' old_side='' new_side=''
+# `kubectl usher names`. names_publish.sh does the work.
+names_action=''
 
 names_help() {
-    cat <<'TEXT'
+    cat <<TEXT
 usage: kubectl usher names --from CONTEXT --to CONTEXT [-n NAMESPACE] [FLAGS]
 
-Publishes the members of each side of a migration in the DNS of the other. `kubectl usher move` does this by itself.
+Publishes the members of each side of a migration in the DNS of the other. \`kubectl usher move\` does this by itself.
 It needs permission to list pods, and to get, list, create, patch and delete Services, EndpointSlices and (for kube-dns) Endpoints, in the namespace of each side.
 
 flags:
-  --from CONTEXT               the kubectl context of the source
-  --to CONTEXT                 the kubectl context of the target
-  -n, --namespace NAMESPACE    the namespace on both sides (default: that of each context)
-  --from-namespace NAMESPACE   the namespace of the source, if they differ
-  --to-namespace NAMESPACE     the namespace of the target, if they differ
-  --from-set STATEFULSET       the source (default: the one that the target names, else etcd)
-  --to-set STATEFULSET         the target (default: the one installed with `kubectl usher values`, else etcd)
+$(sides_help)
   --keep                       keep the names current while pods restart, until you stop it
   --while PID                  with --keep: stop when that process exits
   --remove                     delete the names; without --from-set and --to-set, all that it has created there
   --addresses                  only print the pods of the source and their addresses
   --services source|target     only print manifests: an internal load balancer for each pod of that side
   --sets                       only print the names of the two StatefulSets
+$(output_help)
 
 examples:
   kubectl usher names --from west --to east -n prod --keep
@@ -32,182 +24,75 @@ examples:
 TEXT
 }
 
+choose_names_action() { # ACTION
+    [ "${names_action:-$1}" = "$1" ] || usage_error "give only one of --keep, --remove, --addresses, --services and --sets."
+    names_action=$1
+}
+
 names_flag() { # FLAG VALUE
     case $1 in
-        --keep | --remove | --sets | --addresses) names_action=${1#--} ;;
-        --services) names_action=$2-services ;;
+        --keep | --remove | --sets | --addresses) choose_names_action "${1#--}" ;;
+        --services) choose_names_action "$2-services" ;;
         --while) owner=$2 ;;
         *) side_flag "$@" ;;
     esac
 }
 
-at() { # SIDE, with the namespace in what follows
-    local context
-    context=$(context_of "$1")
-    shift
-    kubectl --context "$context" "$@"
-}
-context_of() { [ "$1" = old ] && printf %s "$from" || printf %s "$to"; }
-
-# --- which sets ------------------------------------------------------------------------------------------------------------------------------
-# A set that was installed with `kubectl usher values` says whom it follows.
-detect_sets() {
-    local name follows found='' count=0
-    [ -n "$from_named" ] || from_set=''
-    if [ -z "$to_named" ]; then
-        to_set=''
-        while read -r name follows; do
-            [ -n "$follows" ] || continue
-            [ "${from_set:-$follows}" = "$follows" ] || continue
-            count=$((count + 1)) found="$found${found:+, }$name" to_set=$name
-        done <<<"$(new get statefulsets -o 'jsonpath={range .items[*]}{.metadata.name} {.metadata.annotations.etcd-usher\.io/from-set}{"\n"}{end}' 2>/dev/null)"
-        [ "$count" -le 1 ] || fail "several StatefulSets of $to were made to follow another one: name one with --to-set ($found)" 3
-        to_set=${to_set:-etcd}
-    fi
-    [ -n "$from_set" ] || from_set=$(new get statefulset "$to_set" --ignore-not-found -o 'jsonpath={.metadata.annotations.etcd-usher\.io/from-set}' 2>/dev/null)
-    from_set=${from_set:-etcd}
-}
-
-read_side() { # SIDE SET: prints NAMESPACE/SERVICE
-    local found
-    found=$("$1" get statefulset "$2" --ignore-not-found -o 'jsonpath={.metadata.namespace}/{.spec.serviceName}') || fail "$(context_of "$1") cannot be read: kubectl says why"
-    [ -n "$found" ] || fail "there is no StatefulSet $2 in $(context_of "$1")" 3
-    printf %s "$found"
-}
-
-# --- names of one side on the other ------------------------------------------------------------------------------------------------------------
-name_objects() { # NAMESPACE SERVICE SET ADDRESSES
-    local pod address list='' type=IPv4
-    case $4 in *:*) type=IPv6 ;; esac
-    while read -r pod address _; do
-        [ -z "$pod" ] || list="$list${list:+, }{addresses: [\"$address\"], hostname: \"$pod\", conditions: {ready: true}}"
-    done <<<"$4"
-    cat <<TEXT
-apiVersion: v1
-kind: Service
-metadata:
-  name: $2
-  namespace: $1
-  labels: {$label: $3}
-  annotations: {etcd-usher.io/addresses: "$(cut -d' ' -f3 <<<"$4" | sort -r | sed -n 1p)", etcd-usher.io/refresh: $(quoted "$(kubectl_flags=(); sides_command names)")}
-spec: {clusterIP: None, ports: [{name: client, port: 2379}, {name: peer, port: 2380}]}
----
-apiVersion: discovery.k8s.io/v1
-kind: EndpointSlice
-metadata: {name: $2-usher, namespace: $1, labels: {$label: $3, kubernetes.io/service-name: $2, endpointslice.kubernetes.io/managed-by: kubectl-usher}}
-addressType: $type
-ports: [{name: client, port: 2379, protocol: TCP}, {name: peer, port: 2380, protocol: TCP}]
-endpoints: [$list]
-TEXT
-}
-
-# kube-dns reads only Endpoints. Kubernetes must not mirror them into a second EndpointSlice.
-endpoints_object() { # NAMESPACE SERVICE SET ADDRESSES
-    local pod address list=''
-    while read -r pod address _; do
-        [ -z "$pod" ] || list="$list${list:+, }{ip: \"$address\", hostname: \"$pod\"}"
-    done <<<"$4"
-    [ -z "$list" ] || list="{addresses: [$list], ports: [{name: client, port: 2379}, {name: peer, port: 2380}]}"
-    cat <<TEXT
-apiVersion: v1
-kind: Endpoints
-metadata: {name: $2, namespace: $1, labels: {$label: $3, endpointslice.kubernetes.io/skip-mirror: "true"}}
-subsets: [$list]
-TEXT
-}
-
-# CoreDNS does not need the Endpoints, so a failure there is only a warning. kubectl's warning that they are deprecated is dropped.
-apply_names() { # SIDE NAMESPACE SERVICE SET ADDRESSES
-    local side=$1 error
-    shift
-    name_objects "$@" | at "$side" apply -f - >/dev/null ||
-        { warn "no names were made in $(context_of "$side"): kubectl says why. \`kubectl usher names --help\` lists the permissions"; return 1; }
-    error=$(endpoints_object "$@" | at "$side" apply -f - 2>&1 >/dev/null) ||
-        warn "the names in $(context_of "$side") work with CoreDNS, but not with kube-dns, because Endpoints cannot be written: $(tail -n 1 <<<"$error" | plain)"
-}
-
-# ours: there is none, or one that we made; foreign: somebody else's; same: that of the pods themselves, since both contexts lead to one cluster.
-whose() { # SIDE NAMESPACE SERVICE OTHER-SIDE OTHER-NAMESPACE
-    local found
-    found=$(at "$1" -n "$2" get service "$3" --ignore-not-found -o 'jsonpath={.metadata.labels.etcd-usher\.io/names-of}/{.metadata.uid}') || return
-    case $found in
-        '' | ?*/*) say ours ;;
-        "/$(at "$4" -n "$5" get service "$3" --ignore-not-found -o 'jsonpath={.metadata.uid}')") say same ;;
-        *) say foreign ;;
+check_names_flags() {
+    case $owner in *[!0-9]*) usage_error "--while takes the ID of a process." ;; esac
+    case $output/$names_action in
+        json/keep) usage_error "--keep has no JSON output: it runs until it is stopped." ;;
+        json/*-services) usage_error "--services has no JSON output: it prints YAML for kubectl apply, with warnings in its comments." ;;
     esac
+    choose_contexts
 }
 
-# On SIDE, the pods of OTHER. In the namespace that their long names have, and, for short ones, in that of the pods who look for them.
-publish_names() { # SIDE ITS-NAMESPACE OTHER SET NAMESPACE/SERVICE ADDRESSES
-    local side=$1 here=$2 other=$3 set=$4 far=${5%%/*} service=${5#*/} space
-    for space in "$far" $([ "$here" = "$far" ] || say "$here"); do
-        case $(whose "$side" "$space" "$service" "$other" "$far") in
-            ours) apply_names "$side" "$space" "$service" "$set" "$6" || return ;;
-            same) return 0 ;;
-            foreign)
-                [ "$space" = "$far" ] || continue
-                say "$(context_of "$side") has a Service $space/$service of its own, so no names were made there for the members of $(context_of "$other"):" \
-                    "fine where others lead to them; else see docs/migrate-between-clusters.md, \"Names\""
-                return 4
-                ;;
-            *) return 1 ;;
-        esac
-    done
+print_source_addresses() {
+    local found name address list=''
+    found=$(addresses old "${old_side#*/}" "$from_set") || exit
+    while read -r name address _; do
+        [ -n "$name" ] || continue
+        [ "$output" = json ] || say "$name $address"
+        list="$list${list:+,}{\"name\":\"$name\",\"address\":\"$address\"}"
+    done <<<"$found"
+    result="{\"ok\":true,\"pods\":[$list]}"
 }
 
-# Both ways; a side whose pods are where they were is left alone.
-was_old=none was_new=none
-renew() {
-    local found
-    found=$(addresses old "${old_side#*/}" "$from_set") || return 1
-    [ "$found" = "$was_old" ] || publish_names new "${new_side%%/*}" old "$from_set" "$old_side" "$found" || return
-    was_old=$found
-    found=$(addresses new "${new_side#*/}" "$to_set") || return 1
-    [ "$found" = "$was_new" ] || publish_names old "${old_side%%/*}" new "$to_set" "$new_side" "$found" || return
-    was_new=$found
-}
+say_names_are_left() { say "Stopped: the names are no longer updated. To resume: $(same_command)" >&2; }
 
-# One that has ended stays in the list of processes until somebody asks for its exit code.
-owner_is_there() { [ -z "$owner" ] || { kill -0 "$owner" && [[ $(ps -o stat= -p "$owner") != Z* ]]; } 2>/dev/null; }
-
-keep_renewing() {
-    trap 'exit 0' TERM INT # between two commands: none of them comes after a --remove
-    while owner_is_there; do
-        renew 2>/dev/null
-        [ $? -ne 4 ] || exit 4
-        sleep 2 &
-        wait $!
-    done
-}
-
-space_of() { # SIDE: also where its set is gone
-    local space=$from_space
-    [ "$1" = old ] || space=$to_space
-    space=${space:-$(kubectl config view --minify --context "$(context_of "$1")" -o 'jsonpath={..namespace}')}
-    say "${space:-default}"
-}
-remove_names() { # SIDE SET, whose names go; without one all that were ever made there
-    local space
-    for space in $(printf '%s\n' "$(space_of old)" "$(space_of new)" | sort -u); do
-        at "$1" -n "$space" delete endpointslices,services -l "$label${2:+=$2}" --ignore-not-found >/dev/null || return
-        at "$1" -n "$space" delete endpoints -l "$label${2:+=$2}" --ignore-not-found >/dev/null 2>&1 || : # Kubernetes also deletes them with their Service
-    done
+keep_names_until_stopped() {
+    renew
+    [ $? -ne 4 ] || exit 4
+    progress ''
+    say "Keeping the names current until you stop this. It prints a line whenever they change."
+    at_exit say_names_are_left
+    keep_renewing
 }
 
 names_command() {
-    require_contexts
+    check_names_flags
     state="The names may be incomplete. To finish: $(same_command)"
-    progress "updating the DNS names"
-    [ "$names_action" != remove ] || { remove_names new "${from_named:+$from_set}" && remove_names old "${to_named:+$to_set}"; exit; }
+    case $names_action in sets | addresses | *-services) state='Nothing was changed.' ;; esac
+    progress "reading the names and addresses of both sides"
+    if [ "$names_action" = remove ]; then
+        progress "deleting the DNS names"
+        { remove_names new "${from_named:+$from_set}" && remove_names old "${to_named:+$to_set}"; } || fail "cannot delete the names. $state"
+        say "Deleted the names in $from and $to."
+        return
+    fi
     detect_sets
-    [ "$names_action" != sets ] || { say "$from_set $to_set"; exit; }
+    if [ "$names_action" = sets ]; then
+        result="{\"ok\":true,\"from_set\":$(json_string "$from_set"),\"to_set\":$(json_string "$to_set")}"
+        [ "$output" = json ] || say "$from_set $to_set"
+        return
+    fi
     old_side=$(read_side old "$from_set") || exit
-    [ "$names_action" != addresses ] || { addresses old "${old_side#*/}" "$from_set" | cut -d' ' -f1,2; exit; }
+    [ "$names_action" != addresses ] || { print_source_addresses; return; }
     new_side=$(read_side new "$to_set") || exit
     case $names_action in
         source-services) pod_services old ;;
         target-services) pod_services new ;;
-        keep) renew; [ $? -ne 4 ] || exit 4; progress ''; keep_renewing ;;
-        once) renew ;;
+        keep) keep_names_until_stopped ;;
+        *) progress "updating the DNS names"; renew ;;
     esac
 }

@@ -7,6 +7,7 @@ warn() { printf '%s: %s\n' "$program" "$*" >&2; }
 # Exit codes: 1 = failed, 2 = wrong usage, 3 = refused, 130 = interrupted.
 fail() { # MESSAGE [EXIT-CODE]
     last_error=$1
+    [ -z "$error_file" ] || printf %s "$1" >"$error_file"
     warn "$1"
     exit "${2:-1}"
 }

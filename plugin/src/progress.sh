@@ -38,7 +38,15 @@ still_waiting() { # SINCE WORDS: prints them after 20 s
     [ $((SECONDS - $1)) -ge 20 ] && say "  still waiting $2"
 }
 
-interrupted() { fail "interrupted.${state:+ $state}" 130; }
+# A trap runs with the redirections of the function that it interrupts, so file descriptor 7 keeps the user's standard error.
+trap_interrupts() {
+    exec 7>&2
+    trap interrupted INT
+}
+interrupted() {
+    exec 2>&7
+    fail "interrupted.${state:+ $state}" 130
+}
 
 # Runs FUNCTION when the plugin exits, for any reason but SIGKILL, with `exit_code` set. The last one added runs first. Call it in the main shell.
 at_exit() { # FUNCTION
@@ -48,6 +56,7 @@ at_exit() { # FUNCTION
 run_exit_handlers() {
     exit_code=$?
     local handler
+    [ "$exit_code" -eq 0 ] || [ -n "$last_error" ] || [ ! -f "$error_file" ] || last_error=$(<"$error_file")
     for handler in $exit_handlers; do "$handler"; done
     [ -z "$has_ticker" ] || echo exit >&9
 }

@@ -156,6 +156,12 @@ set_restore_result() {
     [ -z "$answer" ] || result="{\"ok\":$ok,\"error\":$(json_string "$last_error"),${answer#\{}"
 }
 
+require_set() {
+    local found
+    found=$(get new '{.spec.replicas}') || fail "cannot read the StatefulSet $to_set in $(namespace_text). $state"
+    [ -n "$found" ] || fail "there is no StatefulSet $to_set in $(namespace_text). Name it with --set and -n. $state" 3
+}
+
 restore_command() {
     local plan=''
     check_restore_flags
@@ -163,7 +169,7 @@ restore_command() {
     state='Nothing was changed.'
     at_exit set_restore_result
     progress "looking for a pod of $to_set"
-    side new >/dev/null || exit
+    require_set
     make_scratch
     if ! find_restore_pod; then
         [ -z "$what" ] || check_in_errand
@@ -173,7 +179,7 @@ restore_command() {
     ! is_first_release || { restore_old_pods; return; }
     case $action in
         --wait) answer='{"step":"wait"}' dry=''; follow; return ;;
-        --cancel) ask_agent ${dry:+--dry-run}; heed_answer; return ;;
+        --cancel) [ -n "$dry" ] || state="The request may have been withdrawn. To make sure: $(same_command)"; ask_agent ${dry:+--dry-run}; heed_answer; return ;;
     esac
     if [ -z "$yes" ] || [ -n "$dry" ]; then
         ask_agent ${dry:+--dry-run}
@@ -184,7 +190,8 @@ restore_command() {
         plan=$(field_of plan)
         confirm_restore
     fi
-    state="The restore may have been requested already. Run the same command again: it requests it only once."
+    state="The restore may have been requested already. The same command requests it only once: $(same_command)"
+    [ -z "$again" ] || state="The restore may have been requested already, and --again could repeat it. To find out: $(own_set_command restore --wait)"
     ask_agent --yes ${plan:+--expect-plan="$plan"}
     [ "$(field_of reason)" != restore-old-agent ] || { restore_old_pods; return; }
     heed_answer

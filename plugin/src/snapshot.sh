@@ -1,5 +1,5 @@
 # `kubectl usher snapshot save|list|verify`
-location='' partial_file=''
+location=''
 
 snapshot_help() {
     cat <<TEXT
@@ -34,6 +34,7 @@ is_location() { case $1 in s3://* | file:*) return 0 ;; esac; return 1; }
 
 snapshot_command() {
     [ $# -gt 0 ] || usage_error "snapshot needs an action: save, list or verify."
+    [ "$1" != restore ] || usage_error "snapshot has no action \"restore\". Did you mean \"kubectl usher restore --from ${2:-SNAPSHOT}\"?"
     case $1 in save | list | verify) ;; *) usage_error "unknown action \"$1\": save, list or verify.$(snapshot_actions | suggest "$1")" ;; esac
     [ $# -le 2 ] || usage_error "\"$3\": snapshot $1 takes one file or location."
     state='Nothing was changed.' location=${2:-}
@@ -54,13 +55,10 @@ file_result() { # FILE
     result="{\"ok\":true,\"file\":$(json_string "$1"),\"bytes\":$(($(wc -c <"$1")))}"
 }
 
-remove_partial_file() { rm -f -- "$partial_file"; }
-
 # FILE appears only when it is complete, and an older one stays until then.
 save_to_file() { # FILE, or nothing
     local file=$1 try
-    [ ! -e "$file" ] || [ -f "$file" ] || usage_error "$file is not a regular file."
-    [ -w "$(dirname -- "${file:-.}")" ] || usage_error "cannot write to the directory $(dirname -- "${file:-.}")."
+    check_snapshot_file "$file"
     enter_target
     file=${file:-$to_set-$(date -u +%Y%m%dT%H%M%SZ).db}
     [ ! -e "$file" ] || confirm "Overwrite $file?"

@@ -76,8 +76,10 @@ summarize_context() { # FILE of status_pods
 }
 
 status_command() {
-    local context_list i pids=() report='' summary='' summary_json='' warning=''
+    local context_list i pids='' report='' summary='' summary_json='' warning=''
     [ -n "$contexts" ] || contexts=$(current_context) || exit
+    case ,$contexts, in *,,*) usage_error "--contexts: \"$contexts\" contains an empty name." ;; esac
+    state='Nothing was changed.'
     IFS=, read -ra context_list <<<"$contexts"
     [ ${#context_list[@]} -eq 1 ] || refuse_single_cluster_flags
     make_scratch
@@ -86,9 +88,9 @@ status_command() {
     for i in "${!context_list[@]}"; do
         to=${context_list[i]}
         { status_pods >"$scratch/$i" 2>"$scratch/$i.error" || rm -f "$scratch/$i"; } &
-        pids+=($!)
+        pids="$pids $!"
     done
-    wait "${pids[@]}"
+    wait $pids
     for i in "${!context_list[@]}"; do
         to=${context_list[i]}
         summarize_context "$scratch/$i"

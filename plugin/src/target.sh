@@ -48,7 +48,7 @@ find_target() {
 # For a command whose only operand is a pod. Sets `subject` to its name, and finds its StatefulSet.
 find_target_of_pod() { # OPERAND...
     [ $# -eq 1 ] || usage_error "$command takes the name of one pod."
-    subject=${1#pod/}
+    case $1 in po/* | pod/* | pods/*) subject=${1#*/} ;; *) subject=$1 ;; esac
     [[ $subject =~ ^[a-z0-9][a-z0-9.-]*-[0-9]+$ ]] || usage_error "\"$1\" is not the name of a StatefulSet's pod, such as etcd-1."
     to_set=${subject%-*} target_named=yes
     find_target

@@ -18,6 +18,7 @@ examples:
 TEXT
 }
 
+values_unlisted_flags() { output_help; }
 values_flag() { # FLAG VALUE
     case $1 in
         --namespace) from_space=$2 ;;
@@ -28,7 +29,7 @@ values_flag() { # FLAG VALUE
 # What the file lacks: in it, and for who does not open it.
 lacks() { printf 'kubectl usher values: %s\n' "$*" >&2; say "# To do: $*"; }
 
-quoted() { local text=${1//\'/\'\'}; printf "'%s'" "$text"; }
+quoted() { local quote=\'; printf "'%s'" "${1//$quote/$quote$quote}"; }
 
 image_values() {
     local version repository=${image%@*} tag=''
@@ -156,6 +157,7 @@ endpoints() {
 }
 
 values_command() {
+    [ "$output" != json ] || usage_error "values has no JSON output: it prints a YAML file for Helm, whose comments say what is left to do."
     from=${from:-$context} set=${from_named:+$from_set}
     [ -n "$from" ] || fail "--from is needed: a context of kubectl, as \`kubectl config get-contexts\` lists them" 2
     kubectl config get-contexts "$from" >/dev/null 2>&1 || fail "kubectl has no context \"$from\": \`kubectl config get-contexts\` lists them" 2

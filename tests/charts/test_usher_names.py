@@ -37,7 +37,7 @@ def types(api, other, tmp_path):
                               env={**os.environ, **env})
         print(words, done.returncode, done.stdout, done.stderr)
         run.stdout = done.stdout
-        return done.returncode, done.stdout + re.sub(r"(?m)^  .* \(\d+s\)\n", "", done.stderr)  # without progress
+        return done.returncode, re.sub(r"(?m)^(  .* \(\d+s\)|(Published|Deleted) .*)\n", "", done.stdout + done.stderr)  # without progress
     return run
 
 

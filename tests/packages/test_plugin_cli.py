@@ -4,21 +4,33 @@ import json
 import os
 import re
 import shlex
+import shutil
 import signal
 import subprocess
 import tarfile
 import time
 
 import pytest
+import yaml
 from bed.bed import ROOT
 
 CHECKOUT = ROOT / "plugin/kubectl-usher"
 KUBECTL = r"""#!/bin/sh
 printf '%s\n' "kuberc=$KUBERC $*" >>"$HOME/calls"
 case " $* " in
+    *" ${HANG:-nothing} "*) touch "$HOME/hangs"; sleep 100 ;;
     *' current-context '*) echo here ;;
     *' get-contexts '*) printf 'east\nwest\n' ;;
     *' get namespaces '*) printf 'namespace/prod\nnamespace/test\n' ;;
+    *' get statefulset missing '*) ;;
+    *' get statefulset '*'{.spec.replicas} {'*) echo '3 3 / usher' ;;
+    *' get statefulset '*'={.spec.replicas} '*) echo 3 ;;
+    *' get statefulset '*'={.metadata.namespace}/{.spec.serviceName} '*) echo prod/etcd ;;
+    *' get statefulset '*'={.metadata.namespace} '*) echo prod ;;
+    *' get statefulset '*'={.spec.serviceName} '*) echo etcd ;;
+    *' get pods,services '*) [ ! -e "$HOME/offline" ] && echo 'Pod|etcd-0|etcd|etcd-0|Running|127.0.0.7|||' ;;
+    *' get pods '*'Succeeded'*) echo etcd/etcd-0/ ;;
+    *' apply '*) cat >/dev/null ;;
     *' get pods '*' name '*) printf 'pod/etcd-0\npod/etcd-1\npod/web-abc\n' ;;
     *' get pods '*) printf '%s\n' "${PODS-etcd/etcd-0//True/ usher etcd }" ;;
     *' etcd-usher version '*) echo 'etcd-usher 9.9.9' ;;
@@ -47,7 +59,8 @@ class User:
     def start(self, line, name="kubectl-usher", **variables):
         if not (self.home / name).exists():
             (self.home / name).symlink_to(os.path.relpath(self.plugin, self.home))
-        env = {"PATH": f"{self.home}:{os.environ['PATH']}", "HOME": str(self.home), "TMPDIR": str(self.home), "BASH_COMPAT": "32", "ANSWER": '{"ok":true}', **variables}
+        env = {"PATH": f"{self.home}:{os.environ['PATH']}", "HOME": str(self.home), "TMPDIR": str(self.home), "BASH_COMPAT": "3.2",
+               "ANSWER": '{"ok":true}', **variables}
         return subprocess.Popen(["env", "--default-signal=INT", name, *shlex.split(line)], env=env, cwd=self.home, text=True, stdin=subprocess.DEVNULL,
                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE, start_new_session=True)
 
@@ -64,8 +77,10 @@ class User:
         return (self.home / "calls").read_text().splitlines()
 
 
-@pytest.fixture
-def user(tmp_path, shipped):
+@pytest.fixture(params=["awk", pytest.param("original-awk", marks=pytest.mark.slow)])
+def user(request, tmp_path, shipped):
+    """The awk of macOS is derived from original-awk."""
+    (tmp_path / "awk").symlink_to(shutil.which(request.param) or pytest.skip(f"{request.param} is not installed"))
     return User(tmp_path, shipped)
 
 
@@ -82,11 +97,14 @@ def test_flags_of_kubectl_stand_anywhere(user, line):
     ("verify -namespace prod", "a long flag begins with two dashes"), ("verify -n", "-n needs a value"), ("move --from --to east", "--from needs a value"),
     ("verify -o yaml", '"yaml" is not allowed: table or json'), ("verify -o 'table|json'", "is not allowed"), ("verify etcd-0", "a word without a flag"),
     ("replace etcd-0 --dry-run=client", "--dry-run takes no value"), ("replace", "one pod"), ("replace etcd-0 etcd-1", "one pod"),
-    ("approve etcd", "not the name of a StatefulSet's pod"), ("replace 'etcd-1 x-2'", "not the name of"), ("replace etcd-1 --wait --new-volume", "cannot be combined"),
-    ("snapshot", "needs an action"), ("snapshot listt", 'Did you mean "list"?'), ("snapshot save gs://bucket", "neither a file"), ("snapshot save .", "not a regular file"),
+    ("approve etcd", "not the name of a StatefulSet's pod"), ("replace 'etcd-1 x-2'", "not the name of"),
+    ("replace etcd-1 --wait --new-volume", "cannot be combined"), ("snapshot", "needs an action"), ("snapshot listt", 'Did you mean "list"?'),
+    ("snapshot save gs://bucket", "neither a file"), ("snapshot save .", "not a regular file"), ("snapshot restore x.db", "restore --from x.db"),
     ("snapshot save none/x.db", "cannot write to the directory"), ("snapshot verify none.db", "no such file"), ("snapshot list backups", "is no location"),
-    ("defrag --keep all", "takes a number"), ("rescue --from x.db", "restore --from"), ("move --from west --to east --token secret", "would apply to all contexts"),
-    ("status --contexts west,east --user me", "would apply to all contexts")])
+    ("defrag --keep all", "takes a number"), ("rescue --from x.db", "restore --from"), ("migrate", 'Did you mean "move"?'), ("backup", '"snapshot"?'),
+    ("move --from west --to east --token secret", "would apply to all contexts"), ("status --contexts west,east --user me", "would apply to all contexts"),
+    ("status --contexts west,,east", "an empty name"), ("move --from west --to east --members 0", "a number from 1"),
+    ("names --from west --to east --keep --remove", "only one of"), ("names --from west --to east --keep --while me", "ID of a process")])
 def test_wrong_input_is_named_and_reaches_no_cluster(user, line, message):
     code, out, err = user.run(line)
     assert (code, out) == (2, "") and message in err and not user.calls
@@ -165,12 +183,117 @@ def test_a_killed_plugin_reports_no_success_and_leaves_no_process(user, number):
     assert '"ok":true' not in process.communicate(timeout=60)[0]  # returns only when no child holds the pipes
 
 
-def test_the_sources_fit_one_namespace_and_bash_3_2(shipped):
-    code = [line for line in shipped.read_text().splitlines() if not line.lstrip().startswith("#")]
-    functions = [found[1] for line in code if (found := re.match(r"(\w+)\(\) ", line))]
+def step(name, **fields):
+    return {"step": name, "number": 0, "member": None, "reason": f"move-{name}", "message": f'the "{name}" step', "voters": 3, "healthy_voters": 3,
+            "fault_tolerance": 1, **fields}
+
+
+def move(user, flags, *steps):
+    code, out, _ = user.run(f"move --from-set db --to-set etcd -ojson {flags}", ANSWER="\n".join(json.dumps(one, separators=(",", ":")) for one in steps))
+    result = json.loads(out)
+    assert result["ok"] == (code == 0) and result["steps"] == list(steps)
+    return code, result["status"], result["message"] or result["resume"]
+
+
+def test_json_output_of_move(user):
+    no_quorum = step("wait", voters=None, healthy_voters=None, fault_tolerance=None)
+    assert move(user, "--dry-run", no_quorum, step("scale-source", number=2), step("retire", member="0c1"), step("done")) == (0, "planned", None)
+    assert move(user, "--dry-run", no_quorum) == (0, "partly-planned", None)
+    assert not [call for call in user.calls if " scale " in call or " annotate " in call]
+    assert move(user, "", step("clients")) == (0, "paused", "kubectl usher move --from-set db --to-set etcd -ojson --clients=moved")
+    assert move(user, "", step("refuse")) == (3, "refused", 'the "refuse" step')
+    assert move(user, "--snapshot none/x.db", step("prepare"))[:2] == (2, "failed") and not [call for call in user.calls if "preflight" in call]
+    assert move(user, "--from-set missing") == (3, "refused", "the old side has no StatefulSet missing. Name it with --from-set")
+
+
+def test_json_output_of_the_other_migration_commands(user):
+    def result(line):
+        code, out, _ = user.run(f"{line} -o json")
+        assert json.loads(out)["ok"] == (code == 0)
+        return code, json.loads(out)
+
+    sides = "--from west --to east"
+    hosts = result(f"hosts {sides} --to-set missing")[1]
+    assert [alias["ip"] for alias in hosts["source"]] == ["127.0.0.7", None, None] and hosts["target"] is None
+    assert "etcd-1.etcd.prod.svc" in hosts["source"][1]["hostnames"]
+    assert result(f"names {sides} --addresses")[1]["pods"] == [{"name": "etcd-0", "address": "127.0.0.7"}]
+    assert result(f"names {sides} --sets --from-set db")[1] == {"ok": True, "from_set": "db", "to_set": "etcd"}
+    assert result(f"names {sides}")[0] == result(f"names {sides} --remove")[0] == 0
+    for line in (f"names {sides} --keep", f"names {sides} --services source", "values --from west"):
+        code, answer = result(line)
+        assert code == 2 and "has no JSON output" in answer["message"]
+
+
+def test_words_that_kubectl_users_type(user):
+    assert user.run("verify -y")[0] == user.run("-y version")[0] == 0
+    assert user.run("replace pods/etcd-0 --dry-run")[0] == user.run("replace po/etcd-0 --dry-run")[0] == 0
+    assert user.run("hosts --context west --from-set db")[0] == user.run("names --context west --sets")[0] == 0
+    code, _, err = user.run("rescue --set missing -n prod")
+    assert code == 3 and "no StatefulSet missing in namespace prod of context here. Name it with --set" in err
+
+
+def read_until(stream, pattern):
+    while not re.search(pattern, line := stream.readline()):
+        assert line, f"the output has ended before {pattern}"
+
+
+def test_names_keep_reports_failures_and_its_end(user):
+    process = user.start("names --from west --to east --keep")
+    read_until(process.stdout, "Published 1 addresses of etcd in east")
+    read_until(process.stdout, "Keeping the names current")
+    (user.home / "offline").touch()
+    read_until(process.stderr, "cannot update the names")
+    (user.home / "offline").unlink()
+    read_until(process.stdout, "current again")
+    os.killpg(process.pid, signal.SIGINT)
+    assert process.communicate(timeout=60)[1].endswith("To resume: kubectl usher names --from west --to east --keep\n") and process.returncode == 0
+
+
+MOVE = "move --from west --to east"
+RESUMES = None  # the message ends with the command that was typed
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("line, blocked_call, answer, state", [
+    ("status", "pods", "", "Nothing was changed."), ("version", "exec", "", "Nothing was changed."), ("verify", "verify", "", "Nothing was changed."),
+    ("verify", "version", "", "Nothing was changed."), ("replace etcd-0 --wait", "--timeout=5s", "", "Nothing was changed."),
+    ("snapshot save x.db", "snapshot", "", RESUMES), ("snapshot save file:/x", "snapshot", "", "only then."),
+    ("snapshot list file:/x", "--list", "", "Nothing was changed."), ("snapshot verify file:/x", "--check", "", "Nothing was changed."),
+    ("replace etcd-0 -y", "--timeout=15s", "", "Nothing was changed."), ("replace etcd-0 -y", "--dry-run=false", '{"ok":true}', RESUMES),
+    ("replace etcd-0 --wait", "pod", "", "kubectl usher replace etcd-0 --wait --context here"), ("approve etcd-0", "question", "", "Nothing was changed."),
+    ("restore --from file:/x -y", "--yes", "", RESUMES), ("restore --cancel", "--cancel", "", RESUMES), ("rescue -y", "--yes", "", RESUMES),
+    ("restore --from file:/x --again -y", "--yes", "", "kubectl usher restore --wait --context here --set etcd"),
+    ("values --from west", "statefulsets", "", "Nothing was changed."), ("hosts --from west --to east", "pods,services", "", "Nothing was changed."),
+    ("names --from west --to east", "apply", "", RESUMES), ("names --from west --to east --remove", "delete", "", RESUMES),
+    (MOVE, "statefulsets", "", RESUMES), (MOVE, "apply", "", RESUMES), (MOVE, "move", "", RESUMES), (MOVE, "preflight", step("prepare"), RESUMES),
+    (MOVE, "scale", step("scale-target"), RESUMES), (MOVE, "handover", step("handover"), RESUMES), (MOVE, "verify", step("done"), RESUMES)])
+def test_a_blocked_call_shows_progress_and_ctrl_c_the_state(tmp_path, shipped, line, blocked_call, answer, state):
+    user = User(tmp_path, shipped)
+    process = user.start(line, HANG=blocked_call, ANSWER=answer if isinstance(answer, str) else json.dumps(answer, separators=(",", ":")))
+    read_until(process.stderr, r"^  .* \(\d+s\)$")
+    while not (tmp_path / "hangs").exists():
+        read_until(process.stderr, r"^  .* \(\d+s\)$")
+    os.killpg(process.pid, signal.SIGINT)
+    message, = re.findall(r"interrupted\. .*", process.communicate(timeout=60)[1])
+    assert process.returncode == 130 and message.endswith(state or f"kubectl usher {line}")
+    assert not list(tmp_path.glob("*.part*")) and not list(tmp_path.glob("kubectl-usher.*"))
+
+
+def test_no_function_is_defined_twice(shipped):
+    functions = re.findall(r"^(\w+)\(\) ", shipped.read_text(), re.M)
     assert len(functions) == len(set(functions))
-    newer = r"\b(mapfile|readarray|coproc|BASHPID|EPOCHSECONDS)\b|\b(declare|local) -[Agnlu]|\$\{\w+(,,?|\^\^?|@\w|\[-\d\])\}|&>>|\|&|;;?&|\[\[ -v|wait -n|read .*-t \d*\.|%\(.*\)T"
-    assert not [line for line in code if re.search(newer, line)]
+
+
+def test_the_portability_rule_finds_what_fails_on_macos(tmp_path):
+    bad = ["mapfile -t a", "local -A a", 'echo "${a,,}"', "read -r -t 0.5 a", "wait -n", 'echo "${a[@]}"', '[[ $a =~ "b" ]]', "readlink -f a", "sed -i d a",
+           r"sed 's/a\+//'", "date -d now", "timeout 5 a", "a=$(case $b in c) d ;; esac)", "a=$(\n# it's\nb)", 'echo "$(b "{c,d}")"', "a=$(cat <<E\nE\n)"]
+    good = 'case $(a) in b) c "${d//,/ }" ${e[@]+"${e[@]}"} ;; esac # it\'s (fine\ncat <<E\n"\nE\n'
+    files = [tmp_path / f"{number}.sh" for number in range(len(bad) + 1)]
+    for file, text in zip(files, [good, *bad]):
+        file.write_text(text + "\n")
+    done = subprocess.run([ROOT / "tests/lint/portable_shell.py", *files], capture_output=True, text=True)
+    assert done.returncode == 1 and {line.split(":")[0] for line in done.stdout.splitlines()} == set(map(str, files[1:]))
+    assert "lost track" not in done.stdout
 
 
 def test_the_krew_manifest_describes_the_archive(shipped, tmp_path):
@@ -182,3 +305,17 @@ def test_the_krew_manifest_describes_the_archive(shipped, tmp_path):
     assert f"uri: https://example.org/v/{archive.name}\n" in manifest and hashlib.sha256(archive.read_bytes()).hexdigest() in manifest
     with tarfile.open(archive) as files:
         assert files.extractfile("kubectl-usher").read() == shipped.read_bytes() and files.getmember("kubectl-usher").mode == 0o755
+
+
+def test_an_installation_as_krew_makes_it(shipped, tmp_path):
+    """krew unpacks the archive into its store, and links the manifest's `bin` into its bin directory."""
+    subprocess.run([ROOT / "tests/tools/pack-plugin", shipped, tmp_path / "packed"], check=True)
+    manifest = yaml.safe_load((tmp_path / "packed/usher.yaml").read_text())
+    (platform,), version = manifest["spec"]["platforms"], manifest["spec"]["version"]
+    store, user = tmp_path / "store/usher" / version, User(tmp_path, None)
+    with tarfile.open(tmp_path / "packed" / platform["uri"].rsplit("/", 1)[1]) as files:
+        assert sorted(files.getnames()) == ["LICENSE", platform["bin"]]
+        files.extractall(store)
+    (tmp_path / "kubectl-usher").symlink_to(store / platform["bin"])
+    (tmp_path / "kubectl_complete-usher").symlink_to("kubectl-usher")  # as the manifest's caveats say
+    assert user.run("version")[1] == f"kubectl usher: {version[1:]}\netcd-0: 9.9.9\n" and user.completes("def") == ["defrag", ":4"]

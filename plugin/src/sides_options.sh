@@ -1,0 +1,37 @@
+# The flags that name the source and the target, for `move`, `names` and `hosts`.
+from_named='' to_named=''
+
+sides_help() {
+    cat <<'TEXT'
+  --from CONTEXT               the kubectl context of the source
+  --to CONTEXT                 the kubectl context of the target
+  -n, --namespace NAMESPACE    the namespace on both sides (default: that of each context)
+  --from-namespace NAMESPACE   the namespace of the source, if they differ
+  --to-namespace NAMESPACE     the namespace of the target, if they differ
+  --from-set STATEFULSET       the source (default: the one that the target names, else etcd)
+  --to-set STATEFULSET         the target (default: the one installed with `kubectl usher values`, else etcd)
+  --context CONTEXT            instead of --from and --to, within one Kubernetes cluster (default: the current context)
+TEXT
+}
+
+side_flag() { # FLAG VALUE: the flags that name the source and the target
+    case $1 in
+        --from) from=$2 ;;
+        --to) to=$2 ;;
+        --namespace) from_space=$2 to_space=$2 ;;
+        --from-namespace) from_space=$2 ;;
+        --to-namespace) to_space=$2 ;;
+        --from-set) from_set=$2 from_named=yes ;;
+        --to-set) to_set=$2 to_named=yes ;;
+    esac
+}
+
+choose_contexts() {
+    [ -z "$context" ] || [ -z "$from$to" ] || fail "--context cannot be combined with --from and --to" 2
+    if [ -z "$from$to" ] && [[ -n $context || $from_set/$from_space != "$to_set/$to_space" ]]; then # within one Kubernetes cluster
+        from=$(current_context) || exit
+        to=$from
+    fi
+    { [ -n "$from" ] && [ -n "$to" ]; } || fail "--from and --to are needed: contexts of kubectl, as \`kubectl config get-contexts\` lists them" 2
+    [ "$from" = "$to" ] || refuse_single_cluster_flags
+}
