@@ -49,20 +49,30 @@ def scale_up(release):
 
 @pytest.mark.slow
 def test_scale_up_and_down_repeatedly(release):
-    """USHER_SCALE_ROUNDS times from 3 to 5 to 3. Every scale-down ends without a warning, long before the grace period. `pytest -s` shows the times."""
+    """USHER_SCALE_ROUNDS times from 3 to 5 to 3, alternately with new and with existing volumes. Every scale-down ends without a warning, long
+    before the grace period. `pytest -s` shows the times."""
     release.plain = True  # the default chart
     release.install(3, terminationGracePeriodSeconds=300, usher__leaveTimeoutSeconds=280)
     writer = release.write()
-    ratios = []
-    for number in range(int(os.environ.get("USHER_SCALE_ROUNDS", "3"))):
+    release.lab.wait(lambda: len(writer.acknowledged) > 200, "the leader has compacted its log, so that new members need a snapshot")
+    rounds = {"new": [], "existing": []}
+    for number in range(int(os.environ.get("USHER_SCALE_ROUNDS", "4"))):
+        volumes = "existing" if number % 2 else "new"
+        if volumes == "new":
+            release.kubectl("delete", "pvc", "data-etcd-3", "data-etcd-4", "--ignore-not-found")
         up, floor = scale_up(release)
+        assert not any(release.restarts(pod, "etcd") for pod in ("etcd-3", "etcd-4"))
         began = time.monotonic()
         release.scale(3)  # fails after release.limit, which is less than the grace period
-        ratios.append(up / floor)
-        print(f"round {number + 1}: up in {up:.1f} s, floor {floor:.1f} s, ratio {up / floor:.2f}; down in {time.monotonic() - began:.1f} s")
+        rounds[volumes].append((up, up / floor, time.monotonic() - began))
+        print(f"round {number + 1}, {volumes} volumes: up in {up:.1f} s, floor {floor:.1f} s; down in {rounds[volumes][-1][2]:.1f} s")
         assert not release.events("FailedPreStopHook") and not release.events("FailedKillPod")
-    print(f"median ratio to the floor: {statistics.median(ratios):.2f}")
+    for volumes, times in rounds.items():
+        ups, ratios, downs = zip(*times)
+        print(f"{volumes} volumes: up in {statistics.median(ups):.1f} s (at most {max(ups):.1f}), {statistics.median(ratios):.2f} times the floor; "
+              f"down in {statistics.median(downs):.1f} s (at most {max(downs):.1f})")
     release.check(3, writer)
+    print(f"{len(writer.acknowledged)} writes, {writer.failures} failed, longest gap {writer.longest_gap:.1f} s")
 
 
 def test_roll(release):
