@@ -19,7 +19,7 @@
 {{- define "etcd.serviceAccount" -}}{{ .Values.serviceAccount.name | default (ternary (include "etcd.fullname" .) "default" .Values.serviceAccount.create) }}{{- end }}
 
 {{- define "etcd.scaledBy" -}}
-{{- .Values.scaledBy | default (ternary "kubectl" "" .Values.join.deferStart) | default (ternary "both" "helm" (regexMatch "^v?([4-9]|[1-9][0-9])[.]" .Capabilities.HelmVersion.Version)) -}}
+{{- .Values.scaledBy | default (ternary "" "kubectl" (not .Values.join.deferStart)) | default (ternary "both" "helm" (regexMatch "^v?([4-9]|[1-9][0-9])[.]" .Capabilities.HelmVersion.Version)) -}}
 {{- end }}
 
 {{- /* How many members. Helm 4 applies on the server, where a number that kubectl set is kubectl's: another one would end the upgrade. So that of the

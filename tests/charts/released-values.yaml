@@ -1,0 +1,244 @@
+# The values of the released chart (e1081cf), which `helm upgrade --reuse-values` uses instead of values.yaml.
+replicaCount: 3
+scaledBy: ""
+nameOverride: ""
+fullnameOverride: ""
+platform: ""
+clusterDomain: cluster.local
+commonLabels: {}
+commonAnnotations: {}
+image:
+  registry: ""
+  repository: gcr.io/etcd-development/etcd
+  tag: v3.6.17
+  digest: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+usher:
+  image:
+    registry: ""
+    repository: ghcr.io/etcd-usher/etcd-usher
+    tag: 0.1.0
+    digest: ""
+    pullPolicy: IfNotPresent
+  mode: auto
+  api: true
+  setRecord: ""
+  bootstrap: ""
+  leave: proven
+  leaveBy: hook
+  leaveTimeoutSeconds: 280
+  etcdVersion: ""
+  leaderPreference: []
+  leaderSide: ""
+  rejoin: ""
+  staleData: ""
+  lostData: ""
+  unreadableData: ""
+  keepArchives: null
+  promoteOrphans: ""
+  orphanAfter: ""
+  ghostAfter: ""
+  janitorAfter: ""
+  minVoters: null
+  shrinkAt: ""
+  logFormat: ""
+  logLevel: ""
+  extraEnv: []
+  extraVolumeMounts: []
+  resources:
+    requests: {cpu: 10m, memory: 16Mi}
+    limits: {memory: 64Mi}
+restore:
+  from: ""
+join:
+  endpoints: []
+  expectClusterId: ""
+  tlsSecret: ""
+  tlsClientCert: true
+  tlsServerName: ""
+  user: ""
+  passwordSecret: ""
+  passwordSecretKey: password
+advertise:
+  peerUrl: ""
+  clientUrl: ""
+initialClusterToken: ""
+listenAddress: 0.0.0.0
+ports:
+  client: 2379
+  peer: 2380
+  usher: 2383
+extraArgs: []
+extraEnv: []
+extraEnvFrom: []
+resources: {}
+persistence:
+  enabled: true
+  size: 8Gi
+  storageClass: ""
+  selector: {}
+  accessModes: [ReadWriteOnce]
+  annotations: {}
+  labels: {}
+  retentionPolicy:
+    whenDeleted: Retain
+    whenScaled: Retain
+  emptyDir:
+    medium: ""
+    sizeLimit: ""
+podManagementPolicy: Parallel
+updateStrategy:
+  type: RollingUpdate
+minReadySeconds: 0
+ordinals:
+  start: 0
+terminationGracePeriodSeconds: 300
+hostNetwork: false
+dnsPolicy: ""
+dnsConfig: {}
+schedulerName: ""
+runtimeClassName: ""
+priorityClassName: ""
+nodeSelector: {}
+tolerations: []
+affinity: {}
+topologySpreadConstraints: []
+hostAliases: []
+serviceMesh: ""
+annotations: {}
+podAnnotations: {}
+podLabels: {}
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+containerSecurityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  runAsNonRoot: true
+  capabilities: {drop: [ALL]}
+  seccompProfile: {type: RuntimeDefault}
+livenessProbe:
+  enabled: true
+  periodSeconds: 10
+  timeoutSeconds: 5
+  failureThreshold: 12
+extraVolumes: []
+extraVolumeMounts: []
+extraInitContainers: []
+extraContainers: []
+extraObjects: []
+serviceAccount:
+  create: true
+  name: ""
+  annotations: {}
+rbac:
+  create: true
+service:
+  type: ClusterIP
+  port: 2379
+  nodePort: null
+  clusterIP: ""
+  loadBalancerIP: ""
+  annotations: {}
+  labels: {}
+  appProtocol: ""
+  loadBalancerClass: ""
+  loadBalancerSourceRanges: []
+  externalTrafficPolicy: ""
+  ipFamilyPolicy: ""
+  ipFamilies: []
+  headless:
+    annotations: {}
+    labels: {}
+  perPod:
+    enabled: false
+    count: null
+    type: LoadBalancer
+    annotations: {}
+    labels: {}
+    loadBalancerIPs: []
+    loadBalancerClass: ""
+    loadBalancerSourceRanges: []
+    externalTrafficPolicy: ""
+tls:
+  client:
+    enabled: false
+    existingSecret: ""
+    clientCertAuth: false
+  peer:
+    enabled: false
+    existingSecret: ""
+    clientCertAuth: true
+    skipClientSanVerification: false
+    allowedCn: ""
+    allowedHostname: ""
+  usher:
+    existingSecret: ""
+    serverName: ""
+  certFile: tls.crt
+  keyFile: tls.key
+  caFile: ca.crt
+  certManager:
+    enabled: false
+    issuerRef:
+      name: ""
+      kind: Issuer
+      group: cert-manager.io
+    duration: 2160h
+    renewBefore: 720h
+    extraDnsNames: []
+    extraIpAddresses: []
+auth:
+  enabled: false
+  user: root
+  existingSecret: ""
+  existingSecretKey: password
+metrics:
+  enabled: false
+  port: 2381
+  podMonitor:
+    enabled: false
+    interval: 30s
+    endpoint: {}
+    labels: {}
+  serviceMonitor:
+    enabled: false
+    interval: 30s
+    endpoint: {}
+    labels: {}
+  prometheusRule:
+    enabled: false
+    labels: {}
+    additionalRules: []
+  grafanaDashboard:
+    enabled: false
+    labels: {}
+    annotations: {}
+snapshots:
+  every: ""
+  to: ""
+  keep: null
+  existingClaim: ""
+  s3:
+    secretName: ""
+    endpoint: ""
+    region: ""
+    caSecret: ""
+networkPolicy:
+  enabled: false
+  clientFrom: []
+  peerFrom: []
+  metricsFrom: []
+podDisruptionBudget:
+  enabled: true
+  maxUnavailable: 1
+  minAvailable: null
+  unhealthyPodEvictionPolicy: ""
+test:
+  annotations: {}
+  timeoutSeconds: 10
