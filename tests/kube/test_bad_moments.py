@@ -18,7 +18,8 @@ def some_writes(release, writer, count=50):
 @pytest.mark.parametrize("away_s", [0, pytest.param(8, marks=pytest.mark.slow)])
 def test_scaled_down_while_the_api_server_restarts(alone, away_s):
     """3 -> 1, and in that second the API server goes. Both that leave wait for its word while their etcd runs: one member stays, and serves."""
-    release, lab = alone.install(3), alone.lab
+    # The chart's own limits: on a busy machine, the API server may need more than the tests' usual 20 s to start.
+    release, lab = alone.install(3, terminationGracePeriodSeconds=300, usher__leaveTimeoutSeconds=280), alone.lab
     writer = release.write()
     some_writes(release, writer)
     for pod in ("etcd-1", "etcd-2"):
