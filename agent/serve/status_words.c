@@ -310,7 +310,8 @@ static void say_other_learners(const struct picture *picture, const json_t *stat
     say(listener, "joining", TONE_CARE, value_text(other, "text"));
     if (!value_is_true(other, "is_started") && value_seconds(other, "seconds") >= (double)NOT_STARTED_SECONDS) {
         char next[128];
-        snprintf(next, sizeof next, "start it, or `etcd-usher retire %.20s`: nobody else can join before", value_text(other, "id"));
+        snprintf(next, sizeof next, "start the learner, or remove it with `etcd-usher retire %.20s`; it blocks other joins",
+                 value_text(other, "id"));
         say(listener, "next", TONE_STRONG, next);
     }
 }

@@ -203,7 +203,7 @@ static void who_keeps_others_from_joining_is_named_with_the_way_out(void **state
     snapshot->other_learner.id.value = 0xa3;
     snapshot->other_learner.since_ms = SCENE_NOW_MS - 31000;
     snprintf(snapshot->other_learner.text, sizeof snapshot->other_learner.text, "learner a3 was added but never started");
-    assert_says(snapshot, &wide, "never started\nnext      start it, or `etcd-usher retire a3`");
+    assert_says(snapshot, &wide, "never started\nnext      start the learner, or remove it with `etcd-usher retire a3`");
 }
 
 /* The sidecar of one that joins tells how far it is before its etcd answers anybody; what it told is old once the list has it as a voter. */
