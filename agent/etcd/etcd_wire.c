@@ -374,6 +374,7 @@ void etcd_wire_read_gauges(const char *text, size_t bytes, struct member_id targ
             memcpy(line, text, length);
             line[length] = '\0';
             is_etcd |= strncmp(line, "etcd_server_has_leader", 22) == 0;
+            out->is_from_leader |= strcmp(line, "etcd_server_is_leader 1") == 0;
             is_clear &= read_gauge_line(line, remote, from, out);
         } else if (strncmp(text, "etcd_network_active_peers{", 26) == 0) {
             is_clear = false; /* perhaps the target's */

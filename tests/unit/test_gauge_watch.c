@@ -13,7 +13,7 @@
 
 enum { VOTERS = 3, TARGET = 0xa0 };
 
-/* u unread, 0 shows it down, 1 shows it connected. */
+/* u unread, 0 shows it down, 1 shows it connected. L and F show it down and have no byte counter for it; they are a leader's and a follower's metrics. */
 struct fake {
     const char *shows;
     int64_t now_ms;
@@ -30,8 +30,9 @@ static void fake_gauges(void *self, const char *const *addresses, size_t count, 
     for (size_t i = 0; i < count; i++) {
         char shown = fake->shows[addresses[i][strlen("http://")] - '0'];
         out_readings[i] = (struct gauge_reading){.was_read = shown != 'u', .shows_connected = shown == '1'};
-        out_readings[i].has_received_bytes = shown != 'u';
-        out_readings[i].received_bytes = fake->received_bytes;
+        out_readings[i].has_received_bytes = shown == '0' || shown == '1';
+        out_readings[i].received_bytes = out_readings[i].has_received_bytes ? fake->received_bytes : 0;
+        out_readings[i].is_from_leader = shown == 'L';
     }
 }
 
@@ -124,10 +125,10 @@ static void the_leader_s_ear_outweighs_the_gauges(void **state)
         struct row row;
         uint64_t received;
     } cases[] = {
-        {{"111", "111", 2000, GAUGE_DOWN}, 0},
-        {{"111", "111", 2000, GAUGE_CONNECTED}, 1},
-        {{"000", "000", 2000, GAUGE_CONNECTED}, 1},
-        {{"000", "001", 2000, GAUGE_DOWN}, 0},
+        {{"111", "111", 2000, GAUGE_DOWN}, 0},      {{"111", "111", 2000, GAUGE_CONNECTED}, 1}, {{"000", "000", 2000, GAUGE_CONNECTED}, 1},
+        {{"000", "001", 2000, GAUGE_DOWN}, 0},      {{"L01", "L01", 2000, GAUGE_DOWN}, 0}, /* elected after the member died */
+        {{"L01", "101", 2000, GAUGE_CONNECTED}, 0},                                        /* its first message arrives */
+        {{"F01", "F01", 2000, GAUGE_CONNECTED}, 0},                                        /* a load balancer led to a follower */
     };
 
     (void)state;

@@ -422,6 +422,12 @@ static void gauges_that_lie(void **state)
                      reading.has_received_bytes);
         free(copy);
     }
+    for (int leads = 0; leads <= 1; leads++) {
+        const char *metrics = leads ? "etcd_server_is_leader 1\n" : "etcd_server_is_leader 0\n";
+        reading = (struct gauge_reading){0};
+        etcd_wire_read_gauges(metrics, strlen(metrics), (struct member_id){0xab}, &reading);
+        assert_int_equal(reading.is_from_leader, leads);
+    }
     bounded_text_init(&text, 1024 * 1024);
     repeat(&text, "etcd_network_active_peers{Remote=\"ab\"", 2000);         /* one endless line */
     assert_true(bounded_text_add_c(&text, "\netcd_server_has_leader 1\n")); /* etcd's, but who knows what the line said */

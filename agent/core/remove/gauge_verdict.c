@@ -33,6 +33,10 @@ void gauge_choose(struct gauge_asked *asked, const struct cluster_view *view, st
     }
 }
 
+/* etcd creates the counter with the first message from a peer, and followers do not talk to each other. So a leader that was elected or restarted
+ * after the member died has no counter for it, which means zero bytes. */
+static bool knows_received_bytes(const struct gauge_reading *reading) { return reading->has_received_bytes || reading->is_from_leader; }
+
 static void remember_first(struct gauge_watch *watch, const struct gauge_asked *asked, struct member_id target, int64_t now_ms)
 {
     unsigned heard_in_a_row = member_id_equals(watch->target, target) ? watch->heard_in_a_row : 0;
@@ -48,7 +52,7 @@ static void remember_first(struct gauge_watch *watch, const struct gauge_asked *
             continue;
         watch->voters[watch->voter_count].voter = asked->voters[i];
         watch->voters[watch->voter_count].was_down = !reading->shows_connected;
-        watch->voters[watch->voter_count].has_received_bytes = reading->has_received_bytes;
+        watch->voters[watch->voter_count].has_received_bytes = knows_received_bytes(reading);
         watch->voters[watch->voter_count].received_bytes = reading->received_bytes;
         watch->voter_count++;
     }
@@ -60,7 +64,7 @@ static void remember_first(struct gauge_watch *watch, const struct gauge_asked *
 static enum tri leader_heard(const struct gauge_watch *watch, const struct gauge_asked *asked)
 {
     for (size_t i = 0; i < asked->count && asked->raft_term == watch->raft_term; i++) {
-        if (!asked->is_leader[i] || !asked->readings[i].was_read || !asked->readings[i].has_received_bytes)
+        if (!asked->is_leader[i] || !asked->readings[i].was_read || !knows_received_bytes(&asked->readings[i]))
             continue;
         for (size_t k = 0; k < watch->voter_count; k++)
             if (member_id_equals(watch->voters[k].voter, asked->voters[i]) && watch->voters[k].has_received_bytes)

@@ -12,6 +12,7 @@ struct gauge_reading {
     uint64_t received_bytes; /* etcd_network_peer_received_bytes_total{From=target}; 3.6 and 3.7 can leak the gauge (a joiner counted
                                 twice), so CONNECTED without any byte received between two reads is not a sign of life */
     bool has_received_bytes;
+    bool is_from_leader;                /* these metrics have etcd_server_is_leader 1 */
     int64_t way_ms;                     /* how long its answer took */
     uint8_t address[TCP_ADDRESS_BYTES]; /* from where it came, as in tcp_clients.h; zeroed = not known */
     bool is_here;                       /* that is an address of this machine */
