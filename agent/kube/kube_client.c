@@ -135,6 +135,20 @@ bool kube_says_missing(const json_t *body, const char *path)
            strcmp(path + strlen(path) - (size_t)length, end) == 0;
 }
 
+static bool has_cause(const json_t *status, const char *wanted)
+{
+    const json_t *cause;
+    size_t i;
+
+    json_array_foreach(json_object_get(json_object_get(status, "details"), "causes"), i, cause)
+    {
+        const char *reason = json_string_value(json_object_get(cause, "reason"));
+        if (reason != NULL && strcmp(reason, wanted) == 0)
+            return true;
+    }
+    return false;
+}
+
 /* The server's own words: a Status object's message. */
 static bool refused(const char *method, const char *path, const struct kube_reply *reply, struct usher_error *err)
 {
@@ -161,6 +175,7 @@ bool kube_call(struct kube_client *client, const char *method, const char *path,
         return true;
     if (is_answered) {
         reply->is_missing = reply->status == 404 && kube_says_missing(reply->body, path);
+        reply->namespace_is_terminating = reply->status == 403 && has_cause(reply->body, "NamespaceTerminating");
         refused(method, path, reply, err);
     }
     json_decref(reply->body);

@@ -56,6 +56,7 @@ void kube_event(struct kube_events *events, const char *type, const char *reason
         events->quiet_until_ms = now_ms + 60 * 1000;
         log_debug("no event for a minute: %s", err.text);
     }
+    events->namespace_is_terminating |= reply.namespace_is_terminating;
     json_decref(reply.body);
     free(body);
 }

@@ -33,7 +33,10 @@ void world_own_flags(void *self, struct deadline deadline, struct etcd_flags *ou
 static void read_set(void *self, const char *name, struct deadline deadline, struct stateful_set_facts *out, struct usher_error *err)
 {
     struct real_world *real = self;
+
     kube_read_stateful_set(&real->kube, name, deadline, out, err);
+    /* Kubernetes 1.33 and later delete the StatefulSet only after its pods, but it can no longer create any. */
+    out->is_deleted |= out->answer == API_FOUND && real->events.namespace_is_terminating;
 }
 
 static bool elder_volumes(void *self, const struct stateful_set_facts *set, struct deadline deadline, struct elder_volumes *out)

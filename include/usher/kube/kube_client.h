@@ -23,8 +23,9 @@ struct kube_reply {
     long status;     /* 0 = no answer */
     bool is_missing; /* 404 in the API server's own words: this very object does not exist. A proxy's page, or a server that does not serve
                         that resource (yet), says 404, too, and nothing about the object */
-    int64_t retry_after_ms; /* a busy or starting API server says when to ask again (429, 503); 0 = it did not */
-    json_t *body;           /* an object, owned by the caller; NULL = none, or not JSON */
+    bool namespace_is_terminating; /* 403 with the cause NamespaceTerminating, which only a request to create an object gets */
+    int64_t retry_after_ms;        /* a busy or starting API server says when to ask again (429, 503); 0 = it did not */
+    json_t *body;                  /* an object, owned by the caller; NULL = none, or not JSON */
 };
 
 /* `wake_fd`: see gives_way, which is false at first; -1 = none. False: no API is configured here (err says what is missing). */

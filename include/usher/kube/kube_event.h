@@ -12,7 +12,8 @@ struct kube_events {
     const struct settings *settings; /* borrowed: pod name and UID */
     int64_t minute_began_ms, quiet_until_ms;
     unsigned in_this_minute, count;
-    uint64_t instance; /* makes names unique */
+    uint64_t instance;             /* makes names unique */
+    bool namespace_is_terminating; /* an event was refused for that reason; a pod has no permission to read its namespace */
 };
 
 /* `type` is Normal or Warning, `reason` CamelCase. */

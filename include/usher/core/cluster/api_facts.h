@@ -6,7 +6,7 @@
 
 #include "usher/core/cluster/member_list.h"
 
-enum { UID_BYTES = 64 };
+enum { UID_BYTES = 64, WAITING_REASON_BYTES = 64 };
 
 enum api_answer {
     API_UNKNOWN = 0, /* not asked, refused, no answer, or an answer that makes no sense */
@@ -26,6 +26,8 @@ struct pod_facts {
     bool is_deleted;                               /* it has a deletionTimestamp */
     bool is_ready;                                 /* its condition Ready is true */
     bool is_unscheduled;                           /* it is Pending, and has no node */
+    char node[NAME_BYTES];                         /* spec.nodeName; "" = none */
+    char waiting_reason[WAITING_REASON_BYTES];     /* of its first waiting container, such as ImagePullBackOff; "" = none */
     int64_t grace_left_ms;                         /* until the kubelet kills; -1 = not deleted, or not known */
     int64_t grace_ms;                              /* what an end gets, by the pod's spec; 0 = not known */
     char set_name[NAME_BYTES], set_uid[UID_BYTES]; /* the StatefulSet that controls it; "" = none */
@@ -39,7 +41,7 @@ struct pod_facts {
 struct stateful_set_facts {
     enum api_answer answer;
     char name[NAME_BYTES], uid[UID_BYTES];
-    bool is_deleted;
+    bool is_deleted;         /* it has a deletionTimestamp, or its namespace is known to be terminating */
     int64_t start, replicas; /* wanted: [start, start + replicas); replicas -1 = not known */
     int64_t created;         /* status.replicas: pods that exist; -1 = not known */
     int64_t ready;           /* status.readyReplicas; -1 = not known */
