@@ -1,13 +1,8 @@
 /* A member's client URL may lead nowhere from here: old machines advertise localhost, other networks their own names. Whoever answers nobody here may live
  * all the same, and the leader knows: it hears every member that lives many times a second. */
-#include <stdio.h>
-#include <string.h>
-
-#include "usher/host/bounded_text.h"
-#include "usher/host/text_parts.h"
 #include "usher/join/observe.h"
 
-enum { HEARD_MS = 1000, HEARD_EVERY_MS = 50, HEARD_TWICE = 2, TEXT_BYTES = 2048 };
+enum { HEARD_MS = 1000, HEARD_EVERY_MS = 50, HEARD_TWICE = 2 };
 
 /* The address of a leader that has just answered as itself; NULL = there is none. */
 static const char *leader_address(const struct usher *usher, const struct quorum_health *health)
@@ -62,27 +57,4 @@ void observe_heard(const struct usher *usher, struct quorum_health *health)
     for (size_t i = 0; address != NULL && i < list->count; i++)
         if (!health->is_healthy[i] && !list->members[i].is_learner && member_is_started(&list->members[i]))
             health->is_healthy[i] = is_heard(usher, address, list->members[i].id);
-}
-
-void observe_name_silent(const struct usher *usher, const struct quorum_health *health, char *text, size_t text_bytes)
-{
-    const struct member_list *list = &usher->view.list;
-    const char *next = strstr(text, TEXT_NEXT), *before = TEXT_SEEN "nobody answers as ";
-    struct bounded_text longer;
-
-    if (next == NULL)
-        next = text + strlen(text);
-    bounded_text_init(&longer, TEXT_BYTES);
-    bounded_text_add(&longer, text, (size_t)(next - text));
-    for (size_t i = 0; i < list->count; i++) {
-        const struct member *member = &list->members[i];
-        if (member->is_learner || health->is_healthy[i])
-            continue;
-        bounded_text_printf(&longer, "%s%.100s at %.200s", before, usher_name_of(usher, member),
-                            member->client_urls.count > 0 ? member->client_urls.url[0] : "any client URL");
-        before = ", ";
-    }
-    bounded_text_add_c(&longer, next);
-    text_parts_fit(bounded_text_c(&longer), text, text_bytes);
-    bounded_text_done(&longer);
 }

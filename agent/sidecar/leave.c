@@ -12,7 +12,14 @@
 #include "usher/join/plan.h"
 #include "usher/sidecar/duty.h"
 
-enum { LAST_CALL_MS = 1000, RECORD_AGAIN_MS = 2000, ANSWER_BYTES = 1024 };
+enum {
+    LAST_CALL_MS = 1000,
+    RECORD_AGAIN_MS = 2000,
+    DESCRIBE_AFTER_MS = 2000,
+    DESCRIBE_AGAIN_MS = 5000,
+    EVENT_AFTER_MS = 5000,
+    ANSWER_BYTES = WAIT_TEXT_BYTES
+};
 
 /* For people: what it means, and what they can do, where that is anything. */
 static const char *answer_for(enum reason reason, bool is_asked_for, char out[ANSWER_BYTES])
@@ -38,6 +45,14 @@ static bool is_deadline_over(const struct turn *turn)
 {
     const struct world *world = turn->usher->world;
     return world->now_ms(world->self) - turn->leaving_since_ms >= grace_limit_ms(turn);
+}
+
+static bool has_lost_quorum(const struct turn *turn)
+{
+    const struct world *world = turn->usher->world;
+    int64_t since_ms = turn->quorum_read_at_ms < 0 ? turn->started_at_ms : turn->quorum_read_at_ms;
+
+    return !turn->own.has_quorum && world->now_ms(world->self) - since_ms >= ELECTION_OVER_MS;
 }
 
 static void fill_facts(struct leaving *leaving, const struct turn *turn, struct leave_facts *facts)
@@ -66,6 +81,8 @@ static void fill_facts(struct leaving *leaving, const struct turn *turn, struct 
     facts->removals_tried = leaving->removals_tried;
     facts->list_age_ms = usher->world->now_ms(usher->world->self) - turn->list_read_at_ms;
     facts->removal_is_open = turn->standing.removal_was_asked && leaving->removals_tried > 0;
+    facts->removal_was_acknowledged = member_id_equals(leaving->acknowledged_removal, turn->id);
+    facts->has_lost_quorum = has_lost_quorum(turn);
     facts->has_other_sites = usher->has_seen_other_site;
     facts->was_last_voter = turn->is_last_voter;
     for (size_t i = 0; i < usher->notes.voter_count && usher->record.state == RECORD_CLUSTER; i++)
@@ -137,6 +154,7 @@ static void remove_ourselves(struct leaving *leaving, const struct turn *turn)
         turn_change(turn, STANDING_REMOVAL_ASKED);
     if (answer.outcome == CALL_OK) {
         usher->counters.removals++;
+        leaving->acknowledged_removal = turn->id;
         mark_as_left(turn);
     } else if (answer.refusal == REFUSAL_UNHEALTHY_CLUSTER) {
         say_progress(leaving, turn, "not yet: etcd wants a quorum that has been connected for 5 s (unhealthy cluster)");
@@ -145,15 +163,36 @@ static void remove_ourselves(struct leaving *leaving, const struct turn *turn)
     }
 }
 
-/* Who is of our set may stand there by now; nobody else reads it while we leave. */
+/* No other duty reads the record during a request. An uninstall may delete it, so a copy that names our cluster is never given up for one that
+ * does not. */
 static void read_record_sometimes(struct leaving *leaving, const struct turn *turn)
 {
-    const struct world *world = turn->usher->world;
+    struct usher *usher = turn->usher;
+    const struct world *world = usher->world;
+    bool names_ours = cluster_id_equals(usher->record.cluster, turn->cluster);
 
-    if (turn->usher->record_store.read == NULL || world->now_ms(world->self) < leaving->record_again_at_ms)
+    if (usher->record_store.read == NULL || world->now_ms(world->self) < leaving->record_again_at_ms)
         return;
-    turn_read_record(turn);
+    if (turn_read_record(turn) && names_ours && !cluster_id_equals(usher->record.cluster, turn->cluster))
+        usher->record = usher->edited;
     leaving->record_again_at_ms = world->now_ms(world->self) + RECORD_AGAIN_MS;
+}
+
+/* A member that joined just before the request is missing from our copy of the record. It would pass for a member of another site: it would not
+ * be removed when dead, and it would count as a voter that carries on after our StatefulSet is scaled to 0. */
+static void refresh_record(struct leaving *leaving, const struct turn *turn)
+{
+    if (leaving->record_read_for_ms == turn->leaving_since_ms || turn->usher->record.state != RECORD_CLUSTER || is_deadline_over(turn) ||
+        !other_pods_include_other_sites(turn, &turn->usher->view.list))
+        return;
+    read_record_sometimes(leaving, turn);
+    leaving->record_read_for_ms = turn->leaving_since_ms;
+}
+
+static bool record_may_end_wait(const struct leave_facts *facts, enum reason reason)
+{
+    return reason == REASON_LEAVE_QUORUM || reason == REASON_LEAVE_NO_QUORUM ||
+           (facts->proof == PROOF_PAUSED && reason == REASON_LEAVE_UNPROVEN);
 }
 
 static enum usher_exit stay_exit(const struct leave_facts *facts, enum reason reason)
@@ -179,6 +218,7 @@ static void finish(struct leaving *leaving, const struct turn *turn, enum usher_
     turn_answer(turn, exit, reason, answer_for(reason, exit != USHER_EXIT_DONE, text), is_final);
     leaving->leader_moves_tried = leaving->removals_tried = 0;
     leaving->last_progress[0] = '\0';
+    leaving->wait = (struct leave_wait){0};
 }
 
 /* The end of a move: whoever finds the record later, beside an empty volume, must not take the cluster that lives elsewhere for its own. False: once
@@ -227,23 +267,38 @@ static void finish_stay(struct leaving *leaving, const struct turn *turn, const 
     leaving->stayed_for = reason;
 }
 
-static void take_turn(void *own, const struct turn *turn)
+/* Most waits are over within a moment. Only longer ones are worth the requests that find their cause, and an event. */
+static void say_wait(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts)
 {
-    struct leaving *leaving = own;
-    struct leave_facts facts = {0};
-    struct usher *usher = turn->usher;
-    char text[ANSWER_BYTES];
+    const struct world *world = turn->usher->world;
+    struct leave_wait *wait = &leaving->wait;
+    int64_t waited_ms = world->now_ms(world->self) - turn->leaving_since_ms;
 
-    if (turn->standing.has_left || turn->standing.was_removed) {
-        finish_gone(leaving, turn);
-        return;
+    if (wait->reason == REASON_UNKNOWN)
+        wait->again_at_ms = world->now_ms(world->self) + DESCRIBE_AFTER_MS;
+    if (wait->reason != leaving->last.reason)
+        answer_for(leaving->last.reason, false, wait->text);
+    wait->reason = leaving->last.reason;
+    if (world->now_ms(world->self) >= wait->again_at_ms) {
+        leave_describe(turn, leaving, facts, wait->text);
+        wait->again_at_ms = world->now_ms(world->self) + DESCRIBE_AGAIN_MS;
+        if (!wait->has_event && waited_ms >= EVENT_AFTER_MS && facts->pod_is_deleted == TRI_YES) {
+            wait->has_event = true;
+            usher_event(turn->usher, true, "LeaveHeld", wait->text);
+        }
     }
-    leave_believe_voters(&usher->view, turn->id);
-    if (!leave_can_be_judged(usher->view.live, is_deadline_over(turn)))
-        return;
+    turn_say(turn, "wait", wait->reason, wait->text);
+    say_progress(leaving, turn, wait->text);
+}
+
+static void decide_and_act(struct leaving *leaving, const struct turn *turn)
+{
+    struct leave_facts facts = {0};
+
+    refresh_record(leaving, turn);
     fill_facts(leaving, turn, &facts);
     if (needs_health(&facts))
-        observe_health(usher, &facts.health);
+        observe_health(turn->usher, &facts.health);
     leaving->last = leave_decide(&facts);
     leaving_take_dead_first(leaving, turn, &facts);
     if (leaving->last.action != LEAVE_STAY)
@@ -268,18 +323,30 @@ static void take_turn(void *own, const struct turn *turn)
         remove_ourselves(leaving, turn);
         break;
     case LEAVE_WAIT:
-        if (facts.proof == PROOF_PAUSED && leaving->last.reason == REASON_LEAVE_UNPROVEN)
+        if (record_may_end_wait(&facts, leaving->last.reason))
             read_record_sometimes(leaving, turn);
-        answer_for(leaving->last.reason, false, text);
-        if (leaving->last.reason == REASON_LEAVE_QUORUM)
-            observe_name_silent(usher, &facts.health, text, sizeof text);
-        turn_say(turn, "wait", leaving->last.reason, text);
-        say_progress(leaving, turn, text);
+        say_wait(leaving, turn, &facts);
         break;
     case LEAVE_REMOVE_DEAD:
     case LEAVE_ACTION_UNKNOWN:
         break;
     }
+}
+
+static void take_turn(void *own, const struct turn *turn)
+{
+    struct leaving *leaving = own;
+    struct usher *usher = turn->usher;
+
+    if (turn->standing.has_left || turn->standing.was_removed) {
+        finish_gone(leaving, turn);
+        return;
+    }
+    leave_believe_voters(&usher->view, turn->id);
+    if (leave_can_be_judged(usher->view.live, is_deadline_over(turn)))
+        decide_and_act(leaving, turn);
+    /* Whatever our verdict: an agent that cannot read the set record takes us for a pod of another site, and asks us. */
+    leaving->end_is_shown |= leave_pod_is_deleted(&leaving->pod, usher->settings->pod_uid) == TRI_YES;
 }
 
 static void report(const void *own, struct report *out)

@@ -70,7 +70,7 @@ bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, cons
     turn->usher = &sidecar->usher;
     turn->sidecar = sidecar;
     turn->started_at_ms = world->now_ms(world->self);
-    turn->turned_at_ms = turn->port_accepted_at_ms = turn->quorum_read_at_ms = turn->list_read_at_ms = -1;
+    turn->turned_at_ms = turn->port_accepted_at_ms = turn->quorum_read_at_ms = turn->list_read_at_ms = turn->three_voters_at_ms = -1;
     turn->etcd_expected_since_ms = turn->stopping_since_ms = turn->leaving_since_ms = turn->end_since_ms = -1;
     turn->leave_limit_ms = settings->leave_timeout_ms;
     if (store_or_null == NULL)

@@ -131,4 +131,5 @@ void leaving_read_proof(struct leaving *leaving, const struct turn *turn)
         log_warn("asking the Kubernetes API about our seat: %s", err.text);
         let_it_rest(leaving, turn);
     }
+    leaving->api_problem = err;
 }

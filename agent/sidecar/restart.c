@@ -1,4 +1,5 @@
 /* A restart that would cost the quorum is held back, and who leads hands the leadership over before it stops. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "leave.h"
@@ -7,126 +8,13 @@
 #include "usher/join/observe.h"
 #include "usher/sidecar/duty.h"
 
-enum { PODS_AGAIN_MS = 2000, POD_MS = 500, PODS_MS = 1000, MOVE_MS = 3000, LOOK_AGAIN_MS = 200, EVENTS_MAX = 3 };
+enum { MOVE_MS = 3000, LOOK_AGAIN_MS = 200, EVENTS_MAX = 3 };
 
 static void begin(struct restart_care *care, int64_t asked_since_ms)
 {
     if (care->is_holding && care->asked_since_ms == asked_since_ms)
         return;
-    *care = (struct restart_care){.is_holding = true, .asked_since_ms = asked_since_ms, .others_end_since_ms = -1};
-}
-
-/* What was heard of the pod of this member; a free place where nothing was. NULL: there is none. */
-static struct heard_pod *heard_of(struct restart_care *care, struct member_id member)
-{
-    struct heard_pod *free = NULL;
-
-    for (size_t i = 0; i < MEMBERS_MAX; i++) {
-        if (member_id_equals(care->others[i].member, member))
-            return &care->others[i];
-        if (free == NULL && !member_id_is_known(care->others[i].member))
-            free = &care->others[i];
-    }
-    return free;
-}
-
-/* An answer that is missing takes nothing back. */
-static void hear(struct heard_pod *heard, struct member_id member, const struct pod_facts *pod, int64_t ordinal, int64_t now_ms)
-{
-    if (heard == NULL || pod->answer == API_UNKNOWN)
-        return;
-    if (pod->answer == API_NOT_FOUND && heard->pod.answer != API_NOT_FOUND)
-        heard->gone_since_ms = now_ms;
-    heard->member = member;
-    heard->is_unscheduled = pod->is_unscheduled;
-    heard->pod = (struct other_pod){.answer = pod->answer, .is_ending = pod->answer == API_FOUND && pod->is_deleted, .ordinal = ordinal};
-}
-
-static bool is_far(const struct turn *turn, const struct member *member)
-{
-    return !member_id_equals(member->id, turn->id) && set_record_find(&turn->usher->record, member->id) == NULL;
-}
-
-static bool has_far_members(const struct turn *turn)
-{
-    const struct member_list *list = &turn->usher->view.list;
-
-    for (size_t i = 0; i < list->count; i++)
-        if (is_far(turn, &list->members[i]))
-            return true;
-    return false;
-}
-
-/* An agent that does not answer takes nothing back. */
-static void hear_far(struct heard_pod *heard, struct member_id member, const struct told_end *told, const char *our_set_uid)
-{
-    if (heard == NULL || !told->was_heard)
-        return;
-    heard->member = member;
-    heard->pod = (struct other_pod){.answer = API_FOUND,
-                                    .is_ending = told->end.is_ending,
-                                    .set_order = strcmp(told->end.set_uid, our_set_uid),
-                                    .ordinal = told->end.ordinal};
-}
-
-/* The pods of other sets may be in other Kubernetes clusters: their etcd-ushers tell. */
-static void ask_far_pods(struct leaving *leaving, const struct turn *turn)
-{
-    const struct world *world = turn->usher->world;
-    const struct member_list *list = &turn->usher->view.list;
-    struct told_end told[MEMBERS_MAX];
-
-    if (world->told_ends == NULL || !has_far_members(turn))
-        return;
-    world->told_ends(world->self, list, deadline_in_ms(PODS_MS), told);
-    for (size_t i = 0; i < list->count; i++)
-        if (is_far(turn, &list->members[i]))
-            hear_far(heard_of(&leaving->restart, list->members[i].id), list->members[i].id, &told[i], leaving->pod.set_uid);
-}
-
-/* Of two pods that end at once each sees the other one healthy, and who is down may have nobody to make his pod: the API alone shows it. */
-static void read_other_pods(struct leaving *leaving, const struct turn *turn, const struct restart_facts *facts, int64_t now_ms)
-{
-    const struct world *world = turn->usher->world;
-    const struct member_list *list = &turn->usher->view.list;
-    struct restart_care *care = &leaving->restart;
-    struct deadline deadline = deadline_in_ms(PODS_MS);
-
-    if (world->read_pod == NULL || facts->leave->pod_is_deleted != TRI_YES || now_ms < care->pods_again_at_ms)
-        return;
-    care->pods_again_at_ms = now_ms + PODS_AGAIN_MS;
-    for (size_t i = 0; i < list->count; i++) {
-        const struct record_slot *slot = set_record_find(&turn->usher->record, list->members[i].id);
-        struct pod_facts pod = {0};
-        struct usher_error err = {0};
-        if (slot == NULL || member_id_equals(list->members[i].id, turn->id))
-            continue;
-        world->read_pod(world->self, slot->name, deadline_earlier(deadline, deadline_in_ms(POD_MS)), &pod, &err);
-        hear(heard_of(care, list->members[i].id), list->members[i].id, &pod, stateful_set_ordinal(leaving->pod.set_name, slot->name),
-             now_ms);
-    }
-    ask_far_pods(leaving, turn);
-}
-
-static void fill_others(struct leaving *leaving, const struct turn *turn, struct restart_facts *facts, int64_t now_ms)
-{
-    struct restart_care *care = &leaving->restart;
-    const struct member_list *list = &turn->usher->view.list;
-    bool is_any = false;
-
-    for (size_t i = 0; i < list->count; i++) {
-        const struct heard_pod *heard = heard_of(care, list->members[i].id);
-        if (heard == NULL || !member_id_is_known(heard->member))
-            continue;
-        facts->others[i] = heard->pod;
-        facts->others[i].gone_for_ms = heard->pod.answer == API_NOT_FOUND ? now_ms - heard->gone_since_ms : 0;
-        is_any |= heard->pod.is_ending && facts->health.is_healthy[i];
-    }
-    if (!is_any)
-        care->others_end_since_ms = -1;
-    else if (care->others_end_since_ms < 0)
-        care->others_end_since_ms = now_ms;
-    facts->others_end_for_ms = is_any ? now_ms - care->others_end_since_ms : 0;
+    *care = (struct restart_care){.is_holding = true, .asked_since_ms = asked_since_ms, .others.end_since_ms = -1};
 }
 
 /* Reports each new text once. The peer URLs are probed for the text alone, so it is refreshed only as often as the pods are read. */
@@ -139,9 +27,9 @@ static void say(struct leaving *leaving, const struct turn *turn, const struct r
 
     if (care->said_for == decision->reason && world->now_ms(world->self) < care->say_again_at_ms)
         return;
-    restart_describe(turn, care, facts, decision, words, sizeof words);
+    restart_describe(turn, care, facts, decision, words);
     care->said_for = decision->reason;
-    care->say_again_at_ms = world->now_ms(world->self) + PODS_AGAIN_MS;
+    care->say_again_at_ms = world->now_ms(world->self) + OTHER_PODS_AGAIN_MS;
     if (strcmp(care->said, words) == 0)
         return;
     memcpy(care->said, words, sizeof words);
@@ -169,7 +57,68 @@ static void move_leader(struct leaving *leaving, const struct turn *turn, const 
         log_warn("the leadership was not moved: %s", answer.message);
 }
 
-/* Nobody is asked where no answer could hold us back; who leads hands over, be there an API or not. */
+/* etcd refuses the member list to an agent without valid credentials, but serves its metrics. The voters that were last seen, and our etcd's
+ * connections to them, then stand in for the list. The result is only fit for a hold, never for a membership change. The caller frees it;
+ * NULL = out of memory. */
+static struct cluster_view *view_without_access(const struct turn *turn, struct quorum_health *out_health)
+{
+    const struct usher *usher = turn->usher;
+    const char *address = usher->settings->local_endpoint;
+    struct deadline deadline = deadline_in_ms(GAUGE_READ_MS);
+    struct cluster_view *view = calloc(1, sizeof *view);
+
+    if (view == NULL)
+        return NULL;
+    view->live = LIVE_REACHABLE;
+    view->cluster = turn->cluster;
+    for (size_t i = 0; i < usher->notes.voter_count; i++) {
+        struct member *member = &view->list.members[view->list.count++];
+        struct gauge_reading reading = {.was_read = true, .shows_connected = true};
+        member->id = usher->notes.voters[i];
+        member->peer_urls.count = usher->notes.voter_urls[i][0] != '\0' ? 1 : 0;
+        memcpy(member->peer_urls.url[0], usher->notes.voter_urls[i], URL_BYTES);
+        if (!member_id_equals(member->id, turn->id)) {
+            reading = (struct gauge_reading){0};
+            usher->world->gauges(usher->world->self, &address, 1, member->id, deadline, &reading);
+        }
+        out_health->is_healthy[i] = reading.was_read && reading.shows_connected;
+    }
+    return view;
+}
+
+/* Could any answer of the other members or of the API hold us back? If not, they are not asked. */
+static bool may_hold(const struct restart_facts *restart)
+{
+    struct leave_facts leave = *restart->leave;
+    struct restart_facts worst = *restart;
+
+    worst.health = (struct quorum_health){0};
+    leave.has_lost_quorum = false;
+    if (leave.pod_is_deleted == TRI_UNKNOWN && restart->has_api)
+        leave.pod_is_deleted = TRI_YES;
+    worst.leave = &leave;
+    return restart_decide(&worst).action != RESTART_GO;
+}
+
+/* A hold is released only on pods that were read in this turn: another pod may have begun to terminate since the last round. A HOLD without a
+ * reason means that the round is not complete yet. */
+static struct restart_decision decide_on_fresh_pods(struct leaving *leaving, const struct turn *turn, struct restart_facts *restart)
+{
+    struct other_pods *others = &leaving->restart.others;
+    bool is_fresh = other_pods_read(others, leaving, turn, restart->leave);
+    struct restart_decision decision;
+
+    other_pods_fill(others, turn, restart);
+    decision = restart_decide(restart);
+    if (is_fresh || decision.action == RESTART_HOLD)
+        return decision;
+    others->again_at_ms = 0;
+    if (!other_pods_read(others, leaving, turn, restart->leave))
+        return (struct restart_decision){.action = RESTART_HOLD};
+    other_pods_fill(others, turn, restart);
+    return restart_decide(restart);
+}
+
 static struct restart_decision judge(struct leaving *leaving, const struct turn *turn, struct restart_facts *restart,
                                      struct leave_facts *leave)
 {
@@ -179,26 +128,26 @@ static struct restart_decision judge(struct leaving *leaving, const struct turn 
     restart->without_quorum_ms = turn->quorum_read_at_ms < 0 ? -1 : now_ms - turn->quorum_read_at_ms;
     restart->has_api = world->read_pod != NULL && !leaving_is_forbidden(leaving);
     restart->set_ends = stateful_set_ends(&leaving->set);
-    if (leave->pod_is_deleted == TRI_UNKNOWN && restart->has_api)
-        leave->pod_is_deleted = TRI_YES; /* would it matter? */
-    if (restart_decide(restart).action == RESTART_GO && (restart->has_api || !member_id_equals(leave->leader, leave->ours)))
+    restart->has_lost_third_voter = member_list_voter_count(&leave->view->list) == 2 && turn->three_voters_at_ms >= 0 &&
+                                    now_ms - turn->three_voters_at_ms < RESTART_REPLACEMENT_MS;
+    if (!may_hold(restart) &&
+        (restart->has_api || !member_id_equals(leave->leader, leave->ours))) /* a leader hands over without an API, too */
         return (struct restart_decision){0};
-    observe_health(turn->usher, &restart->health);
+    if (leave->view == &turn->usher->view)
+        observe_health(turn->usher, &restart->health);
     leaving_read_proof(leaving, turn); /* is it our pod's end, and is the set still there? --leave may have had no need to know */
     leave->pod_is_deleted = leave_pod_is_deleted(&leaving->pod, turn->usher->settings->pod_uid);
     leave->ordinal = leaving->pod.ordinal;
-    read_other_pods(leaving, turn, restart, now_ms);
     restart->set_ends = stateful_set_ends(&leaving->set);
     restart->is_orphaned = leaving->pod.answer == API_FOUND && leaving->pod.set_name[0] == '\0';
-    fill_others(leaving, turn, restart, world->now_ms(world->self));
-    return restart_decide(restart);
+    return decide_on_fresh_pods(leaving, turn, restart);
 }
 
-/* Two pods of two sets that end at once each ask what the other one shows: whoever asks only after having shown its own end cannot miss that of the
- * other one. */
-static bool shows_its_end(struct leaving *leaving, const struct turn *turn)
+/* Each pod publishes its own termination before it asks about those of other sites. So of two pods that terminate at once, at least one sees the
+ * other. True: it is published at the end of this turn. */
+static bool shows_its_end(struct leaving *leaving, const struct turn *turn, const struct member_list *list)
 {
-    if (leaving->end_is_shown || turn->usher->world->told_ends == NULL || !has_far_members(turn))
+    if (leaving->end_is_shown || turn->usher->world->told_ends == NULL || !other_pods_include_other_sites(turn, list))
         return false;
     leaving_read_proof(leaving, turn);
     leaving->end_is_shown = leave_pod_is_deleted(&leaving->pod, turn->usher->settings->pod_uid) == TRI_YES;
@@ -218,20 +167,19 @@ static void say_released(const struct turn *turn, const struct restart_care *car
     }
 }
 
-bool leaving_holds_restart(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts)
+static bool holds(struct leaving *leaving, const struct turn *turn, struct restart_facts *restart, struct leave_facts *leave)
 {
     const struct world *world = turn->usher->world;
-    struct leave_facts leave = *facts;
-    struct restart_facts restart = {.leave = &leave};
     struct restart_decision decision;
 
-    if (shows_its_end(leaving, turn))
+    if (shows_its_end(leaving, turn, &leave->view->list))
         return true;
     begin(&leaving->restart, turn->leaving_since_ms);
-    decision = judge(leaving, turn, &restart, &leave);
+    decision = judge(leaving, turn, restart, leave);
     switch (decision.action) {
     case RESTART_HOLD:
-        say(leaving, turn, &restart, &decision);
+        if (decision.reason != REASON_UNKNOWN)
+            say(leaving, turn, restart, &decision);
         world->wait(world->self, deadline_in_ms(LOOK_AGAIN_MS));
         return true;
     case RESTART_MOVE_LEADER:
@@ -241,7 +189,24 @@ bool leaving_holds_restart(struct leaving *leaving, const struct turn *turn, con
         break;
     }
     if (leaving->restart.said[0] != '\0')
-        say_released(turn, &leaving->restart, leave.is_deadline_over);
+        say_released(turn, &leaving->restart, leave->is_deadline_over);
     leaving->restart.is_holding = false;
     return false;
+}
+
+bool leaving_holds_restart(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts)
+{
+    struct leave_facts leave = *facts;
+    struct restart_facts restart = {.leave = &leave};
+    bool is_locked_out = facts->view->live != LIVE_REACHABLE && facts->view->access != REASON_UNKNOWN && turn->own.has_quorum;
+    struct cluster_view *stand_in = is_locked_out && facts->asked != LEAVE_ASKED_SIGNAL ? view_without_access(turn, &restart.health) : NULL;
+    bool is_held;
+
+    if (stand_in != NULL) {
+        leave.view = stand_in;
+        leave.leader = (struct member_id){0};
+    }
+    is_held = holds(leaving, turn, &restart, &leave);
+    free(stand_in);
+    return is_held;
 }

@@ -18,7 +18,7 @@ class KubeApi:
 
     def __init__(self, bed, pods, set_name="etcd", number=250):
         self.pods, self.set_name, self.replicas, self.events = {pod.name: pod for pod in pods}, set_name, len(pods), []
-        self.policy, self.allows = "Parallel", True
+        self.policy, self.allows, self.delay_s = "Parallel", True, 0
         self.ends, self.account, self.address = {}, bed.folder / f"account-{number}", bed.address(number)
         self.set_uid = f"the-set-{pods[0].set_name}"  # no two sets in the world have the same
         self.account.mkdir()
@@ -72,8 +72,10 @@ class KubeApi:
             metadata["deletionTimestamp"] = datetime.datetime.fromtimestamp(until, datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
             metadata["deletionGracePeriodSeconds"] = grace
         mounts = [{"name": "data", "mountPath": str(pod.data)}]
-        return {"kind": "Pod", "apiVersion": "v1", "metadata": metadata,
-                "spec": {"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}], "containers": [{"name": "etcd", "volumeMounts": mounts}]}}
+        state = {"running": {}} if pod.etcd is not None and pod.etcd.is_running else {"waiting": {"reason": "CrashLoopBackOff"}}
+        return {"kind": "Pod", "apiVersion": "v1", "metadata": metadata, "status": {"containerStatuses": [{"name": "etcd", "state": state}]},
+                "spec": {"nodeName": f"node-of-{pod.name}", "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}],
+                         "containers": [{"name": "etcd", "volumeMounts": mounts}]}}
 
     def answer(self, path):
         name = path.rsplit("/", 1)[1]
@@ -105,6 +107,7 @@ class KubeApi:
                 self.wfile.write(text)
 
             def do_GET(self):
+                time.sleep(api.delay_s)
                 self.say(*api.answer(self.path.split("?")[0]))
 
             def do_POST(self):

@@ -1,5 +1,7 @@
 """Scaling down while the Kubernetes API or a node fails: a pod that does not come back never takes the quorum along."""
 import http.client
+import json
+import subprocess
 import threading
 import time
 
@@ -7,6 +9,7 @@ import pytest
 from bed import Writer
 from bed.kube_api import KubeApi
 from bed.process import wait_until
+from bed.stateful_set import environment_of
 
 FLAGS = {"leave": "proven"}
 
@@ -115,6 +118,69 @@ def test_a_dead_node_goes_first(bed, api):
     api.end(pods[1])
     bed.check(pods[:1], writer)
     assert "GhostRemoved" in api.events
+
+
+def hide_from_agent(bed, pod, hidden):
+    """Takes the slot `hidden` out of the set record, and lets the agent of `pod` read that. Returns the complete record."""
+    path, complete = bed.record_path("west"), bed.record()
+    slots = {name: member for name, member in complete["slots"].items() if name not in (hidden.name, pod.name)}
+    pod.sidecar.kill()
+    path.write_text(json.dumps({**complete, "slots": slots}))
+    pod.start_sidecar()
+    wait_until(lambda: pod.name in bed.record()["slots"], f"{pod.name} has read and written the record")
+    return complete
+
+
+def test_a_dead_member_that_has_just_joined_goes_first(bed, api):
+    """etcd-2 was recorded after the agent of etcd-1 last read the set record."""
+    pods = cluster(bed, api, 3)
+    pods[2].kill()
+    complete = hide_from_agent(bed, pods[1], pods[2])
+    bed.record_path("west").write_text(json.dumps(complete))
+    api.replicas = 1
+    api.delete(pods[2])
+    api.end(pods[1])
+    assert "leave-dead-first" in pods[1].sidecar.tail(), pods[1].sidecar.tail()
+    bed.check(pods[:1])
+
+
+def test_a_dead_member_that_was_never_recorded_is_named(bed, api):
+    """Nothing proves that it belongs to this StatefulSet, so it is removed only by the command that the wait prints."""
+    api.grace_s = 300
+    pods = cluster(bed, api, 3)
+    dead = f"{pods[2].member_id:x}"
+    pods[2].kill()
+    hide_from_agent(bed, pods[1], pods[2])
+    api.replicas = 1
+    api.delete(pods[2])
+    api.delete(pods[1])
+    hook = subprocess.Popen([pods[1].launcher, "leave"], env=pods[1].env(), stderr=subprocess.DEVNULL)
+    wait_until(lambda: "LeaveHeld" in api.events, "an event reports the wait")
+    log = pods[1].sidecar.log.read_text()
+    for text in (f"etcd-2 ({dead}), which refuses connections at {pods[2].peer}", "not in the set record", "0 may fail", "etcd-usher retire"):
+        assert text in log
+    assert len(bed.members(pods[0])) == 3
+    subprocess.run([pods[1].usher, "retire", dead], env=environment_of(pods[1]), check=True, timeout=90)
+    assert hook.wait(60) == 0
+    bed.check(pods[:1])
+
+
+def test_an_uninstall_without_volumes_does_not_wait_for_a_quorum(bed, api):
+    api.grace_s, api.volume = 300, {"emptyDir": {}}
+    pods = cluster(bed, api, 2)
+    wait_until(lambda: len(bed.record()["slots"]) == 2, "both members are recorded")
+    pods[0].kill()
+    api.is_gone = True
+    api.end(pods[1])  # fails if the hook takes 60 s
+
+
+def test_the_last_voter_does_not_delay_the_deletion_of_its_namespace(bed, api):
+    """Kubernetes 1.33 and later keep the StatefulSet until its pods are gone, but create no pod that could join."""
+    api.grace_s, api.volume = 300, {"emptyDir": {}}
+    pods = cluster(bed, api, 1)
+    api.replicas, api.namespace_is_terminating = 3, True
+    api.end(pods[0])  # fails if the hook takes 60 s
+    assert "leave-last-voter" in pods[0].sidecar.tail()
 
 
 def test_the_last_voter_waits_for_who_joins(bed, api):

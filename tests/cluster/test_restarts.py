@@ -45,7 +45,7 @@ def test_restart_waits_for_who_is_down(bed, api):
     before = len(writer.acknowledged)
     wait_until(lambda: len(writer.acknowledged) > before + 200, "the cluster takes writes meanwhile")
     assert end.is_alive() and pods[1].etcd.is_running
-    assert "etcd-2" in said(pods[1], "restart-quorum")[0]
+    assert "(pod etcd-2 on node node-of-etcd-2: CrashLoopBackOff)" in said(pods[1], "restart-quorum")[0]
     wait_until(lambda: [text for reason, text in api.events if reason == "RestartHeld"], "an event tells of it")
     pods[2].start()
     end.join(60)

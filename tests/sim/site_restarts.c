@@ -97,8 +97,8 @@ static void delete_stateful_set(void)
     sim_pods.sets[WEST].exists = false;
     faults_pass_ms(SLOWEST_START_MS);
     for (int slot = 0; slot < SLOTS; slot++)
-        if (etcd_has_quorum(slot))
-            rules_broken("the etcd of pod %d is still held, although its StatefulSet was the only one and is deleted", slot);
+        if (sim_pods.of[slot].exists)
+            rules_broken("pod %d is still terminating, although its StatefulSet was the only one and is deleted", slot);
 }
 
 void site_restarts_scenario(void *argument)

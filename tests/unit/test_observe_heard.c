@@ -141,27 +141,13 @@ static void only_the_leaders_word_counts(void **state)
     assert_int_equal(fake.gauge_reads, 0);
 }
 
-static void who_is_silent_is_named_with_its_url(void **state)
-{
-    struct quorum_health health = {.is_healthy = {true, true}};
-    char text[512] = "too few. Next: bring them back";
-
-    (void)state;
-    observe_name_silent(&sidecar.usher, &health, text, sizeof text);
-    assert_string_equal(text, "too few. Seen: nobody answers as etcd-2 at http://2. Next: bring them back");
-    snprintf(text, sizeof text, "too few");
-    health.is_healthy[1] = false;
-    observe_name_silent(&sidecar.usher, &health, text, sizeof text);
-    assert_string_equal(text, "too few. Seen: nobody answers as etcd-1 at http://1, etcd-2 at http://2");
-}
-
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
     const struct CMUnitTest tests[] = {
-        TEST(whom_the_leader_hears_is_healthy), TEST(wherever_it_stands_in_the_list),      TEST(silence_is_not),
-        TEST(last_words_are_no_life),           TEST(the_newest_leader_is_asked),          TEST(only_voters_are_listened_for),
-        TEST(only_the_leaders_word_counts),     TEST(who_is_silent_is_named_with_its_url),
+        TEST(whom_the_leader_hears_is_healthy), TEST(wherever_it_stands_in_the_list), TEST(silence_is_not),
+        TEST(last_words_are_no_life),           TEST(the_newest_leader_is_asked),     TEST(only_voters_are_listened_for),
+        TEST(only_the_leaders_word_counts),
     };
     return cmocka_run_group_tests_name("observe_heard", tests, NULL, NULL);
 }

@@ -94,7 +94,10 @@ static void no_quorum_ever(struct bench *b) { no_quorum(b), b->facts.without_quo
 static void election(struct bench *b) { no_quorum(b), b->facts.without_quorum_ms = RESTART_ELECTION_MS - 1; }
 static void another_cluster(struct bench *b) { one_down(b), b->view.cluster.value = 0xc2, b->facts.without_quorum_ms = -1; }
 
-static void ends(struct bench *b, size_t at) { b->facts.others[at] = (struct other_pod){API_FOUND, true, (int64_t)at, 0, 0}; }
+static void ends(struct bench *b, size_t at)
+{
+    b->facts.others[at] = (struct other_pod){.answer = API_FOUND, .is_ending = true, .ordinal = (int64_t)at};
+}
 static void higher_ends(struct bench *b) { ends(b, 2), b->facts.others_end_for_ms = 60000; }
 static void lower_ends(struct bench *b) { ends(b, 0), b->facts.others_end_for_ms = RESTART_MOMENT_MS; }
 static void lower_ends_just_now(struct bench *b) { lower_ends(b), b->facts.others_end_for_ms--; }
@@ -105,7 +108,7 @@ static void lower_ends_in_order(struct bench *b) { lower_ends(b), in_order(b); }
 static void higher_ends_in_order(struct bench *b) { higher_ends(b), in_order(b); }
 static void gone(struct bench *b, size_t at, int64_t for_ms)
 {
-    down(b, at), b->facts.others[at] = (struct other_pod){API_NOT_FOUND, false, (int64_t)at, for_ms, 0};
+    down(b, at), b->facts.others[at] = (struct other_pod){.answer = API_NOT_FOUND, .ordinal = (int64_t)at, .gone_for_ms = for_ms};
 }
 static void higher_is_gone_just_now(struct bench *b) { gone(b, 2, RESTART_GONE_MS - 1); }
 static void higher_is_gone_for_long(struct bench *b) { gone(b, 2, 3600 * 1000); }
@@ -129,13 +132,25 @@ static void higher_stops_in_order(struct bench *b) { higher_ends_in_order(b), do
 static void lower_is_gone_in_order(struct bench *b) { gone(b, 0, 0), in_order(b); }
 static void higher_is_there_in_order(struct bench *b)
 {
-    one_down(b), in_order(b), b->facts.others[2] = (struct other_pod){API_FOUND, false, 2, 0, 0};
+    one_down(b), in_order(b), b->facts.others[2] = (struct other_pod){.answer = API_FOUND, .ordinal = 2};
 }
 static void gone_beside_one_that_may_come(struct bench *b)
 {
     add(b), add(b), gone(b, 4, RESTART_GONE_MS), down(b, 0), b->facts.is_orphaned = true;
 }
 static void gone_beside_a_learner(struct bench *b) { add(b), b->view.list.members[3].is_learner = true, higher_is_gone(b); }
+
+static void learner_is_scaled_away(struct bench *b) { learner_down(b), b->set.replicas = 2; }
+static void learner_is_gone_in_order(struct bench *b) { learner_down(b), higher_is_gone_in_order(b); }
+static void two_healthy(struct bench *b) { b->view.list.count = 2; }
+static void third_was_removed(struct bench *b) { two_healthy(b), b->facts.has_lost_third_voter = true; }
+static void third_was_scaled_away(struct bench *b) { third_was_removed(b), b->set.replicas = 2; }
+static void third_site_has_left(struct bench *b) { third_was_scaled_away(b), b->leave.has_other_sites = true; }
+static void higher_is_unread(struct bench *b) { higher_ends(b), b->facts.others[2] = (struct other_pod){.is_unread = true, .ordinal = 2}; }
+static void lower_is_unread(struct bench *b) { lower_ends(b), b->facts.others[0] = (struct other_pod){.is_unread = true}; }
+static void we_miss_one_poll(struct bench *b) { higher_ends(b), down(b, OURS); }
+static void we_are_down(struct bench *b) { we_miss_one_poll(b), b->leave.has_lost_quorum = true; }
+static void only_the_leader_hears_us(struct bench *b) { higher_ends(b), b->leave.has_lost_quorum = true; }
 
 static void we_lead(struct bench *b) { b->leave.leader.value = 0xa0 + OURS; }
 static void we_lead_no_api(struct bench *b) { we_lead(b), b->leave.pod_is_deleted = TRI_UNKNOWN, b->facts.has_api = false; }
@@ -184,7 +199,18 @@ static const struct row {
     {"one down, we are not in the list", one_down_not_listed, RESTART_GO, REASON_UNKNOWN, 0},
     {"one of five is down", one_down_of_five, RESTART_GO, REASON_UNKNOWN, 0},
     {"two of five are down", two_down_of_five, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
-    {"a learner is down beside two voters", learner_down, RESTART_GO, REASON_UNKNOWN, 0},
+    {"the learner beside two voters is still starting", learner_down, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
+    {"that learner was scaled away", learner_is_scaled_away, RESTART_GO, REASON_UNKNOWN, 0},
+    {"that learner's pod cannot be created before ours", learner_is_gone_in_order, RESTART_GO, REASON_UNKNOWN, 0},
+    {"two healthy voters, and no third is expected", two_healthy, RESTART_GO, REASON_UNKNOWN, 0},
+    {"the third voter was removed, and its pod will join again", third_was_removed, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
+    {"the third voter was scaled away", third_was_scaled_away, RESTART_GO, REASON_UNKNOWN, 0},
+    {"the third voter may be replaced at another site", third_site_has_left, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
+    {"a pod that would go first cannot be read", higher_is_unread, RESTART_HOLD, REASON_RESTART_TURN, 0},
+    {"a pod that would wait for us cannot be read", lower_is_unread, RESTART_GO, REASON_UNKNOWN, 0},
+    {"our etcd has missed one poll", we_miss_one_poll, RESTART_HOLD, REASON_RESTART_TURN, 0},
+    {"our etcd is down, and the pod that goes first waits for it", we_are_down, RESTART_GO, REASON_UNKNOWN, 0},
+    {"our etcd answers only its peers", only_the_leader_hears_us, RESTART_HOLD, REASON_RESTART_TURN, 0},
     {"a lost volume: the third voter is still a learner", learner_comes, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
     {"a single voter, and a second one on its way", alone_and_learner_comes, RESTART_GO, REASON_UNKNOWN, 0},
     {"a learner does not count for a voter", learner_beside_three, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
@@ -261,7 +287,8 @@ static void who_keeps_us_waiting(void **state)
         {"ourselves", one_down, OURS, false},
         {"nobody makes its pod", higher_is_gone, 2, false},
         {"a learner that comes", learner_comes, 2, true},
-        {"a learner that is down", learner_down, 2, false},
+        {"a learner that is starting", learner_down, 2, true},
+        {"a learner that was scaled away", learner_is_scaled_away, 2, false},
         {"a learner beside three voters", learner_beside_three, 3, false},
         {"ourselves, a learner", one_down_we_learn, OURS, false},
     };
@@ -295,7 +322,7 @@ static void never_takes_the_quorum(bool is_ordered)
                 b->facts.others_end_for_ms = RESTART_MOMENT_MS;
                 b->set.is_ordered = is_ordered;
                 for (size_t i = 0; i < voters; i++)
-                    b->facts.others[i] = (struct other_pod){API_FOUND, ending & 1u << i, (int64_t)i, 0, 0};
+                    b->facts.others[i] = (struct other_pod){.answer = API_FOUND, .is_ending = ending & 1u << i, .ordinal = (int64_t)i};
                 let_go += restart_decide(&b->facts).action != RESTART_HOLD ? 1 : 0;
                 free(b);
             }
@@ -312,7 +339,8 @@ static bool is_let_go(struct bench *b, size_t us, const int *sets, unsigned endi
     b->facts.others_end_for_ms = RESTART_MOMENT_MS;
     b->set.is_ordered = ordered >> sets[us] & 1u;
     for (size_t i = 0; i < 5; i++)
-        b->facts.others[i] = (struct other_pod){API_FOUND, ending & 1u << i, (int64_t)i, 0, sets[i] - sets[us]};
+        b->facts.others[i] =
+            (struct other_pod){.answer = API_FOUND, .is_ending = ending & 1u << i, .ordinal = (int64_t)i, .set_order = sets[i] - sets[us]};
     return restart_decide(&b->facts).action != RESTART_HOLD;
 }
 

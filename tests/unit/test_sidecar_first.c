@@ -60,7 +60,7 @@ static void the_dead_one_goes_first(void **state)
     assert_string_equal(fake.other_pod_name, "etcd-2");
     assert_in_range(fake.gauge_reads, 2, 7); /* and one a turn: does the leader hear whom we cannot ask? */
     assert_string_equal(fake.last_event, "GhostRemoved");
-    assert_non_null(strstr(fake.last_event_text, "member 3 (etcd-2) was removed: a dead member whose seat is given up"));
+    assert_non_null(strstr(fake.last_event_text, "member 3 (etcd-2) was removed: a dead member that was also scaled away"));
     assert_int_equal(sidecar.usher.counters.removals, 1);
     assert_string_equal(sidecar.last.action, "remove");
     assert_int_equal(sidecar.report.leave, REASON_LEAVE_DEAD_FIRST);
@@ -121,7 +121,7 @@ static void nor_when_its_seat_is_wanted(void **state)
     scaled_beside_a_dead_node();
     fake.set.replicas = 2;
     turns(100);
-    assert_int_equal(fake.removals + fake.other_pod_reads, 0);
+    assert_int_equal(fake.removals, 0);
 }
 
 /* The end of a move: three others carry the cluster, etcd-1 is down. We are etcd-0, and can go without it. */

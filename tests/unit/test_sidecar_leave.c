@@ -172,6 +172,147 @@ static void nor_does_one_that_was_lost(void **state)
     assert_true(sidecar.turn.standing.was_removed && !sidecar.turn.standing.has_left);
 }
 
+static void we_are_scaled_away(void)
+{
+    our_pod_ends();
+    fake.set.start = 1;
+    fake.set.replicas = 1;
+}
+
+static void goes_down(size_t at)
+{
+    fake.answers_status[at] = false;
+    sidecar.usher.view.endpoints[at] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE};
+}
+
+/* Its URL proves nothing, and our copy of the record does not have it. */
+static void has_just_joined(size_t at)
+{
+    snprintf(sidecar.usher.view.list.members[at].peer_urls.url[0], URL_BYTES, "http://10.0.0.9:2380");
+    sidecar.usher.record.slot_count = at;
+}
+
+/* Returns the seconds until the verdict, or `seconds` if there was none. */
+static int leave_for(int seconds)
+{
+    int passed = 0;
+
+    for (; passed < seconds; passed++, fake.jumped_ms += 1000) {
+        sidecar.turn.list_read_at_ms = fake.world.now_ms(&fake);
+        if (fake_world_leave(&sidecar, LEAVE_ASKED_HOOK) || fake.removals > 0)
+            break;
+    }
+    return passed;
+}
+
+static void a_dead_member_is_removed_once_it_is_recorded(void **state)
+{
+    (void)state;
+    we_are_scaled_away();
+    has_just_joined(2);
+    goes_down(2);
+    fake.record.slot_count = 2;
+    assert_int_equal(leave_for(10), 10);
+    assert_string_equal(fake.last_event, "LeaveHeld");
+    assert_non_null(strstr(fake.last_event_text, "If it was this StatefulSet's pod etcd-2, run `etcd-usher retire 3`"));
+    fake.record.slot_count = 3;
+    assert_in_range(leave_for(10), 2, 6);
+    assert_int_equal(fake.removed.value, 3);
+}
+
+/* The slot still has the ID of the member's predecessor in our copy, so the member looks like another site that could carry on alone. */
+static void a_replaced_member_does_not_turn_a_pause_into_a_migration(void **state)
+{
+    (void)state;
+    our_pod_ends();
+    fake.set.replicas = 0;
+    has_just_joined(2);
+    sidecar.usher.record.slot_count = 3;
+    sidecar.usher.record.slots[2].id.value = 0x99;
+    assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
+    assert_int_equal(fake.verdict, REASON_STAY_PAUSED);
+}
+
+static void an_emptied_record_does_not_replace_our_copy(void **state)
+{
+    (void)state;
+    we_are_scaled_away();
+    has_just_joined(2);
+    fake.record = (struct set_record){.state = RECORD_EMPTY};
+    fake_world_leave(&sidecar, LEAVE_ASKED_HOOK);
+    assert_int_equal(fake.record_reads, 1);
+    assert_int_equal(sidecar.usher.record.slot_count, 2);
+}
+
+static void a_missing_voter_is_named_with_its_node(void **state)
+{
+    (void)state;
+    we_are_scaled_away();
+    goes_down(1);
+    fake.reach = REACH_NO_NAME;
+    fake.other_pod = (struct pod_facts){.answer = API_FOUND, .node = "worker-7"};
+    assert_int_equal(leave_for(20), 20);
+    assert_int_equal(fake.events, 1);
+    assert_non_null(strstr(fake.last_event_text,
+                           "waiting for etcd-1 (2), which has no DNS record for http://etcd-1.peers:2380 (pod etcd-1 on node "
+                           "worker-7); 2 of 3 voters are healthy, and 0 may fail"));
+    assert_null(strstr(fake.last_event_text, "retire"));
+}
+
+static void the_last_voter_names_the_pods_that_may_join(void **state)
+{
+    (void)state;
+    we_are_scaled_away();
+    sidecar.usher.view.list.count = 1;
+    fake.other_pod = (struct pod_facts){.answer = API_FOUND, .node = "worker-7", .waiting_reason = "ErrImagePull"};
+    assert_int_equal(leave_for(10), 10);
+    assert_non_null(
+        strstr(fake.last_event_text, "waiting for etcd-1, which has not joined yet (pod etcd-1 on node worker-7: ErrImagePull)"));
+}
+
+static void the_quorum_is_lost(void)
+{
+    sidecar.usher.view = (struct cluster_view){.live = LIVE_NO_QUORUM};
+    sidecar.turn.own.has_quorum = false;
+    sidecar.turn.quorum_read_at_ms = fake.world.now_ms(&fake);
+}
+
+static void an_acknowledged_removal_needs_no_confirmation(void **state)
+{
+    (void)state;
+    we_are_scaled_away();
+    ((struct leaving *)fake_world_memory(&duty_leave))->leader_moves_tried = LEADER_MOVES_MAX;
+    fake_world_leave(&sidecar, LEAVE_ASKED_HOOK);
+    assert_int_equal(fake.removed.value, 1);
+    fake.removals = 0;
+    the_quorum_is_lost();
+    assert_int_equal(leave_for(20), 10);
+    assert_int_equal(fake.verdict, REASON_LEFT);
+}
+
+static void uninstall_without_volumes(void)
+{
+    our_pod_ends();
+    fake.own_pod.data_volume = fake.own_pod.wal_volume = VOLUME_GOES_WITH_POD;
+    fake.set.answer = API_NOT_FOUND;
+    the_quorum_is_lost();
+}
+
+static void an_uninstall_waits_only_for_an_election(void **state)
+{
+    (void)state;
+    uninstall_without_volumes();
+    assert_int_equal(leave_for(20), 10);
+}
+
+static void an_uninstall_waits_for_the_quorum_of_another_site(void **state)
+{
+    (void)state;
+    uninstall_without_volumes();
+    sidecar.usher.has_seen_other_site = true;
+    assert_int_equal(leave_for(20), 20);
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
@@ -183,6 +324,14 @@ int main(void)
         TEST(who_ends_is_not_promoted),
         TEST(a_refused_request_claims_no_removal),
         TEST(nor_does_one_that_was_lost),
+        TEST(a_dead_member_is_removed_once_it_is_recorded),
+        TEST(a_replaced_member_does_not_turn_a_pause_into_a_migration),
+        TEST(an_emptied_record_does_not_replace_our_copy),
+        TEST(a_missing_voter_is_named_with_its_node),
+        TEST(the_last_voter_names_the_pods_that_may_join),
+        TEST(an_acknowledged_removal_needs_no_confirmation),
+        TEST(an_uninstall_waits_only_for_an_election),
+        TEST(an_uninstall_waits_for_the_quorum_of_another_site),
     };
     return cmocka_run_group_tests_name("sidecar_leave", tests, NULL, NULL);
 }

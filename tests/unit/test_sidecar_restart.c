@@ -53,8 +53,10 @@ static int seconds_until_it_goes(void)
 {
     int64_t began_ms = fake.world.now_ms(&fake);
 
-    for (int turns = 0; turns < 100 && !fake_world_leave(&sidecar, LEAVE_ASKED_HOOK); turns++)
+    for (int turns = 0; turns < 200 && !fake_world_leave(&sidecar, LEAVE_ASKED_HOOK); turns++) {
         fake.jumped_ms += 1000;
+        sidecar.turn.list_read_at_ms = fake.world.now_ms(&fake);
+    }
     return (int)((fake.world.now_ms(&fake) - began_ms) / 1000);
 }
 
@@ -230,7 +232,7 @@ static void told_ends(void *self, const struct member_list *list, struct deadlin
 
 static void beside_another_set(const char *set_uid, bool is_ending)
 {
-    sidecar.usher.record.slot_count = 2;
+    fake.record.slot_count = sidecar.usher.record.slot_count = 2;
     fake.world.told_ends = told_ends;
     far_pod = (struct told_end){.was_heard = true, .end = {.is_ending = is_ending}};
     snprintf(far_pod.end.set_uid, sizeof far_pod.end.set_uid, "%s", set_uid);
@@ -279,6 +281,102 @@ static void one_that_was_heard_to_end_is_waited_for(void **state)
     assert_in_range(seconds_until_it_goes(), 50, 60);
 }
 
+static void the_node_is_named(void **state)
+{
+    (void)state;
+    goes_down(2);
+    fake.other_pod = (struct pod_facts){.answer = API_FOUND, .node = "worker-7", .waiting_reason = "ImagePullBackOff"};
+    assert_held_because("(pod etcd-2 on node worker-7: ImagePullBackOff);");
+    fake.other_pod = (struct pod_facts){.answer = API_NOT_FOUND};
+    assert_held_because("has no pod (pod etcd-2 was on node worker-7);");
+}
+
+/* The missing voter returns between two rounds of pod reads, just after another pod was deleted. */
+static void a_release_rests_on_fresh_pods(void **state)
+{
+    (void)state;
+    goes_down(2);
+    assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
+    fake.other_pod.is_deleted = true;
+    comes_back(2);
+    assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
+}
+
+static void pods_that_cannot_be_read_are_waited_for(void **state)
+{
+    (void)state;
+    fake.other_pod.answer = API_UNKNOWN;
+    assert_in_range(seconds_until_it_goes(), 50, 60);
+}
+
+static void pods_that_we_may_not_read_are_not(void **state)
+{
+    (void)state;
+    fake.other_pod = (struct pod_facts){.is_forbidden = true};
+    assert_int_equal(seconds_until_it_goes(), 0);
+}
+
+/* The other pods may have stopped while we were waiting for the API. */
+static void an_old_health_check_releases_nothing(void **state)
+{
+    (void)state;
+    fake.set.is_ordered = true;
+    fake.other_pod.is_deleted = true;
+    assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
+    fake.jumped_ms += 3000;
+    assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
+    sidecar.turn.list_read_at_ms = fake.world.now_ms(&fake);
+    assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
+}
+
+static void two_stateful_sets_in_one_record_take_turns(void **state)
+{
+    (void)state;
+    snprintf(sidecar.usher.record.slots[1].name, NAME_BYTES, "blue-0");
+    snprintf(sidecar.usher.record.slots[2].name, NAME_BYTES, "blue-1");
+    fake.other_pod = (struct pod_facts){.answer = API_FOUND, .is_deleted = true, .set_uid = "a-set"};
+    assert_in_range(seconds_until_it_goes(), 50, 60);
+}
+
+static void a_learner_that_becomes_the_third_voter_is_waited_for(void **state)
+{
+    (void)state;
+    sidecar.usher.view.list.members[2].is_learner = sidecar.usher.view.endpoints[2].is_learner = true;
+    sidecar.usher.view.endpoints[2].state = ENDPOINT_LEARNER;
+    assert_held_because("etcd-2 (3), which is still a learner");
+}
+
+static void the_wait_for_a_replacement_is_limited(void **state)
+{
+    (void)state;
+    fake.own_pod.grace_left_ms = 300000;
+    sidecar.usher.view.list.count = 2;
+    sidecar.turn.three_voters_at_ms = fake.world.now_ms(&fake);
+    assert_held_because("the third voter was removed");
+    assert_in_range(seconds_until_it_goes(), 115, 120);
+}
+
+static void without_credentials_the_peer_metrics_decide(void **state)
+{
+    (void)state;
+    sidecar.usher.view = (struct cluster_view){.live = LIVE_NO_QUORUM, .access = REASON_ACCESS_LOGIN};
+    sidecar.turn.quorum_read_at_ms = fake.world.now_ms(&fake);
+    sidecar.usher.notes.voter_count = 3;
+    for (unsigned i = 0; i < 3; i++)
+        sidecar.usher.notes.voters[i].value = i + 1;
+    assert_held_because("1 of 3 voters are healthy");
+    fake.shows_connected = true;
+    assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
+    assert_int_equal(fake.moves, 0);
+}
+
+static void every_termination_is_published(void **state)
+{
+    (void)state;
+    assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
+    assert_true(sidecar.report.end.is_ending);
+}
+
 static void the_leadership_goes_first(void **state)
 {
     (void)state;
@@ -323,6 +421,16 @@ int main(void)
         TEST(nor_is_one_whose_pod_stays),
         TEST(a_silent_site_is_waited_for_until_the_deadline),
         TEST(one_that_was_heard_to_end_is_waited_for),
+        TEST(the_node_is_named),
+        TEST(a_release_rests_on_fresh_pods),
+        TEST(pods_that_cannot_be_read_are_waited_for),
+        TEST(pods_that_we_may_not_read_are_not),
+        TEST(an_old_health_check_releases_nothing),
+        TEST(two_stateful_sets_in_one_record_take_turns),
+        TEST(a_learner_that_becomes_the_third_voter_is_waited_for),
+        TEST(the_wait_for_a_replacement_is_limited),
+        TEST(without_credentials_the_peer_metrics_decide),
+        TEST(every_termination_is_published),
         TEST(the_leadership_goes_first),
         TEST(also_where_there_is_no_api),
     };

@@ -39,7 +39,8 @@ static bool is_missed(const struct restart_facts *facts, size_t index)
 
     if (member_id_equals(facts->leave->view->list.members[index].id, facts->leave->ours))
         return false;
-    return !facts->health.is_healthy[index] || (pod->is_ending && (goes_first(facts, pod) || facts->others_end_for_ms < RESTART_MOMENT_MS));
+    return !facts->health.is_healthy[index] ||
+           ((pod->is_ending || pod->is_unread) && (goes_first(facts, pod) || facts->others_end_for_ms < RESTART_MOMENT_MS));
 }
 
 /* This is all that a pod can see of the deletion of its namespace: Kubernetes 1.33 and later delete the pods first, and keep the StatefulSet and
@@ -71,13 +72,42 @@ static bool can_come(const struct restart_facts *facts, size_t index)
     return pod->answer != API_NOT_FOUND || pod->gone_for_ms < RESTART_GONE_MS || (!facts->is_orphaned && !all_pods_of_our_set_end(facts));
 }
 
+/* A learner that is down may be starting, or receiving a snapshot. */
+static bool will_be_promoted(const struct restart_facts *facts, size_t index)
+{
+    const struct leave_facts *leave = facts->leave;
+    const struct member *member = &leave->view->list.members[index];
+    const struct seat_book book = leave_seat_book(leave);
+
+    return member->is_learner && !member_id_equals(member->id, leave->ours) && can_come(facts, index) && !seat_is_left(&book, member, NULL);
+}
+
+static size_t count_coming_learners(const struct restart_facts *facts)
+{
+    size_t coming = 0;
+
+    for (size_t i = 0; i < facts->leave->view->list.count; i++)
+        coming += will_be_promoted(facts, i) ? 1 : 0;
+    return coming;
+}
+
+/* A lost volume or an emptyDir takes a voter out of the list before its successor is added. Only for a single site does the StatefulSet tell that
+ * from a scale-down. */
+bool restart_awaits_replacement(const struct restart_facts *facts)
+{
+    const struct leave_facts *leave = facts->leave;
+    bool is_scaled_down =
+        !leave->has_other_sites && leave->set != NULL && leave->set->answer == API_FOUND && leave->set->replicas < SPARING_VOTERS;
+
+    return facts->has_lost_third_voter && !is_scaled_down && count_coming_learners(facts) == 0;
+}
+
 bool restart_waits_for(const struct restart_facts *facts, size_t index)
 {
     const struct member_list *list = &facts->leave->view->list;
 
     if (list->members[index].is_learner)
-        return facts->health.is_healthy[index] && !member_id_equals(list->members[index].id, facts->leave->ours) &&
-               member_list_voter_count(list) < SPARING_VOTERS;
+        return will_be_promoted(facts, index) && member_list_voter_count(list) < SPARING_VOTERS;
     return is_missed(facts, index) && can_come(facts, index);
 }
 
@@ -132,27 +162,19 @@ static struct restart_decision hand_over(const struct restart_facts *facts)
     return (struct restart_decision){.action = RESTART_MOVE_LEADER, .reason = REASON_RESTART_MOVE_LEADER, .target = next};
 }
 
-/* Learners that live are voters soon: a lost volume leaves two voters for that long. */
-static size_t count_coming(const struct restart_facts *facts)
-{
-    const struct member_list *list = &facts->leave->view->list;
-    size_t coming = 0;
-
-    for (size_t i = 0; i < list->count; i++)
-        coming += list->members[i].is_learner && facts->health.is_healthy[i] ? 1 : 0;
-    return coming;
-}
-
 static struct restart_decision judge_voters(const struct restart_facts *facts)
 {
     const struct member_list *list = &facts->leave->view->list;
     const struct member *ours = member_list_find(list, facts->leave->ours);
     struct restart_decision hold = {.action = RESTART_HOLD, .reason = REASON_RESTART_QUORUM, .voters = member_list_voter_count(list)};
-    size_t learners = count_coming(facts), back = 0; /* who serves when all have come for whom one can wait */
+    size_t learners = count_coming_learners(facts) + (restart_awaits_replacement(facts) ? 1 : 0);
+    size_t back = 0; /* who serves when all have come for whom one can wait */
 
     if (ours == NULL || ours->is_learner)
         return (struct restart_decision){0};
-    hold.healthy = hold.voters;
+    /* The quorum exists without us, and the pod whose turn it is may be waiting for our restart. */
+    if (facts->leave->has_lost_quorum && !facts->health.is_healthy[ours - list->members])
+        return (struct restart_decision){0};
     hold.left = back = hold.voters - 1;
     for (size_t i = 0; i < list->count; i++) {
         if (list->members[i].is_learner || !is_missed(facts, i))
@@ -161,8 +183,6 @@ static struct restart_decision judge_voters(const struct restart_facts *facts)
         back -= can_come(facts, i) ? 0 : 1;
         if (facts->health.is_healthy[i])
             hold.reason = REASON_RESTART_TURN;
-        else
-            hold.healthy--;
     }
     if (hold.left >= quorum_size(hold.voters))
         return hand_over(facts);

@@ -66,7 +66,5 @@ void observe_add_known_addresses(const struct usher *usher, struct look_request 
 void observe_health(const struct usher *usher, struct quorum_health *out);
 /* Adds those voters whose client URLs lead nowhere from here, and whom the leader hears (observe_heard.c). */
 void observe_heard(const struct usher *usher, struct quorum_health *health);
-/* Into a text for people, before what to do: which voters are not known to be healthy, and where they were looked for. */
-void observe_name_silent(const struct usher *usher, const struct quorum_health *health, char *text, size_t text_bytes);
 
 #endif

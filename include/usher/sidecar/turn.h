@@ -54,6 +54,7 @@ struct turn {
 
     /* -- since when, or when last (monotonic, -1 = never) -- */
     int64_t started_at_ms, turned_at_ms, port_accepted_at_ms, quorum_read_at_ms, list_read_at_ms;
+    int64_t three_voters_at_ms;     /* the member list last had three voters or more */
     int64_t etcd_expected_since_ms; /* the plan says `start` */
     int64_t stopping_since_ms;
     int64_t leaving_since_ms;   /* somebody waits for a verdict: the time that it may take is counted from here */

@@ -24,6 +24,7 @@ class KubeApi:
     def __init__(self, bed, name="etcd", replicas=0, start=0, ip=None):
         self.bed, self.name, self.replicas, self.start = bed, name, replicas, start
         self.is_gone, self.mood, self.grace_s, self.volume = False, lambda path: None, GRACE_S, {"persistentVolumeClaim": {"claimName": "data"}}
+        self.namespace_is_terminating = False
         self.ending, self.missing, self.asked, self.events = {}, set(), [], []
         self.ip, self.folder = ip or bed.address(200), bed.folder / "service-account"
         self._make_account()
@@ -93,7 +94,7 @@ class KubeApi:
         if name in self.ending:
             metadata.update(deletionTimestamp=self.ending[name], deletionGracePeriodSeconds=self.grace_s)
         return 200, {"kind": "Pod", "apiVersion": "v1", "metadata": metadata, "spec": {
-            "terminationGracePeriodSeconds": self.grace_s, "volumes": [{"name": "data", **self.volume}],
+            "nodeName": f"node-of-{name}", "terminationGracePeriodSeconds": self.grace_s, "volumes": [{"name": "data", **self.volume}],
             "containers": [{"name": "etcd", "volumeMounts": [{"name": "data", "mountPath": str(pod.data)}]}]}}
 
     def _created(self):
@@ -124,6 +125,10 @@ class KubeApi:
 
             def do_POST(self):
                 body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))))
+                if api.namespace_is_terminating:
+                    self.say(403, {"kind": "Status", "reason": "Forbidden", "code": 403, "details": {"causes": [{"reason": "NamespaceTerminating"}]},
+                                   "message": "unable to create new content in namespace space because it is being terminated"})
+                    return
                 api.events.append(body["reason"])
                 self.say(201, body)
         return Handler

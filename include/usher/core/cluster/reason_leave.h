@@ -16,9 +16,9 @@
     X(407, STAY_PAUSED, "stay-paused", "Leave", "replicas 0, or a deleted StatefulSet, is a pause: everybody keeps the seat", "nothing")   \
     X(408, STAY_LAST_VOTER, "stay-last-voter", "I3", "the last voter never removes itself", "nothing")                                     \
     X(409, LEAVE_NO_QUORUM, "leave-no-quorum", "Leave", "the member list cannot be read with a quorum, so nothing can be removed",         \
-      "start the other voters. If this member shall go, remove it by its ID then")                                                         \
-    X(410, LEAVE_QUORUM, "leave-quorum", "Quorum rule", "without our member fewer healthy voters would be left than the quorum needs",     \
-      "start the other voters. If this member shall go, remove it by its ID then")                                                         \
+      "start the missing voters. If this pod stops first, remove its member by ID afterwards")                                             \
+    X(410, LEAVE_QUORUM, "leave-quorum", "Quorum rule", "removing this member would leave too few healthy voters for a quorum",            \
+      "start the missing voters. If this pod stops first, remove its member by ID afterwards")                                             \
     X(411, LEAVE_MOVE_LEADER, "leave-move-leader", "Leave", "our member leads: the leadership moves first", "nothing")                     \
     X(412, LEAVE_REMOVE, "leave-remove", "Leave", "our member is taken out of the cluster", "nothing")                                     \
     X(413, LEAVE_LEARNER, "leave-learner", "Leave", "our learner is taken out of the cluster", "nothing")                                  \
@@ -33,7 +33,7 @@
     X(419, LEAVE_LAST_VOTER, "leave-last-voter", "I3",                                                                                     \
       "this last voter has the only copy of the data: it waits until another pod is a voter",                                              \
       "check the new pods of every site: each logs what it waits for. This pod stops when its grace period ends")                          \
-    X(420, LEAVE_DEAD_FIRST, "leave-dead-first", "Leave",                                                                                  \
-      "a dead member whose seat is given up, too, goes first: the rest keeps the quorum", "nothing")
+    X(420, LEAVE_DEAD_FIRST, "leave-dead-first", "Leave", "a dead member that was also scaled away is removed first, to keep the quorum",  \
+      "nothing")
 
 #endif

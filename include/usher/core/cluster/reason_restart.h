@@ -3,11 +3,11 @@
 #define USHER_CORE_REASON_RESTART_H
 
 #define USHER_REASONS_RESTART(X)                                                                                                           \
-    X(450, RESTART_QUORUM, "restart-quorum", "Restart", "stopping this member now would cost the quorum: its end waits",                   \
-      "start the voters that are named. Until they are back, or the grace period is over, etcd runs on")                                   \
-    X(451, RESTART_TURN, "restart-turn", "Restart", "another pod ends as well, and both at once would cost the quorum", "nothing")         \
+    X(450, RESTART_QUORUM, "restart-quorum", "Restart", "stopping this member now would cost the quorum, so its restart is held",          \
+      "start the missing members. etcd keeps running until they are back or the grace period ends")                                        \
+    X(451, RESTART_TURN, "restart-turn", "Restart", "another pod is terminating too, and stopping both would cost the quorum", "nothing")  \
     X(452, RESTART_ELECTION, "restart-election", "Restart",                                                                                \
-      "the quorum has just gone, perhaps for an election: this pod's end waits for it", "nothing")                                         \
+      "the quorum was just lost, possibly to a leader election; the restart is held for 10 s", "nothing")                                  \
     X(453, RESTART_MOVE_LEADER, "restart-move-leader", "Restart", "our member leads and restarts: the leadership moves first", "nothing")  \
     X(454, URL_CORRECTED, "url-corrected", "J3", "the member list had a former peer URL of this member: its entry was corrected",          \
       "nothing")                                                                                                                           \

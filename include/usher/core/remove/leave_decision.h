@@ -54,7 +54,9 @@ struct leave_facts {
     int64_t list_age_ms;  /* since the barrier read of `view`: asking the API may have taken seconds in between */
     bool outsiders_voted; /* the last barrier read had voters that the set record does not know */
     bool has_other_sites; /* a voter of another StatefulSet was seen while this agent ran; it may have left since */
-    bool was_last_voter;  /* the last barrier read showed no other voter: waiting for a quorum without us is in vain */
+    bool has_lost_quorum; /* our etcd has answered no linearizable read for ELECTION_OVER_MS */
+    bool removal_was_acknowledged; /* etcd answered our own removal with success */
+    bool was_last_voter;           /* the last barrier read showed no other voter: waiting for a quorum without us is in vain */
 };
 
 enum leave_action {
@@ -111,6 +113,9 @@ void leave_believe_voters(struct cluster_view *view, struct member_id ours);
 
 /* By what the seats of our set are told from others'. */
 struct seat_book leave_seat_book(const struct leave_facts *facts);
+
+/* An election is over by then, also between distant regions. */
+enum { ELECTION_OVER_MS = 10 * 1000 };
 
 /* A look's whole time (TURN_LOOK_MS) fits in: else where each look needs it nobody would ever leave. */
 enum { LEAVE_LIST_FRESH_MS = 3000, LEAVE_AGAIN_MS = 200, LEADER_MOVES_MAX = 3, CAUGHT_UP_ENTRIES = 1000 };

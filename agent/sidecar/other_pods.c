@@ -1,0 +1,141 @@
+/* What a restart hold knows about the pods of the other members. Two pods that terminate at once see each other's etcd as healthy, and a member
+ * that is down may have no pod. The Kubernetes API reports on the pods of our set record; the others report on themselves in /status. */
+#include <string.h>
+
+#include "grace.h"
+#include "leave.h"
+
+enum { POD_MS = 2000, POD_LEAST_MS = 200, TURN_BUDGET_MS = 1000, AGENTS_MS = 1000 };
+
+static int64_t now_ms(const struct turn *turn) { return turn->usher->world->now_ms(turn->usher->world->self); }
+
+const struct heard_pod *other_pods_find(const struct other_pods *others, struct member_id member)
+{
+    for (size_t i = 0; i < MEMBERS_MAX; i++)
+        if (member_id_equals(others->heard[i].member, member))
+            return &others->heard[i];
+    return NULL;
+}
+
+/* Finds or adds the entry. NULL: the table is full. */
+static struct heard_pod *entry_of(struct other_pods *others, struct member_id member)
+{
+    for (size_t i = 0; i < MEMBERS_MAX; i++) {
+        struct heard_pod *heard = &others->heard[i];
+        if (!member_id_is_known(heard->member))
+            heard->member = member;
+        if (member_id_equals(heard->member, member))
+            return heard;
+    }
+    return NULL;
+}
+
+static bool is_unrecorded(const struct turn *turn, const struct member *member)
+{
+    return !member_id_equals(member->id, turn->id) && set_record_find(&turn->usher->record, member->id) == NULL;
+}
+
+bool other_pods_include_other_sites(const struct turn *turn, const struct member_list *list)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (is_unrecorded(turn, &list->members[i]))
+            return true;
+    return false;
+}
+
+static struct deadline pod_deadline(const struct turn *turn)
+{
+    int64_t left_ms = turn->leaving_since_ms + grace_limit_ms(turn) - now_ms(turn);
+
+    return deadline_in_ms(left_ms > POD_MS ? POD_MS : left_ms < POD_LEAST_MS ? POD_LEAST_MS : left_ms);
+}
+
+/* A failed read takes nothing back. One that is forbidden will not succeed later, so it is not waited for. */
+static void read_pod(struct heard_pod *heard, const struct pod_facts *ours, const struct turn *turn, const char *name)
+{
+    const struct world *world = turn->usher->world;
+    struct pod_facts pod = {0};
+    int64_t ordinal = stateful_set_ordinal(ours->set_name, name);
+
+    world->read_pod(world->self, name, pod_deadline(turn), &pod, NULL);
+    if (pod.answer == API_UNKNOWN) {
+        heard->pod.is_unread = !pod.is_forbidden;
+        heard->pod.ordinal = ordinal;
+        return;
+    }
+    if (pod.answer == API_NOT_FOUND && heard->pod.answer != API_NOT_FOUND)
+        heard->gone_since_ms = now_ms(turn);
+    heard->pod = (struct other_pod){.answer = pod.answer, .is_ending = pod.answer == API_FOUND && pod.is_deleted, .ordinal = ordinal};
+    if (pod.answer != API_FOUND)
+        return;
+    heard->facts = pod;
+    if (ordinal < 0) /* another StatefulSet shares the set record */
+        heard->pod.set_order = strcmp(pod.set_uid, ours->set_uid);
+}
+
+/* An agent that does not answer takes nothing back. */
+static void ask_agents(struct other_pods *others, const struct pod_facts *ours, const struct turn *turn, const struct member_list *list)
+{
+    const struct world *world = turn->usher->world;
+    struct told_end told[MEMBERS_MAX];
+
+    if (world->told_ends == NULL || !other_pods_include_other_sites(turn, list))
+        return;
+    world->told_ends(world->self, list, deadline_in_ms(AGENTS_MS), told);
+    for (size_t i = 0; i < list->count; i++) {
+        struct heard_pod *heard =
+            told[i].was_heard && is_unrecorded(turn, &list->members[i]) ? entry_of(others, list->members[i].id) : NULL;
+        if (heard != NULL)
+            heard->pod = (struct other_pod){.answer = API_FOUND,
+                                            .is_ending = told[i].end.is_ending,
+                                            .set_order = strcmp(told[i].end.set_uid, ours->set_uid),
+                                            .ordinal = told[i].end.ordinal};
+    }
+}
+
+bool other_pods_read(struct other_pods *others, const struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts)
+{
+    const struct member_list *list = &facts->view->list;
+    int64_t began_ms = now_ms(turn);
+
+    if (turn->usher->world->read_pod == NULL || facts->pod_is_deleted != TRI_YES)
+        return true;
+    if (began_ms < others->again_at_ms)
+        return false;
+    for (; others->next < list->count; others->next++) {
+        struct member_id id = list->members[others->next].id;
+        const struct record_slot *slot = set_record_find(&turn->usher->record, id);
+        struct heard_pod *heard = slot == NULL || member_id_equals(id, turn->id) ? NULL : entry_of(others, id);
+        if (heard == NULL)
+            continue;
+        if (now_ms(turn) - began_ms >= TURN_BUDGET_MS)
+            return false;
+        read_pod(heard, &leaving->pod, turn, slot->name);
+    }
+    ask_agents(others, &leaving->pod, turn, list);
+    others->next = 0;
+    others->again_at_ms = began_ms + OTHER_PODS_AGAIN_MS;
+    return true;
+}
+
+void other_pods_fill(struct other_pods *others, const struct turn *turn, struct restart_facts *facts)
+{
+    const struct member_list *list = &facts->leave->view->list;
+    /* The health is as old as this turn's linearizable read, which a slow API server leaves seconds behind. */
+    int64_t observed_at_ms = turn->list_read_at_ms > turn->quorum_read_at_ms ? turn->list_read_at_ms : turn->quorum_read_at_ms;
+    bool is_any_ending = false;
+
+    for (size_t i = 0; i < list->count; i++) {
+        const struct heard_pod *heard = other_pods_find(others, list->members[i].id);
+        if (heard == NULL)
+            continue;
+        facts->others[i] = heard->pod;
+        facts->others[i].gone_for_ms = heard->pod.answer == API_NOT_FOUND ? now_ms(turn) - heard->gone_since_ms : 0;
+        is_any_ending |= (heard->pod.is_ending || heard->pod.is_unread) && facts->health.is_healthy[i];
+    }
+    if (!is_any_ending)
+        others->end_since_ms = -1;
+    else if (others->end_since_ms < 0)
+        others->end_since_ms = now_ms(turn);
+    facts->others_end_for_ms = is_any_ending ? observed_at_ms - others->end_since_ms : 0;
+}

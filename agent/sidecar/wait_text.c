@@ -1,0 +1,308 @@
+/* Explains why a restart is held, or a leave waits. Nothing here affects a decision. */
+#include <stdio.h>
+#include <string.h>
+
+#include "leave.h"
+#include "usher/host/bounded_text.h"
+#include "usher/host/text_parts.h"
+
+enum { PROBE_MS = 300, PODS_MS = 700, TEXT_BYTES = 8192, JOINERS_MAX = 3, POD_NAME_BYTES = NAME_BYTES + 24 };
+
+static const char *peer_url_of(const struct member *member) { return member->peer_urls.count > 0 ? member->peer_urls.url[0] : ""; }
+
+/* `wanted` and `out` are indexed like the member list. */
+static void probe_peer_urls(const struct turn *turn, const struct member_list *list, const bool wanted[MEMBERS_MAX],
+                            enum reach out[MEMBERS_MAX])
+{
+    const struct world *world = turn->usher->world;
+    enum reach results[MEMBERS_MAX] = {REACH_UNKNOWN};
+    const char *urls[MEMBERS_MAX];
+    size_t indexes[MEMBERS_MAX] = {0}, count = 0;
+
+    for (size_t i = 0; i < list->count; i++)
+        if (wanted[i] && list->members[i].peer_urls.count > 0) {
+            indexes[count] = i;
+            urls[count++] = peer_url_of(&list->members[i]);
+        }
+    if (count > 0 && world->reach != NULL)
+        world->reach(world->self, urls, count, deadline_in_ms(PROBE_MS), results);
+    for (size_t i = 0; i < count; i++)
+        out[indexes[i]] = results[i];
+}
+
+static const char *network_cause(enum reach reach)
+{
+    switch (reach) {
+    case REACH_NO_NAME:
+        return "has no DNS record for";
+    case REACH_REFUSED:
+        return "refuses connections at";
+    case REACH_SILENT:
+        return "does not answer (host down, network cut, or outdated DNS record) at";
+    case REACH_ACCEPTS:
+        return "is not healthy, although it accepts connections at";
+    case REACH_UNKNOWN:
+        break;
+    }
+    return "is not healthy at";
+}
+
+/* A member that is waited for. */
+struct awaited {
+    const struct member *member;
+    bool is_healthy, has_no_pod, pod_is_unread;
+    enum reach reach;
+    const struct pod_facts *pod; /* as last found; NULL = never */
+};
+
+/* NULL if only the network can explain the wait. */
+static const char *pod_cause(const struct awaited *awaited)
+{
+    if (awaited->has_no_pod)
+        return "has no pod";
+    if (awaited->pod != NULL && awaited->pod->is_unscheduled)
+        return "has a Pending pod without a node";
+    if (awaited->member->is_learner)
+        return "is still a learner";
+    if (!awaited->is_healthy)
+        return NULL;
+    return awaited->pod_is_unread ? "may be terminating too: the Kubernetes API does not report on its pod" : "is terminating too";
+}
+
+static void add_node(struct bounded_text *text, const char *name, const struct pod_facts *pod, bool is_gone)
+{
+    if (pod == NULL || pod->node[0] == '\0')
+        return;
+    bounded_text_printf(text, " (pod %.100s %son node %.100s", name, is_gone ? "was " : "", pod->node);
+    if (!is_gone && pod->waiting_reason[0] != '\0')
+        bounded_text_printf(text, ": %s", pod->waiting_reason);
+    bounded_text_add_c(text, ")");
+}
+
+static void add_awaited(struct bounded_text *text, const struct turn *turn, const struct awaited *awaited)
+{
+    const char *name = usher_name_of(turn->usher, awaited->member), *cause = pod_cause(awaited);
+    char hex[ID_TEXT_BYTES];
+
+    id_to_hex(awaited->member->id.value, hex);
+    bounded_text_printf(text, "waiting for %.100s (%s), which ", name, hex);
+    if (cause != NULL)
+        bounded_text_add_c(text, cause);
+    else
+        bounded_text_printf(text, "%s %.200s", network_cause(awaited->reach), peer_url_of(awaited->member));
+    add_node(text, name, awaited->pod, awaited->has_no_pod);
+    bounded_text_add_c(text, "; ");
+}
+
+static void add_tolerance(struct bounded_text *text, const struct member_list *list, const struct quorum_health *health)
+{
+    size_t voters = member_list_voter_count(list), quorum = quorum_size(voters), healthy = 0;
+
+    for (size_t i = 0; i < list->count; i++)
+        healthy += !list->members[i].is_learner && health->is_healthy[i] ? 1 : 0;
+    bounded_text_printf(text, "%zu of %zu voters are healthy, and %zu may fail", healthy, voters, healthy > quorum ? healthy - quorum : 0);
+}
+
+static void add_remedy(struct bounded_text *text, enum reason reason)
+{
+    if (strcmp(reason_remedy(reason), "nothing") != 0)
+        bounded_text_printf(text, TEXT_NEXT "%s", reason_remedy(reason));
+}
+
+/* --- a restart ---------------------------------------------------------------------------------------------------------------------------- */
+static void add_held_for(struct bounded_text *text, const struct turn *turn, const struct restart_care *care,
+                         const struct restart_facts *facts)
+{
+    const struct member_list *list = &facts->leave->view->list;
+    enum reach reach[MEMBERS_MAX] = {REACH_UNKNOWN};
+    bool is_down[MEMBERS_MAX] = {false};
+
+    for (size_t i = 0; i < list->count; i++)
+        is_down[i] = restart_waits_for(facts, i) && !facts->health.is_healthy[i] && !list->members[i].is_learner;
+    probe_peer_urls(turn, list, is_down, reach);
+    for (size_t i = 0; i < list->count; i++) {
+        const struct heard_pod *heard = other_pods_find(&care->others, list->members[i].id);
+        if (restart_waits_for(facts, i))
+            add_awaited(text, turn,
+                        &(struct awaited){.member = &list->members[i],
+                                          .is_healthy = facts->health.is_healthy[i],
+                                          .has_no_pod = facts->others[i].answer == API_NOT_FOUND,
+                                          .pod_is_unread = facts->others[i].is_unread && !facts->others[i].is_ending,
+                                          .reach = reach[i],
+                                          .pod = heard != NULL ? &heard->facts : NULL});
+    }
+    if (restart_awaits_replacement(facts))
+        bounded_text_printf(text, "the third voter was removed, and a new pod has %d s to join in its place; ",
+                            RESTART_REPLACEMENT_MS / 1000);
+}
+
+void restart_describe(const struct turn *turn, const struct restart_care *care, const struct restart_facts *facts,
+                      const struct restart_decision *decision, char out[WAIT_TEXT_BYTES])
+{
+    struct bounded_text text;
+
+    bounded_text_init(&text, TEXT_BYTES);
+    bounded_text_add_c(&text, reason_sentence(decision->reason));
+    if (decision->voters > 0) {
+        bounded_text_add_c(&text, TEXT_SEEN);
+        add_held_for(&text, turn, care, facts);
+        add_tolerance(&text, &facts->leave->view->list, &facts->health);
+        bounded_text_printf(&text, "; without this member %zu would remain, and %zu are needed", decision->left,
+                            quorum_size(decision->voters));
+        add_remedy(&text, decision->reason);
+    }
+    text_parts_fit(bounded_text_c(&text), out, WAIT_TEXT_BYTES);
+    bounded_text_done(&text);
+}
+
+/* --- a leave ------------------------------------------------------------------------------------------------------------------------------ */
+static struct pod_facts read_pod(const struct turn *turn, const char *name, struct deadline deadline)
+{
+    const struct world *world = turn->usher->world;
+    struct pod_facts pod = {0};
+
+    if (world->read_pod != NULL && deadline_left_ms(deadline) > 0)
+        world->read_pod(world->self, name, deadline, &pod, NULL);
+    return pod;
+}
+
+static void add_members(struct bounded_text *text, const struct turn *turn, const struct member_list *list, const bool wanted[MEMBERS_MAX])
+{
+    enum reach reach[MEMBERS_MAX] = {REACH_UNKNOWN};
+    struct deadline deadline;
+
+    probe_peer_urls(turn, list, wanted, reach);
+    deadline = deadline_in_ms(PODS_MS);
+    for (size_t i = 0; i < list->count; i++) {
+        const struct record_slot *slot = set_record_find(&turn->usher->record, list->members[i].id);
+        struct pod_facts pod = {0};
+        if (!wanted[i])
+            continue;
+        if (slot != NULL)
+            pod = read_pod(turn, slot->name, deadline);
+        add_awaited(
+            text, turn,
+            &(struct awaited){.member = &list->members[i], .has_no_pod = pod.answer == API_NOT_FOUND, .reach = reach[i], .pod = &pod});
+    }
+}
+
+/* A missing voter with the name of a pod that was scaled away, which would be removed automatically if the set record had its ID. */
+static const struct member *find_unproven(const struct leave_facts *facts)
+{
+    const struct seat_book book = leave_seat_book(facts);
+
+    for (size_t i = 0; i < facts->view->list.count; i++) {
+        const struct member *member = &facts->view->list.members[i];
+        if (!member->is_learner && !facts->health.is_healthy[i] && !set_record_has_id(facts->record, member->id) &&
+            !seat_is_left(&book, member, NULL) &&
+            stateful_set_gave_up(facts->set, stateful_set_ordinal(facts->set->name, member->name)) == TRI_YES)
+            return member;
+    }
+    return NULL;
+}
+
+static void add_missing_voters(struct bounded_text *text, const struct turn *turn, const struct leave_facts *facts, enum reason reason)
+{
+    const struct member_list *list = &facts->view->list;
+    const struct member *unproven = find_unproven(facts);
+    bool is_down[MEMBERS_MAX] = {false};
+    char hex[ID_TEXT_BYTES];
+
+    for (size_t i = 0; i < list->count; i++)
+        is_down[i] = !list->members[i].is_learner && !facts->health.is_healthy[i];
+    bounded_text_add_c(text, TEXT_SEEN);
+    add_members(text, turn, list, is_down);
+    add_tolerance(text, list, &facts->health);
+    if (unproven == NULL) {
+        add_remedy(text, reason);
+        return;
+    }
+    id_to_hex(unproven->id.value, hex);
+    bounded_text_printf(text,
+                        TEXT_NEXT
+                        "member %s is not in the set record, so it is not removed automatically. If it belongs to another site, start "
+                        "it. If it was this StatefulSet's pod %.100s, run `etcd-usher retire %s`",
+                        hex, unproven->name, hex);
+}
+
+/* There is no member list, so the endpoints that were asked stand in for it. */
+static void add_endpoints(struct bounded_text *text, const struct turn *turn, const struct cluster_view *view)
+{
+    const struct usher_file *notes = &turn->usher->notes;
+    const char *before = TEXT_SEEN;
+
+    for (size_t i = 0; i < view->endpoint_count; i++) {
+        if (view->endpoints[i].problem[0] == '\0')
+            continue;
+        bounded_text_printf(text, "%s%.200s: %.100s", before, view->endpoints[i].address, view->endpoints[i].problem);
+        before = "; ";
+    }
+    if (notes->voter_count > 0)
+        bounded_text_printf(text, "%s%zu of the %zu last known voters are needed", before, quorum_size(notes->voter_count),
+                            notes->voter_count);
+    add_remedy(text, view->access != REASON_UNKNOWN ? view->access : REASON_LEAVE_NO_QUORUM);
+}
+
+/* The first pods that our StatefulSet wants, other than ours. */
+static void add_wanted_pods(struct bounded_text *text, const struct turn *turn, const struct leave_facts *facts)
+{
+    const struct stateful_set_facts *set = facts->set;
+    struct deadline deadline = deadline_in_ms(PODS_MS);
+
+    for (int64_t i = 0; stateful_set_wants_others(set, facts->ordinal) && i < set->replicas && i < JOINERS_MAX; i++) {
+        char name[POD_NAME_BYTES];
+        struct pod_facts pod;
+        if (set->start + i == facts->ordinal)
+            continue;
+        snprintf(name, sizeof name, "%s-%lld", set->name, (long long)set->start + i);
+        pod = read_pod(turn, name, deadline);
+        bounded_text_printf(text, "waiting for %.100s, which %s", name,
+                            pod.answer == API_NOT_FOUND ? "has no pod"
+                            : pod.is_unscheduled        ? "has a Pending pod without a node"
+                                                        : "has not joined yet");
+        add_node(text, name, &pod, false);
+        bounded_text_add_c(text, "; ");
+    }
+}
+
+static void add_joiners(struct bounded_text *text, const struct turn *turn, const struct leave_facts *facts)
+{
+    const struct member_list *list = &facts->view->list;
+    bool is_learner[MEMBERS_MAX] = {false};
+
+    for (size_t i = 0; i < list->count; i++)
+        is_learner[i] = list->members[i].is_learner;
+    bounded_text_add_c(text, TEXT_SEEN);
+    if (member_list_learner_count(list) > 0) {
+        add_members(text, turn, list, is_learner);
+    } else {
+        add_wanted_pods(text, turn, facts);
+        if (facts->has_other_sites)
+            bounded_text_add_c(text, "no pod of another site has joined yet; ");
+    }
+    bounded_text_add_c(text, "this is the only voter, and 0 may fail");
+    add_remedy(text, REASON_LEAVE_LAST_VOTER);
+}
+
+void leave_describe(const struct turn *turn, const struct leaving *leaving, const struct leave_facts *facts, char out[WAIT_TEXT_BYTES])
+{
+    enum reason reason = leaving->last.reason;
+    struct bounded_text text;
+
+    bounded_text_init(&text, TEXT_BYTES);
+    bounded_text_add_c(&text, reason_sentence(reason));
+    if (reason == REASON_LEAVE_QUORUM || reason == REASON_LEAVE_DEAD_FIRST)
+        add_missing_voters(&text, turn, facts, reason);
+    else if (reason == REASON_LEAVE_NO_QUORUM)
+        add_endpoints(&text, turn, facts->view);
+    else if (reason == REASON_LEAVE_LAST_VOTER)
+        add_joiners(&text, turn, facts);
+    else if (reason == REASON_LEAVE_UNPROVEN && leaving->api_problem.text[0] != '\0')
+        bounded_text_printf(&text, TEXT_SEEN "%.600s", leaving->api_problem.text);
+    else if (reason == REASON_LEAVE_UNPROVEN && facts->proof == PROOF_PAUSED)
+        bounded_text_add_c(&text, TEXT_SEEN "the set record does not list the members of all pods of this StatefulSet");
+    else
+        add_remedy(&text, reason);
+    text_parts_fit(bounded_text_c(&text), out, WAIT_TEXT_BYTES);
+    bounded_text_done(&text);
+}
