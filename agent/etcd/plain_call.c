@@ -4,17 +4,12 @@
 
 #include "usher/etcd/etcd_wire.h"
 
-enum {
-    UNAUTHORIZED = 401,
-    LOGIN_MS = 10 * 1000,
-    ANSWER_BYTES = 8 * 1024 * 1024,
-    STORE_BYTES = 512 * 1024 * 1024 /* the v2 API has no pages */
-};
+enum { UNAUTHORIZED = 401, LOGIN_MS = 10 * 1000, ANSWER_BYTES = 8 * 1024 * 1024 };
 
 static bool take_piece(void *tag, const char *piece, size_t bytes)
 {
     struct plain_answer *out = tag;
-    return bounded_text_add(&out->text, piece, bytes);
+    return out->take_piece != NULL ? out->take_piece(out->self, piece, bytes) : bounded_text_add(&out->text, piece, bytes);
 }
 
 static void take(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
@@ -85,7 +80,7 @@ static void ask_v2(struct etcd_client *client, const char *address, const char *
 void etcd_client_ask(struct etcd_client *client, const char *address, const char *path, const char *body, struct deadline deadline,
                      struct plain_answer *out)
 {
-    bounded_text_init(&out->text, body == NULL ? STORE_BYTES : ANSWER_BYTES);
+    bounded_text_init(&out->text, ANSWER_BYTES);
     if (body == NULL) {
         ask_v2(client, address, path, deadline, out);
         return;

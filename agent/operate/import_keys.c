@@ -56,12 +56,12 @@ bool import_refuse(enum reason reason, const struct import_name *names, size_t c
     return false;
 }
 
-/* By --dest-prefix. free() it; NULL: no memory. */
-static char *rename_key(const struct settings *settings, const struct import_name *name, size_t *out_bytes)
+/* Applies --dest-prefix. NULL without memory. */
+static char *rename_key(const struct settings *settings, const struct import_name *name, struct import_arena *arena, size_t *out_bytes)
 {
     bool is_renamed = settings->has_dest_prefix && import_is_below(name, settings->prefix);
     size_t cut = is_renamed ? strlen(settings->prefix) : 0, before = is_renamed ? strlen(settings->dest_prefix) : 0;
-    char *text = malloc(before + name->bytes - cut + 1);
+    char *text = import_arena_allocate(arena, before + name->bytes - cut + 1);
 
     if (text == NULL)
         return NULL;
@@ -72,23 +72,39 @@ static char *rename_key(const struct settings *settings, const struct import_nam
     return text;
 }
 
-bool import_add_key(const struct settings *settings, struct import_tree *tree, const struct import_key *key,
-                    const struct import_node *node_or_null)
+static int compare_with_note(const void *name, const void *note)
 {
-    size_t name_bytes = 0;
-    char *name = rename_key(settings, &key->name, &name_bytes);
-    struct import_key *grown = name == NULL ? NULL : import_grow(tree->keys, tree->count, &tree->capacity, sizeof *tree->keys), *added;
+    return import_name_compare(name, &((const struct import_note *)note)->name);
+}
 
-    if (grown == NULL) {
-        free(name);
-        return false;
-    }
+static const struct import_note *find_note(const struct import_notes *notes, const struct import_name *name)
+{
+    return notes->count > 0 ? bsearch(name, notes->notes, notes->count, sizeof *notes->notes, compare_with_note) : NULL;
+}
+
+bool import_add_key(struct import *import, const struct import_pair *pair, const struct import_node *node_or_null, struct usher_error *err)
+{
+    struct import_tree *tree = &import->tree;
+    struct import_key key = {.value_offset = UINT64_MAX,
+                             .value_bytes = pair->value_bytes,
+                             .ttl_s = node_or_null != NULL ? node_or_null->ttl_s : 0,
+                             .digest = import_digest(node_or_null != NULL ? node_or_null->end : 0, pair->value, pair->value_bytes)};
+    const struct import_note *note;
+    struct import_key *grown;
+
+    key.name.text = rename_key(import->order->settings, &pair->name, &tree->names, &key.name.bytes);
+    grown = key.name.text == NULL ? NULL : import_grow(tree->keys, tree->count, &tree->capacity, sizeof *tree->keys);
+    if (grown == NULL)
+        return usher_error_set(err, "out of memory");
     tree->keys = grown;
-    added = &tree->keys[tree->count++];
-    *added = *key;
-    added->name.text = name;
-    added->name.bytes = name_bytes;
-    added->ttl_s = node_or_null != NULL ? node_or_null->ttl_s : 0;
-    added->digest = import_digest(node_or_null != NULL ? node_or_null->end : 0, key->value, key->value_bytes);
-    return true;
+    note = tree->omits_noted ? find_note(&import->notes, &key.name) : NULL;
+    if (note == NULL || note->digest != key.digest) {
+        key.value_offset = tree->values.bytes;
+        if (!import_spool_add(&tree->values, pair->value, pair->value_bytes, err))
+            return false;
+        tree->usage.file_bytes += tree->values.directory == NULL ? pair->value_bytes : 0;
+    }
+    tree->keys[tree->count++] = key;
+    import_usage_add(&tree->usage, key.name.bytes, key.value_bytes);
+    return import_usage_fits(&tree->usage, import->memory_limit_bytes, err);
 }

@@ -13,8 +13,7 @@ static const char first_key[] = IMPORT_PLACE, behind_all[] = IMPORT_PLACE "0"; /
 
 void import_notes_done(struct import_notes *notes)
 {
-    for (size_t i = 0; i < notes->count; i++)
-        free(notes->notes[i].name.text);
+    import_arena_done(&notes->names);
     free(notes->notes);
     *notes = (struct import_notes){0};
 }
@@ -41,31 +40,28 @@ static uint64_t number_of(const json_t *object, const char *name)
     return text == NULL ? 0 : strtoull(text, NULL, 10);
 }
 
-/* `key` and `value` are allocated, and taken over. */
-static bool take(struct import_notes *notes, char *key, size_t key_bytes, const char *value, uint64_t revision)
+static bool take(struct import_notes *notes, const char *key, size_t key_bytes, const char *value, uint64_t revision)
 {
+    struct import_name name;
     struct import_note *grown;
 
     if (strcmp(key, first_key) == 0) {
         notes->begun = revision;
         snprintf(notes->how, sizeof notes->how, "%s", value);
-        free(key);
         return true;
     }
-    grown = key_bytes < sizeof first_key || key[sizeof first_key - 1] != '/'
-                ? NULL
-                : import_grow(notes->notes, notes->count, &notes->capacity, sizeof *notes->notes);
-    if (grown == NULL) {
-        free(key);
+    if (key_bytes < sizeof first_key || key[sizeof first_key - 1] != '/')
         return false;
-    }
+    name.bytes = key_bytes - sizeof first_key; /* without the slash too */
+    name.text = import_arena_allocate(&notes->names, name.bytes + 1);
+    grown = name.text == NULL ? NULL : import_grow(notes->notes, notes->count, &notes->capacity, sizeof *notes->notes);
+    if (grown == NULL)
+        return false;
     notes->notes = grown;
-    key_bytes -= sizeof first_key; /* with the slash */
-    memmove(key, key + sizeof first_key, key_bytes + 1);
-    notes->notes[notes->count++] = (struct import_note){.name = {key, key_bytes},
-                                                        .digest = strtoull(value, NULL, 16),
-                                                        .revision = revision,
-                                                        .is_adopted = strstr(value, IMPORT_ADOPTED) != NULL};
+    memcpy(name.text, key + sizeof first_key, name.bytes + 1);
+    notes->notes[notes->count++] = (struct import_note){
+        .name = name, .digest = strtoull(value, NULL, 16), .revision = revision, .is_adopted = strstr(value, IMPORT_ADOPTED) != NULL};
+    import_usage_add(&notes->usage, name.bytes, 0);
     return true;
 }
 
@@ -80,8 +76,7 @@ static bool take_page(struct import_notes *notes, const json_t *page)
         size_t key_bytes = 0, value_bytes = 0;
         char *key = decode(json_object_get(entry, "key"), &key_bytes), *value = decode(json_object_get(entry, "value"), &value_bytes);
         bool is_taken = key != NULL && value != NULL && take(notes, key, key_bytes, value, number_of(entry, "mod_revision"));
-        if (key != NULL && value == NULL)
-            free(key);
+        free(key);
         free(value);
         if (!is_taken)
             return false;
@@ -116,10 +111,12 @@ bool import_read_notes(struct import *import, struct usher_error *err)
     while (has_more && is_read) {
         json_t *reply = NULL;
         bounded_text_reset(&question);
-        is_read = (write_question(&import->notes, &question) || usher_error_set(err, "out of memory")) &&
-                  import_ask(import, "/v3/kv/range", bounded_text_c(&question), &reply, err) &&
-                  (take_page(&import->notes, json_object_get(reply, "kvs")) ||
-                   usher_error_set(err, "a key below " IMPORT_PLACE " is no note of an import" TEXT_NEXT "delete what is not ours there"));
+        is_read =
+            (write_question(&import->notes, &question) || usher_error_set(err, "out of memory")) &&
+            import_ask(import, "/v3/kv/range", bounded_text_c(&question), &reply, err) &&
+            (take_page(&import->notes, json_object_get(reply, "kvs")) ||
+             usher_error_set(err, "a key below " IMPORT_PLACE " is no note of an import" TEXT_NEXT "delete what is not ours there")) &&
+            import_usage_fits(&import->notes.usage, import->memory_limit_bytes, err);
         has_more = json_is_true(json_object_get(reply, "more"));
         json_decref(reply);
     }

@@ -1,10 +1,11 @@
 /* Shared by the files of `etcd-usher import-v2` alone: import_v2.c (the order), import_pass.c (what is to be done, and doing it), import_tree.c (what the v2 API
- * has), import_transform.c (what a person's own program makes of it), import_notes.c and import_store.c (v3), import_keys.c (names and keys). */
+ * has), import_transform.c (what a person's own program makes of it), import_notes.c and import_store.c (v3), import_keys.c (names and keys), import_memory.c. */
 #ifndef USHER_OPERATE_IMPORT_PARTS_H
 #define USHER_OPERATE_IMPORT_PARTS_H
 
 #include <jansson.h>
 
+#include "import_memory.h"
 #include "usher/core/order/import_decision.h"
 #include "usher/operate/order.h"
 
@@ -22,10 +23,17 @@ struct import_name {
     size_t bytes;
 };
 
+/* A key with its value in memory; both are borrowed. */
+struct import_pair {
+    struct import_name name;
+    const char *value;
+    size_t value_bytes;
+};
+
+/* The budget in import_memory.c depends on the sizes of this struct, of struct import_note, and of struct step. */
 struct import_key {
     struct import_name name;
-    const char *value; /* `own_value`, or the tree's */
-    char *own_value;
+    uint64_t value_offset; /* in the tree's `values`; UINT64_MAX = omitted */
     size_t value_bytes;
     int64_t ttl_s;   /* when the tree was read; 0 = it stays */
     uint64_t digest; /* of its value and its end: another one means that there is something to do */
@@ -36,9 +44,12 @@ struct import_tree {
     uint64_t index;            /* of the last change that is surely in it */
     uint64_t last_write_index; /* the highest modifiedIndex of the keys below --prefix */
     int64_t read_at_ms;
-    json_t *json;
     size_t count, capacity;
     struct import_key *keys;
+    struct import_arena names;
+    struct import_spool values;
+    struct import_usage usage;
+    bool omits_noted; /* the notes are current, and values that match their note are not needed */
 };
 
 struct import_note {
@@ -53,11 +64,14 @@ struct import_notes {
     char how[IMPORT_HOW_BYTES];
     size_t count, capacity;
     struct import_note *notes; /* in the order of the names */
+    struct import_arena names;
+    struct import_usage usage;
 };
 
 struct import {
     struct order *order;
     char address[URL_BYTES]; /* of the member that is asked for everything */
+    uint64_t memory_limit_bytes;
     struct import_tree tree;
     struct import_notes notes;
     /* The revision of the key that says how, since this process wrote it. Whoever comes later writes it anew, and from then on nothing that this one does counts: what it read may be
@@ -78,23 +92,40 @@ bool import_refuse(enum reason reason, const struct import_name *names, size_t c
 
 /* The index of the last change, by a quorum read at this member, which has applied all before it from then on. False with exit REFUSED: it has no v2 API. */
 USHER_MUST_CHECK bool import_read_index(const struct import *import, uint64_t *out_index, struct usher_error *err);
-USHER_MUST_CHECK bool import_read_tree(struct import *import, struct usher_error *err);
+/* `omits_noted`: see struct import_tree. */
+USHER_MUST_CHECK bool import_read_tree(struct import *import, bool omits_noted, struct usher_error *err);
 void import_tree_done(struct import_tree *tree);
 
 /* A part of the tree: what a node is worth for the keys made of it. */
 struct import_node {
-    const json_t *json;
     uint64_t modified; /* the index of its last change; a directory that came with its first key has the same */
     int64_t ttl_s;
     uint64_t end; /* digest of when it ends; the same as long as it does not move */
+    /* With --transformer: where its JSON is in the list's `texts`. 0 bytes = it is not imported. */
+    uint64_t text_offset;
+    size_t text_bytes;
 };
-/* `key`: as it is before --dest-prefix; all of it is copied but its value, and `own_value` is taken over. False: no memory. */
-USHER_MUST_CHECK bool import_add_key(const struct settings *settings, struct import_tree *tree, const struct import_key *key,
-                                     const struct import_node *node_or_null);
-/* By --transformer, as `etcdctl migrate` has it: the nodes go in as JSON, key-values come out, each after its length (8 bytes, the lowest first). A key-value whose
- * mod_revision is a node's modifiedIndex ends with that node. */
-USHER_MUST_CHECK bool import_transform(const struct import *import, const struct import_node *nodes, size_t count, struct import_tree *tree,
-                                       struct usher_error *err);
+/* Copies the pair into the tree, and applies --dest-prefix. Fails if the memory limit or the free disk space does not suffice. */
+USHER_MUST_CHECK bool import_add_key(struct import *import, const struct import_pair *pair, const struct import_node *node_or_null,
+                                     struct usher_error *err);
+
+/* The input of --transformer, with each directory before its children. */
+struct import_nodes {
+    struct import_node *nodes;
+    size_t count, capacity, value_count;
+    struct import_spool texts;
+    struct import_usage usage;
+};
+/* Appends a node that is not imported, unless import_nodes_set() follows for *out_index. */
+USHER_MUST_CHECK bool import_nodes_reserve(const struct import *import, struct import_nodes *list, size_t *out_index,
+                                           struct usher_error *err);
+USHER_MUST_CHECK bool import_nodes_set(const struct import *import, struct import_nodes *list, size_t index, const struct import_node *node,
+                                       const json_t *json, struct usher_error *err);
+void import_nodes_done(struct import_nodes *list);
+/* Runs --transformer, as `etcdctl migrate` does, and adds its output to the tree: the nodes go in as JSON, and key-values come out, each
+ * after its length (8 bytes, little-endian). A key-value whose mod_revision is a node's modifiedIndex expires with that node.
+ * Afterwards the list is good only for import_nodes_done(). */
+USHER_MUST_CHECK bool import_transform(struct import *import, struct import_nodes *list, struct usher_error *err);
 
 /* --- v3 ------------------------------------------------------------------------------------------------------------------------------------ */
 /* One transaction, as the JSON of two lists. */
@@ -110,9 +141,13 @@ void import_batch_reset(struct import_batch *batch);
 bool import_batch_is_full(const struct import_batch *batch, size_t more_bytes);
 /* `is_note`: of the note about this key. */
 void import_if_revision(struct import_batch *batch, bool is_note, const struct import_name *name, uint64_t revision);
-void import_if_value(struct import_batch *batch, const struct import_key *key);
 void import_get(struct import_batch *batch, const struct import_name *name);
-void import_put(struct import_batch *batch, const struct import_key *key, int64_t lease);
+void import_put(struct import_batch *batch, const struct import_pair *pair, int64_t lease);
+/* These two read the key's value from the tree's temporary file. */
+USHER_MUST_CHECK bool import_put_key(struct import_batch *batch, const struct import_tree *tree, const struct import_key *key,
+                                     int64_t lease, struct usher_error *err);
+USHER_MUST_CHECK bool import_if_value(struct import_batch *batch, const struct import_tree *tree, const struct import_key *key,
+                                      struct usher_error *err);
 void import_put_note(struct import_batch *batch, const struct import_name *name, const char *text);
 void import_delete(struct import_batch *batch, bool is_note, const struct import_name *name);
 /* *out_is_done: all conditions held, and so the steps were taken. `out_reply_or_null`: json_decref() it. */

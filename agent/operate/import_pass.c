@@ -95,8 +95,7 @@ static bool compare_one(const struct import *import, struct import_batch *batch,
     bool is_same = false;
 
     import_batch_reset(batch);
-    import_if_value(batch, step->key);
-    if (!import_run(import, batch, &is_same, NULL, err))
+    if (!import_if_value(batch, &import->tree, step->key, err) || !import_run(import, batch, &is_same, NULL, err))
         return false;
     step->is_same = is_same ? TRI_YES : TRI_NO;
     return true;
@@ -113,14 +112,14 @@ static bool compare_values(const struct import *import, struct steps *steps, boo
     for (size_t i = 0; i < steps->count && is_read;) {
         size_t first = i;
         bool are_same = false;
-        for (import_batch_reset(&batch); i < steps->count; i++) {
+        for (import_batch_reset(&batch); i < steps->count && is_read; i++) {
             if (!wants(&steps->of[i]))
                 continue;
             if (import_batch_is_full(&batch, steps->of[i].key->value_bytes))
                 break;
-            import_if_value(&batch, steps->of[i].key);
+            is_read = import_if_value(&batch, &import->tree, steps->of[i].key, err);
         }
-        is_read = batch.count == 0 || import_run(import, &batch, &are_same, NULL, err);
+        is_read = is_read && (batch.count == 0 || import_run(import, &batch, &are_same, NULL, err));
         for (size_t k = first; k < i && is_read; k++) {
             if (!wants(&steps->of[k]))
                 continue;
@@ -181,9 +180,8 @@ static bool try_largest(const struct import *import, const struct steps *steps, 
         return true;
     import_batch_init(&batch);
     import_if_revision(&batch, false, &place, INT64_MAX);
-    import_put(&batch, largest, 0);
     import_put_note(&batch, &largest->name, "0123456789abcdef");
-    fits = import_run(import, &batch, &is_done, NULL, err);
+    fits = import_put_key(&batch, &import->tree, largest, 0, err) && import_run(import, &batch, &is_done, NULL, err);
     import_batch_done(&batch);
     if (fits || (strstr(err->text, "too large") == NULL && strstr(err->text, "larger than max") == NULL))
         return fits;
@@ -266,8 +264,8 @@ static bool add_to_batch(const struct import *import, struct import_batch *batch
     if (step->action == IMPORT_WRITE && !lease_for(import, leases, step->key->ttl_s, &lease, err))
         return false;
     import_if_revision(batch, false, step->name, step->revision);
-    if (step->action == IMPORT_WRITE)
-        import_put(batch, step->key, lease);
+    if (step->action == IMPORT_WRITE && !import_put_key(batch, &import->tree, step->key, lease, err))
+        return false;
     if (step->action == IMPORT_DELETE)
         import_delete(batch, false, step->name);
     if (step->key != NULL)
@@ -281,7 +279,7 @@ static bool add_to_batch(const struct import *import, struct import_batch *batch
 /* Writes the key that says how; all other writes have it as a condition. */
 static bool claim(struct import *import, const char *how, bool *out_is_done, struct usher_error *err)
 {
-    const struct import_key key = {.name = {IMPORT_PLACE, strlen(IMPORT_PLACE)}, .value = how, .value_bytes = strlen(how)};
+    const struct import_pair key = {.name = {IMPORT_PLACE, strlen(IMPORT_PLACE)}, .value = how, .value_bytes = strlen(how)};
     struct import_batch batch;
     json_t *reply = NULL;
     const char *revision;
@@ -370,6 +368,15 @@ static bool write_all(struct import *import, const char *how, const struct steps
     return !is_claimed || carry_out(import, steps, counts, err);
 }
 
+/* While this run follows changes, only it writes notes. So it can read them first, and need not copy the unchanged values to disk in
+ * every pass. The final comparison needs all values. */
+static bool read_tree_and_notes(struct import *import, struct usher_error *err)
+{
+    if (import->claim != 0 && !import->order->settings->writers_moved)
+        return import_read_notes(import, err) && import_read_tree(import, true, err);
+    return import_read_tree(import, false, err) && import_read_notes(import, err);
+}
+
 bool import_pass(struct import *import, const char *how, struct import_counts *out_counts, struct usher_error *err)
 {
     const struct world *world = import->order->world;
@@ -378,7 +385,7 @@ bool import_pass(struct import *import, const char *how, struct import_counts *o
     bool is_done;
 
     *out_counts = (struct import_counts){0};
-    if (!import_read_tree(import, err) || !import_read_notes(import, err))
+    if (!read_tree_and_notes(import, err))
         return false;
     out_counts->wanted = import->tree.count;
     if (import->claim == 0 && import->notes.begun == 0 && !import_read_completed(import, how, err))
@@ -440,7 +447,7 @@ bool import_end(const struct import *import, const char *how, bool *out_is_done,
     import_batch_init(&batch);
     import_if_revision(&batch, false, &place, import->claim);
     import_delete_notes(&batch);
-    import_put(&batch, &(struct import_key){.name = {key, strlen(key)}, .value = index, .value_bytes = strlen(index)}, 0);
+    import_put(&batch, &(struct import_pair){.name = {key, strlen(key)}, .value = index, .value_bytes = strlen(index)}, 0);
     is_run = import_run(import, &batch, out_is_done, NULL, err);
     import_batch_done(&batch);
     return is_run;

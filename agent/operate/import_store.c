@@ -35,14 +35,20 @@ void import_if_revision(struct import_batch *batch, bool is_note, const struct i
     (void)bounded_text_printf(&batch->conditions, "\",\"mod_revision\":\"%" PRIu64 "\"}", revision);
 }
 
-void import_if_value(struct import_batch *batch, const struct import_key *key)
+bool import_if_value(struct import_batch *batch, const struct import_tree *tree, const struct import_key *key, struct usher_error *err)
 {
+    char *value = import_spool_read(&tree->values, key->value_offset, key->value_bytes, err);
+
+    if (value == NULL)
+        return false;
     begin(&batch->conditions, "{\"target\":\"VALUE\",\"key\":\"");
     add_name(&batch->conditions, false, &key->name);
     (void)bounded_text_add_c(&batch->conditions, "\",\"value\":\"");
-    (void)base64_add(&batch->conditions, key->value, key->value_bytes);
+    (void)base64_add(&batch->conditions, value, key->value_bytes);
     (void)bounded_text_add_c(&batch->conditions, "\"}");
     batch->count++;
+    free(value);
+    return true;
 }
 
 void import_get(struct import_batch *batch, const struct import_name *name)
@@ -53,13 +59,25 @@ void import_get(struct import_batch *batch, const struct import_name *name)
     batch->count++;
 }
 
-void import_put(struct import_batch *batch, const struct import_key *key, int64_t lease)
+void import_put(struct import_batch *batch, const struct import_pair *pair, int64_t lease)
 {
     begin(&batch->steps, "{\"request_put\":{\"key\":\"");
-    add_name(&batch->steps, false, &key->name);
+    add_name(&batch->steps, false, &pair->name);
     (void)bounded_text_add_c(&batch->steps, "\",\"value\":\"");
-    (void)base64_add(&batch->steps, key->value, key->value_bytes);
+    (void)base64_add(&batch->steps, pair->value, pair->value_bytes);
     (void)bounded_text_printf(&batch->steps, "\",\"lease\":\"%" PRId64 "\"}}", lease);
+}
+
+bool import_put_key(struct import_batch *batch, const struct import_tree *tree, const struct import_key *key, int64_t lease,
+                    struct usher_error *err)
+{
+    char *value = import_spool_read(&tree->values, key->value_offset, key->value_bytes, err);
+
+    if (value == NULL)
+        return false;
+    import_put(batch, &(struct import_pair){key->name, value, key->value_bytes}, lease);
+    free(value);
+    return true;
 }
 
 void import_put_note(struct import_batch *batch, const struct import_name *name, const char *text)

@@ -1,53 +1,86 @@
 /* A person's own program, by the contract of `etcdctl migrate`. It gets all nodes each time, and what it makes of them counts only when it has ended well. */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "etcd_calls.pb-c.h"
 #include "import_parts.h"
 #include "usher/host/child.h"
-#include "usher/host/text_file.h"
 #include "usher/host/text_parts.h"
 
-enum {
-    NODES_BYTES = 512 * 1024 * 1024,
-    PAIRS_BYTES = 1024 * 1024 * 1024,
-    LOOK_MS = 20,
-    LENGTH_BYTES = 8,
-    SHOWN_BYTES = 500,
-    LONG_MS = 10 * 1000
-};
+enum { PAIRS_BYTES = 1024 * 1024 * 1024, LOOK_MS = 20, LENGTH_BYTES = 8, SHOWN_BYTES = 500, LONG_MS = 10 * 1000 };
 
 /* --- what goes in -------------------------------------------------------------------------------------------------------------------------- */
-static int on_dump(const char *text, size_t bytes, void *out) { return bounded_text_add(out, text, bytes) ? 0 : -1; }
-
-/* A directory without what is in it, the root by its name. */
-static bool write_node(const json_t *node, struct bounded_text *out)
+bool import_nodes_reserve(const struct import *import, struct import_nodes *list, size_t *out_index, struct usher_error *err)
 {
-    json_t *alone = json_copy((json_t *)node);
-    bool is_written;
+    struct import_node *grown = import_grow(list->nodes, list->count, &list->capacity, sizeof *list->nodes);
 
-    (void)json_object_del(alone, "nodes");
-    is_written = alone != NULL && (json_object_get(alone, "key") != NULL || json_object_set_new(alone, "key", json_string("/")) == 0) &&
-                 json_dump_callback(alone, on_dump, out, JSON_COMPACT) == 0;
-    json_decref(alone);
-    return is_written;
+    if (grown == NULL)
+        return usher_error_set(err, "out of memory");
+    list->nodes = grown;
+    list->nodes[list->count] = (struct import_node){0};
+    *out_index = list->count++;
+    import_usage_add(&list->usage, 0, 0);
+    return import_usage_fits(&list->usage, import->memory_limit_bytes, err);
 }
 
-static bool write_nodes(int fd, const struct import_node *nodes, size_t count)
+/* The root gets its name. free() the text; NULL without memory. */
+static char *dump_node(const json_t *node)
 {
-    struct bounded_text text;
-    bool is_written = true;
+    json_t *named = json_copy((json_t *)node);
+    bool has_name = json_object_get(named, "key") != NULL || json_object_set_new(named, "key", json_string("/")) == 0;
+    char *text = has_name ? json_dumps(named, JSON_COMPACT) : NULL;
 
-    bounded_text_init(&text, NODES_BYTES);
-    for (size_t i = 0; i < count && is_written; i++)
-        is_written = write_node(nodes[i].json, &text);
-    is_written = is_written && text_file_write_all(fd, bounded_text_c(&text), text.length_bytes) && lseek(fd, 0, SEEK_SET) == 0;
-    bounded_text_done(&text);
-    return is_written;
+    json_decref(named);
+    return text;
+}
+
+bool import_nodes_set(const struct import *import, struct import_nodes *list, size_t index, const struct import_node *node,
+                      const json_t *json, struct usher_error *err)
+{
+    char *text = dump_node(json);
+    bool is_added;
+
+    if (text == NULL)
+        return usher_error_set(err, "out of memory");
+    list->nodes[index] = *node;
+    list->nodes[index].text_offset = list->texts.bytes;
+    list->nodes[index].text_bytes = strlen(text);
+    list->value_count += json_object_get(json, "value") != NULL ? 1 : 0;
+    is_added = import_spool_add(&list->texts, text, strlen(text), err);
+    free(text);
+    list->usage.file_bytes = 2 * import_spool_memory_bytes(&list->texts); /* write_input() copies them */
+    return is_added && import_usage_fits(&list->usage, import->memory_limit_bytes, err);
+}
+
+void import_nodes_done(struct import_nodes *list)
+{
+    free(list->nodes);
+    import_spool_done(&list->texts);
+    *list = (struct import_nodes){0};
+}
+
+/* A directory's JSON is complete only after its children, but the transformer expects it before them. Drops the unused entries. */
+static bool write_input(struct import_nodes *list, struct import_spool *input, struct usher_error *err)
+{
+    bool is_written = import_spool_open(input, err);
+    size_t kept = 0;
+
+    for (size_t i = 0; i < list->count && is_written; i++) {
+        const struct import_node node = list->nodes[i];
+        char *text;
+        if (node.text_bytes == 0)
+            continue;
+        list->nodes[kept++] = node;
+        text = import_spool_read(&list->texts, node.text_offset, node.text_bytes, err);
+        is_written = text != NULL && import_spool_add(input, text, node.text_bytes, err);
+        free(text);
+    }
+    list->count = kept;
+    import_spool_done(&list->texts);
+    return is_written && (lseek(input->fd, 0, SEEK_SET) == 0 || usher_error_errno(err, errno, "cannot rewind a temporary file"));
 }
 
 /* --- what comes out ------------------------------------------------------------------------------------------------------------------------ */
@@ -74,60 +107,68 @@ static size_t sort_nodes(struct import_node *nodes, size_t count)
     return kept;
 }
 
-static bool take_pair(const struct settings *settings, const struct import_node *nodes, size_t count, const Etcdserverpb__KeyValue *pair,
-                      struct import_tree *tree)
+static bool malformed_output(struct usher_error *err)
 {
-    struct import_node wanted = {.modified = (uint64_t)pair->mod_revision};
-    const struct import_node *node =
-        count > 0 && pair->mod_revision > 0 ? bsearch(&wanted, nodes, count, sizeof *nodes, compare_nodes) : NULL;
-    struct import_key key = {.name = {pair->key.len > 0 ? (char *)pair->key.data : "", pair->key.len},
-                             .own_value = malloc(pair->value.len + 1),
-                             .value_bytes = pair->value.len};
-
-    if (key.own_value == NULL)
-        return false;
-    if (pair->value.len > 0)
-        memcpy(key.own_value, pair->value.data, pair->value.len);
-    key.value = key.own_value;
-    if (import_add_key(settings, tree, &key, node))
-        return true;
-    free(key.own_value);
+    usher_error_set(err, "what the transformer says ends in the middle of a key-value, or is none: nothing was written");
+    err->exit = USHER_EXIT_REFUSED;
     return false;
 }
 
-/* False: it ends in the middle, or holds something else. */
-static bool take_pairs(const struct settings *settings, const struct import_node *nodes, size_t count, const unsigned char *bytes,
-                       size_t left, struct import_tree *tree)
+static bool take_pair(struct import *import, const struct import_nodes *list, const Etcdserverpb__KeyValue *parsed, struct usher_error *err)
 {
-    while (left >= LENGTH_BYTES) {
-        Etcdserverpb__KeyValue *pair;
-        uint64_t length = 0;
-        bool is_taken;
-        for (int i = LENGTH_BYTES - 1; i >= 0; i--)
-            length = length << 8 | bytes[i];
-        if (length > left - LENGTH_BYTES)
-            return false;
-        pair = etcdserverpb__key_value__unpack(NULL, (size_t)length, bytes + LENGTH_BYTES);
-        is_taken = pair != NULL && take_pair(settings, nodes, count, pair, tree);
-        if (pair != NULL)
-            etcdserverpb__key_value__free_unpacked(pair, NULL);
-        if (!is_taken)
-            return false;
-        bytes += LENGTH_BYTES + (size_t)length;
-        left -= LENGTH_BYTES + (size_t)length;
-    }
-    return left == 0;
+    struct import_node wanted = {.modified = (uint64_t)parsed->mod_revision};
+    const struct import_node *node =
+        list->count > 0 && parsed->mod_revision > 0 ? bsearch(&wanted, list->nodes, list->count, sizeof *list->nodes, compare_nodes) : NULL;
+    const struct import_pair pair = {.name = {parsed->key.len > 0 ? (char *)parsed->key.data : "", parsed->key.len},
+                                     .value = parsed->value.len > 0 ? (const char *)parsed->value.data : "",
+                                     .value_bytes = parsed->value.len};
+
+    return import_add_key(import, &pair, node, err);
 }
 
-static bool read_pairs(const struct settings *settings, const struct import_node *nodes, size_t count, int fd, struct import_tree *tree)
+/* Checks that the key-value at `offset` is complete, and that it fits into memory. */
+static bool read_length(const struct import *import, const struct import_spool *output, uint64_t offset, size_t *out_length,
+                        struct usher_error *err)
 {
-    off_t end = lseek(fd, 0, SEEK_END);
-    void *bytes = end > 0 ? mmap(NULL, (size_t)end, PROT_READ, MAP_PRIVATE, fd, 0) : MAP_FAILED;
-    bool is_read = end == 0 || (bytes != MAP_FAILED && take_pairs(settings, nodes, count, bytes, (size_t)end, tree));
+    struct import_usage usage = import->tree.usage;
+    uint64_t length = 0;
+    char *bytes;
 
-    if (bytes != MAP_FAILED)
-        (void)munmap(bytes, (size_t)end);
-    return is_read;
+    if (output->bytes - offset < LENGTH_BYTES)
+        return malformed_output(err);
+    bytes = import_spool_read(output, offset, LENGTH_BYTES, err);
+    if (bytes == NULL)
+        return false;
+    for (int i = LENGTH_BYTES - 1; i >= 0; i--)
+        length = length << 8 | (unsigned char)bytes[i];
+    free(bytes);
+    if (length > output->bytes - offset - LENGTH_BYTES)
+        return malformed_output(err);
+    *out_length = (size_t)length;
+    import_usage_add(&usage, 0, (size_t)length);
+    return import_usage_fits(&usage, import->memory_limit_bytes, err);
+}
+
+static bool read_pairs(struct import *import, const struct import_nodes *list, const struct import_spool *output, struct usher_error *err)
+{
+    bool is_taken = true;
+    size_t length = 0;
+
+    import->tree.usage.file_bytes += import_spool_memory_bytes(output);
+    for (uint64_t offset = 0; offset < output->bytes && is_taken; offset += LENGTH_BYTES + length) {
+        char *bytes =
+            read_length(import, output, offset, &length, err) ? import_spool_read(output, offset + LENGTH_BYTES, length, err) : NULL;
+        Etcdserverpb__KeyValue *parsed;
+        if (bytes == NULL)
+            return false;
+        parsed = etcdserverpb__key_value__unpack(NULL, length, (const uint8_t *)bytes);
+        free(bytes);
+        if (parsed == NULL)
+            return malformed_output(err);
+        is_taken = take_pair(import, list, parsed, err);
+        etcdserverpb__key_value__free_unpacked(parsed, NULL);
+    }
+    return is_taken;
 }
 
 /* --- the program --------------------------------------------------------------------------------------------------------------------------- */
@@ -149,24 +190,45 @@ static bool failed(const struct order *order, const struct child *child, struct 
     return false;
 }
 
-static void await_end(const struct order *order, struct child *child, int output_fd)
+/* The files of one run of the transformer. */
+struct transformer_files {
+    struct import_spool input, output;
+};
+
+static bool output_fits(const struct import *import, struct transformer_files *files, struct usher_error *err)
 {
+    struct import_usage usage = {0};
+
+    if (!import_spool_refresh(&files->output, err))
+        return false;
+    usage.file_bytes = import_spool_memory_bytes(&files->input) + import_spool_memory_bytes(&files->output);
+    return import_usage_fits(&usage, import->memory_limit_bytes, err);
+}
+
+/* False if its output does not fit; it has ended either way. */
+static bool await_end(const struct import *import, struct child *child, struct transformer_files *files, struct usher_error *err)
+{
+    const struct order *order = import->order;
     const struct world *world = order->world;
     struct deadline late = deadline_in_ms(LONG_MS);
-    struct stat made;
+    bool fits = true;
 
-    while (!child_has_ended(child) && !world->is_stopping(world->self) && fstat(output_fd, &made) == 0 && made.st_size < PAIRS_BYTES) {
+    while (fits && !child_has_ended(child) && !world->is_stopping(world->self) && files->output.bytes < PAIRS_BYTES) {
         if (deadline_is_over(late)) {
             order_say(order, "waiting for the transformer to end: %.200s", order->settings->transformer);
             late = deadline_never();
         }
         (void)world->wait(world->self, deadline_in_ms(LOOK_MS));
+        fits = output_fits(import, files, err);
     }
     child_done(child);
+    return fits && output_fits(import, files, err);
 }
 
-static bool run_program(const struct order *order, const struct child_files *files, struct usher_error *err)
+static bool run_program(const struct import *import, struct transformer_files *files, struct usher_error *err)
 {
+    const struct order *order = import->order;
+    const struct child_files descriptors = {files->input.fd, files->output.fd};
     char program[PATH_BYTES];
     char *const words[] = {program, NULL};
     struct child *child = calloc(1, sizeof *child);
@@ -175,23 +237,15 @@ static bool run_program(const struct order *order, const struct child_files *fil
     snprintf(program, sizeof program, "%s", order->settings->transformer);
     if (child == NULL)
         return usher_error_set(err, "out of memory");
-    if (!child_start_on(child, program, words, environ, files, order->ends_by, err)) {
-        free(child);
-        return false;
-    }
-    await_end(order, child, files->output_fd);
-    did_well = child_did_well(child) || failed(order, child, err);
+    did_well = child_start_on(child, program, words, environ, &descriptors, order->ends_by, err) && await_end(import, child, files, err) &&
+               (child_did_well(child) || failed(order, child, err));
     free(child);
     return did_well;
 }
 
 /* A program that fails without a word has made nothing, too, and every key that it made before would be deleted in v3. */
-static bool has_made_keys(const struct import_node *nodes, size_t count, const struct import_tree *tree, struct usher_error *err)
+static bool has_made_keys(size_t values, const struct import_tree *tree, struct usher_error *err)
 {
-    size_t values = 0;
-
-    for (size_t i = 0; i < count; i++)
-        values += json_object_get(nodes[i].json, "value") != NULL ? 1 : 0;
     if (tree->count > 0 || values == 0)
         return true;
     usher_error_set(err,
@@ -201,29 +255,16 @@ static bool has_made_keys(const struct import_node *nodes, size_t count, const s
     return false;
 }
 
-bool import_transform(const struct import *import, const struct import_node *nodes, size_t count, struct import_tree *tree,
-                      struct usher_error *err)
+bool import_transform(struct import *import, struct import_nodes *list, struct usher_error *err)
 {
-    struct child_files files = {memfd_create("nodes", MFD_CLOEXEC), memfd_create("keys", MFD_CLOEXEC)};
-    struct import_node *sorted = calloc(count + 1, sizeof *sorted);
-    bool is_done = files.input_fd >= 0 && files.output_fd >= 0 && sorted != NULL && write_nodes(files.input_fd, nodes, count);
+    struct transformer_files files = {0};
+    bool is_done = write_input(list, &files.input, err) && import_spool_open(&files.output, err) && run_program(import, &files, err);
 
-    if (!is_done)
-        usher_error_set(err, "not enough memory for the transformer's nodes");
-    is_done = is_done && run_program(import->order, &files, err);
+    import_spool_done(&files.input);
     if (is_done) {
-        memcpy(sorted, nodes, count * sizeof *sorted);
-        is_done = read_pairs(import->order->settings, sorted, sort_nodes(sorted, count), files.output_fd, tree);
-        if (!is_done) {
-            usher_error_set(err, "what the transformer says ends in the middle of a key-value, or is none: nothing was written");
-            err->exit = USHER_EXIT_REFUSED;
-        }
-        is_done = is_done && has_made_keys(nodes, count, tree, err);
+        list->count = sort_nodes(list->nodes, list->count);
+        is_done = read_pairs(import, list, &files.output, err) && has_made_keys(list->value_count, &import->tree, err);
     }
-    free(sorted);
-    if (files.input_fd >= 0)
-        close(files.input_fd);
-    if (files.output_fd >= 0)
-        close(files.output_fd);
+    import_spool_done(&files.output);
     return is_done;
 }

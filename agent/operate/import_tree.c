@@ -6,8 +6,9 @@
 
 #include "import_parts.h"
 #include "usher/host/text_parts.h"
+#include "usher/host/v2_stream.h"
 
-enum { INDEX_MS = 10 * 1000, TREE_MS = 5 * 60 * 1000 };
+enum { INDEX_MS = 10 * 1000, TREE_MS = 5 * 60 * 1000, SHOWN_NAME_BYTES = 201 };
 
 /* --- reading ------------------------------------------------------------------------------------------------------------------------------- */
 /* Its own words: {"errorCode":300,"message":"Raft Internal Error","cause":"etcdserver: request timed out","index":7}. */
@@ -49,35 +50,28 @@ bool import_read_index(const struct import *import, uint64_t *out_index, struct 
     return is_read;
 }
 
-/* For a byte that is no UTF-8 etcd writes the escape \ufffd, and for that letter itself its three bytes. \uffff is no letter, and tells them apart behind the JSON reader. */
-static void mark_lost_bytes(char *text)
-{
-    while ((text = strchr(text, '\\')) != NULL) {
-        if (strncmp(text, "\\ufffd", 6) == 0)
-            memcpy(text, "\\uffff", 6);
-        text += text[1] != '\0' ? 2 : 1;
-    }
-}
-
-static bool has_lost_bytes(const char *text, size_t bytes) { return memmem(text, bytes, "\xef\xbf\xbf", 3) != NULL; }
-
 /* --- from nodes to keys -------------------------------------------------------------------------------------------------------------------- */
-struct node_list {
-    struct import_node *nodes;
-    size_t count, capacity;
-};
-
-/* A directory that we are in. */
-struct level {
-    const json_t *children;
-    size_t next;
-    struct import_node node;
+/* The response is one consistent copy of the store, and is processed node by node while it arrives. */
+struct reading {
+    struct import *import;
+    struct usher_error *err;
+    struct v2_stream *stream;
+    bool has_transformer;
+    struct import_nodes list; /* for the transformer */
+    size_t lost_count;        /* of keys that are not UTF-8 */
+    char lost[IMPORT_NAMES_SHOWN][SHOWN_NAME_BYTES];
+    size_t depth;
+    struct {
+        struct import_node node;
+        size_t index;                       /* in `list` */
+    } directories[V2_STREAM_DEPTH_MAX + 1]; /* the open ones; [0] is zeroed, above the root */
 };
 
 /* A key goes with its directory: the first end counts. */
 static struct import_node describe(const json_t *json, const struct import_node *above)
 {
-    struct import_node node = {json, (uint64_t)json_integer_value(json_object_get(json, "modifiedIndex")), above->ttl_s, above->end};
+    struct import_node node = {
+        .modified = (uint64_t)json_integer_value(json_object_get(json, "modifiedIndex")), .ttl_s = above->ttl_s, .end = above->end};
     const json_t *expiration = json_object_get(json, "expiration");
     int64_t own_s = json_integer_value(json_object_get(json, "ttl"));
 
@@ -89,86 +83,65 @@ static struct import_node describe(const json_t *json, const struct import_node 
     return node;
 }
 
-static bool add_node(struct node_list *list, const struct import_node *node)
+static bool has_lost_bytes(const char *text, size_t bytes)
 {
-    struct import_node *grown = import_grow(list->nodes, list->count, &list->capacity, sizeof *list->nodes);
-
-    if (grown == NULL)
-        return false;
-    list->nodes = grown;
-    list->nodes[list->count++] = *node;
-    return true;
+    return text != NULL && memmem(text, bytes, V2_STREAM_LOST_BYTE, strlen(V2_STREAM_LOST_BYTE)) != NULL;
 }
 
-/* A directory before what is in it, as `etcdctl migrate` tells them. False: no memory. */
-static bool add_nodes(struct node_list *list, const json_t *root)
+static struct import_pair pair_of(const json_t *json)
 {
-    struct level *levels = NULL, *grown;
-    const struct import_node nothing = {0};
-    size_t depth = 0, capacity = 0;
-    const json_t *json = root;
-    bool is_added = true;
+    const json_t *key = json_object_get(json, "key"), *value = json_object_get(json, "value");
+    struct import_pair pair = {.name = {"/", 1}, .value = json_string_value(value), .value_bytes = json_string_length(value)};
 
-    while (json != NULL && is_added) {
-        struct import_node node = describe(json, depth > 0 ? &levels[depth - 1].node : &nothing);
-        is_added = node.ttl_s < 0 || add_node(list, &node);
-        grown = import_grow(levels, depth, &capacity, sizeof *levels);
-        is_added = is_added && grown != NULL;
-        if (grown != NULL) {
-            levels = grown;
-            levels[depth++] = (struct level){node.ttl_s < 0 ? NULL : json_object_get(json, "nodes"), 0, node};
-        }
-        while (depth > 0 && levels[depth - 1].next >= json_array_size(levels[depth - 1].children))
-            depth--;
-        json = depth > 0 ? json_array_get(levels[depth - 1].children, levels[depth - 1].next++) : NULL;
+    if (json_is_string(key))
+        pair.name = (struct import_name){(char *)json_string_value(key), json_string_length(key)};
+    return pair;
+}
+
+static bool enter(void *self, const json_t *json)
+{
+    struct reading *reading = self;
+    size_t depth = ++reading->depth;
+
+    reading->directories[depth].node = describe(json, &reading->directories[depth - 1].node);
+    return !reading->has_transformer ||
+           import_nodes_reserve(reading->import, &reading->list, &reading->directories[depth].index, reading->err);
+}
+
+static bool take_node(struct reading *reading, const json_t *json, const struct import_node *node, bool was_entered)
+{
+    struct import *import = reading->import;
+    const struct import_pair pair = pair_of(json);
+    size_t index = was_entered ? reading->directories[reading->depth + 1].index : 0;
+
+    if (node->ttl_s < 0 || !import_is_below(&pair.name, import->order->settings->prefix))
+        return true;
+    if (has_lost_bytes(pair.name.text, pair.name.bytes) || has_lost_bytes(pair.value, pair.value_bytes)) {
+        if (reading->lost_count < IMPORT_NAMES_SHOWN)
+            snprintf(reading->lost[reading->lost_count], SHOWN_NAME_BYTES, "%s", pair.name.text);
+        reading->lost_count++;
     }
-    free(levels);
-    return is_added;
+    if (pair.value != NULL && node->modified > import->tree.last_write_index)
+        import->tree.last_write_index = node->modified;
+    if (!reading->has_transformer) /* as in `etcdctl migrate`, a directory is not a key */
+        return pair.value == NULL || import_add_key(import, &pair, node, reading->err);
+    return (was_entered || import_nodes_reserve(import, &reading->list, &index, reading->err)) &&
+           import_nodes_set(import, &reading->list, index, node, json, reading->err);
 }
 
-static struct import_name name_of(const json_t *json)
+static bool visit(void *self, const json_t *json, bool was_entered)
 {
-    const json_t *key = json_object_get(json, "key");
-    return json_is_string(key) ? (struct import_name){(char *)json_string_value(key), json_string_length(key)}
-                               : (struct import_name){"/", 1};
+    struct reading *reading = self;
+    const struct import_node *entered = was_entered ? &reading->directories[reading->depth--].node : NULL;
+    const struct import_node node = describe(json, &reading->directories[reading->depth].node);
+
+    if (entered != NULL && (entered->ttl_s != node.ttl_s || entered->end != node.end)) /* its keys would never expire */
+        return usher_error_set(reading->err, "the v2 API sent the TTL of %.200s after its keys" TEXT_NEXT "connect to etcd without a proxy",
+                               pair_of(json).name.text);
+    return take_node(reading, json, &node, was_entered);
 }
 
-/* Only those below --prefix. */
-static bool choose(const struct settings *settings, struct node_list *list, struct usher_error *err)
-{
-    size_t kept = 0, lost = 0;
-    struct import_name names[IMPORT_NAMES_SHOWN];
-
-    for (size_t i = 0; i < list->count; i++) {
-        const json_t *json = list->nodes[i].json, *value = json_object_get(json, "value");
-        struct import_name name = name_of(json);
-        if (!import_is_below(&name, settings->prefix))
-            continue;
-        list->nodes[kept++] = list->nodes[i];
-        if (!has_lost_bytes(name.text, name.bytes) &&
-            (!json_is_string(value) || !has_lost_bytes(json_string_value(value), json_string_length(value))))
-            continue;
-        if (lost < IMPORT_NAMES_SHOWN)
-            names[lost] = name;
-        lost++;
-    }
-    list->count = kept;
-    return lost == 0 || import_refuse(REASON_IMPORT_NO_TEXT, names, lost, err);
-}
-
-/* As `etcdctl migrate` does it by itself: directories are no keys. */
-static bool add_keys(const struct settings *settings, const struct node_list *list, struct import_tree *tree)
-{
-    bool is_added = true;
-
-    for (size_t i = 0; i < list->count && is_added; i++) {
-        const json_t *value = json_object_get(list->nodes[i].json, "value");
-        struct import_key key = {
-            .name = name_of(list->nodes[i].json), .value = json_string_value(value), .value_bytes = json_string_length(value)};
-        is_added = !json_is_string(value) || import_add_key(settings, tree, &key, &list->nodes[i]);
-    }
-    return is_added;
-}
+static bool take_piece(void *self, const char *piece, size_t bytes) { return v2_stream_add(self, piece, bytes); }
 
 static int compare_keys(const void *a, const void *b)
 {
@@ -190,57 +163,89 @@ static bool check_names(const struct import_tree *tree, struct usher_error *err)
     return false;
 }
 
-static bool make_keys(const struct import *import, struct import_tree *tree, struct usher_error *err)
+static bool finish_keys(struct reading *reading, struct usher_error *err)
 {
-    const struct settings *settings = import->order->settings;
-    struct node_list list = {0};
-    bool is_made = add_nodes(&list, json_object_get(tree->json, "node")) || usher_error_set(err, "out of memory");
+    struct import_tree *tree = &reading->import->tree;
+    struct import_name lost[IMPORT_NAMES_SHOWN];
 
-    err->text[0] = '\0';
-    is_made = is_made && choose(settings, &list, err) &&
-              (settings->transformer[0] != '\0' ? import_transform(import, list.nodes, list.count, tree, err)
-                                                : add_keys(settings, &list, tree) || usher_error_set(err, "out of memory"));
-    for (size_t i = 0; i < list.count; i++)
-        if (json_object_get(list.nodes[i].json, "value") != NULL && list.nodes[i].modified > tree->last_write_index)
-            tree->last_write_index = list.nodes[i].modified;
-    free(list.nodes);
-    if (is_made && tree->count > 0)
+    for (size_t i = 0; i < IMPORT_NAMES_SHOWN; i++)
+        lost[i] = (struct import_name){reading->lost[i], strlen(reading->lost[i])};
+    if (reading->lost_count > 0)
+        return import_refuse(REASON_IMPORT_NO_TEXT, lost, reading->lost_count, err);
+    if (reading->has_transformer && !import_transform(reading->import, &reading->list, err))
+        return false;
+    if (tree->count > 0)
         qsort(tree->keys, tree->count, sizeof *tree->keys, compare_keys);
-    return is_made && check_names(tree, err);
+    err->text[0] = '\0';
+    return check_names(tree, err);
+}
+
+static bool check_response(const struct reading *reading, const struct plain_answer *answer, struct usher_error *err)
+{
+    enum v2_stream_state state = v2_stream_state(reading->stream);
+    json_t *reply;
+
+    if (state == V2_STREAM_STOPPED)
+        return false;
+    if (state == V2_STREAM_TOO_LARGE) {
+        usher_error_set(err,
+                        "a value in the v2 API is too large for the available memory" TEXT_SEEN "its JSON exceeds %zu kB" TEXT_NEXT
+                        "raise the container's memory limit, or run the command on another machine",
+                        import_largest_node_bytes(reading->import->memory_limit_bytes) / 1000);
+        err->exit = USHER_EXIT_REFUSED;
+        return false;
+    }
+    if (state == V2_STREAM_MALFORMED || answer->status == 200)
+        return state == V2_STREAM_COMPLETE || usher_error_set(err, "the response of the v2 API is malformed, or nested too deeply");
+    reply = answer->status != 0 ? json_loadb(bounded_text_c(&answer->text), answer->text.length_bytes, 0, NULL) : NULL;
+    (void)not_read(answer, reply, err);
+    json_decref(reply);
+    return false;
 }
 
 /* From this member's memory: what a quorum had a moment ago it has applied, too, and nobody else waits. The last time it is a quorum read, for which all members stop
  * for a moment: a proxy may lead each question to another member. */
-bool import_read_tree(struct import *import, struct usher_error *err)
+static bool read_keys(struct reading *reading, struct usher_error *err)
 {
     static const char path[] = "/v2/keys/?recursive=true&sorted=true", quorum_path[] = "/v2/keys/?recursive=true&sorted=true&quorum=true";
+    struct import *import = reading->import;
     const struct world *world = import->order->world;
-    struct plain_answer answer = {0};
+    struct plain_answer answer = {.take_piece = take_piece, .self = reading->stream};
     bool is_read;
 
-    import_tree_done(&import->tree);
-    if (!import_read_index(import, &import->tree.index, err))
-        return false;
     import->tree.read_at_ms = world->now_ms(world->self);
     world->ask(world->self, import->address, import->order->settings->writers_moved ? quorum_path : path, NULL,
                deadline_earlier(import->order->ends_by, deadline_in_ms(TREE_MS)), &answer);
-    if (answer.status == 200)
-        mark_lost_bytes(answer.text.data);
-    if (answer.status != 0)
-        import->tree.json = json_loadb(bounded_text_c(&answer.text), answer.text.length_bytes, JSON_ALLOW_NUL, NULL);
-    is_read =
-        (answer.status == 200 && json_is_object(json_object_get(import->tree.json, "node"))) || not_read(&answer, import->tree.json, err);
+    is_read = check_response(reading, &answer, err);
     bounded_text_done(&answer.text);
-    return is_read && make_keys(import, &import->tree, err);
+    return is_read && finish_keys(reading, err);
+}
+
+bool import_read_tree(struct import *import, bool omits_noted, struct usher_error *err)
+{
+    struct reading *reading = calloc(1, sizeof *reading);
+    bool is_read;
+
+    import_tree_done(&import->tree);
+    import->tree.omits_noted = omits_noted;
+    if (reading == NULL)
+        return usher_error_set(err, "out of memory");
+    reading->import = import;
+    reading->err = err;
+    reading->has_transformer = import->order->settings->transformer[0] != '\0';
+    reading->stream = v2_stream_new(&(struct v2_visitor){enter, visit, reading}, import_largest_node_bytes(import->memory_limit_bytes));
+    is_read = (reading->stream != NULL || usher_error_set(err, "out of memory")) && import_read_index(import, &import->tree.index, err) &&
+              read_keys(reading, err);
+    v2_stream_free(reading->stream);
+    import_nodes_done(&reading->list);
+    free(reading);
+    return is_read;
 }
 
 void import_tree_done(struct import_tree *tree)
 {
-    for (size_t i = 0; i < tree->count; i++) {
-        free(tree->keys[i].name.text);
-        free(tree->keys[i].own_value);
-    }
     free(tree->keys);
-    json_decref(tree->json);
+    import_arena_done(&tree->names);
+    import_spool_done(&tree->values);
     *tree = (struct import_tree){0};
 }

@@ -1,14 +1,17 @@
 /* `etcd-usher import-v2`: the keys of the old v2 API go into v3 while clients write. It begins when all members agree, follows until somebody says that no client writes
  * through v2 any more (--writers-moved), and then compares every key. */
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "import_parts.h"
+#include "usher/host/memory_limit.h"
 #include "usher/host/text_parts.h"
 
 /* Under a busy client a pass takes a quarter of the time at the most: each one reads all that the v2 API has. */
 enum { PAUSE_MS = 1000, PAUSE_TIMES = 3, SAY_EVERY_MS = 60 * 1000 };
+enum { MMAP_FROM_BYTES = 1024 * 1024 };
 
 /* --- whom to ask --------------------------------------------------------------------------------------------------------------------------- */
 static struct order_decision await_members(struct order *order, void *self) { return import_awaits(&order->usher.view, self); }
@@ -131,6 +134,17 @@ static enum usher_exit say_completed(const struct import *import, const char *ho
     return err->exit = USHER_EXIT_REFUSED;
 }
 
+/* The run with --writers-moved starts while this one waits, possibly under the same memory limit. */
+static void release_pass(struct import *import)
+{
+    uint64_t index = import->tree.index;
+
+    import_tree_done(&import->tree);
+    import_notes_done(&import->notes);
+    import->tree.index = index;
+    (void)malloc_trim(0);
+}
+
 static enum usher_exit follow(struct import *import, const char *how, struct usher_error *err)
 {
     struct order *order = import->order;
@@ -159,6 +173,7 @@ static enum usher_exit follow(struct import *import, const char *how, struct ush
             written = deleted = kept = 0;
             say_at_ms = world->now_ms(world->self) + SAY_EVERY_MS;
         }
+        release_pass(import);
         (void)world->wait(world->self, deadline_earlier(order->ends_by, deadline_in_ms(PAUSE_MS + PAUSE_TIMES * counts.took_ms)));
     }
     if (!is_stopped(order))
@@ -266,6 +281,9 @@ static enum usher_exit run(struct order *order, struct usher_error *err)
         usher_error_set(err, "out of memory");
         return USHER_EXIT_FAILED;
     }
+    /* By default glibc raises this threshold after the first pass, and the growing arrays of the next would fragment the heap. */
+    (void)mallopt(M_MMAP_THRESHOLD, MMAP_FROM_BYTES);
+    import->memory_limit_bytes = memory_limit_bytes("");
     import->order = order;
     order->ends_by = order->settings->timeout_ms > 0 ? deadline_in_ms(order->settings->timeout_ms) : deadline_never();
     result = run_import(import, err);

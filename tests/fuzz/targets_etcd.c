@@ -6,6 +6,7 @@
 #include "usher/etcd/etcd_grpc.h"
 #include "usher/etcd/etcd_wire.h"
 #include "usher/etcd/snapshot_stream.h"
+#include "usher/host/v2_stream.h"
 
 static void check_member(const struct member *member)
 {
@@ -160,6 +161,55 @@ static void feed_grpc(const char *bytes, size_t length)
     bounded_text_done(&text);
 }
 
+struct v2_counts {
+    size_t depth, nodes;
+    enum v2_stream_state state;
+};
+
+static bool enter_v2(void *self, const json_t *directory)
+{
+    struct v2_counts *counts = self;
+
+    fuzz_require(json_is_object(directory) && ++counts->depth <= V2_STREAM_DEPTH_MAX, "the depth is bounded");
+    return true;
+}
+
+static bool visit_v2(void *self, const json_t *node, bool was_entered)
+{
+    struct v2_counts *counts = self;
+
+    fuzz_require(json_is_object(node) && json_object_get(node, "nodes") == NULL, "a node comes without its children");
+    fuzz_require(!was_entered || counts->depth > 0, "only what was entered is left");
+    counts->depth -= was_entered ? 1 : 0;
+    counts->nodes++;
+    return true;
+}
+
+static struct v2_counts split_v2(const char *bytes, size_t length, size_t piece_bytes)
+{
+    struct v2_counts counts = {0};
+    struct v2_stream *stream = v2_stream_new(&(struct v2_visitor){enter_v2, visit_v2, &counts}, 4096);
+
+    fuzz_require(stream != NULL, "there is memory");
+    for (size_t at = 0; at < length; at += piece_bytes)
+        (void)v2_stream_add(stream, bytes + at, length - at < piece_bytes ? length - at : piece_bytes);
+    counts.state = v2_stream_state(stream);
+    v2_stream_free(stream);
+    return counts;
+}
+
+static void feed_v2(const char *bytes, size_t length)
+{
+    const struct v2_counts whole = split_v2(bytes, length, length), pieces = split_v2(bytes, length, 3);
+    json_t *json = json_loadb(bytes, length, JSON_ALLOW_NUL, NULL);
+
+    fuzz_require(whole.state == pieces.state && whole.nodes == pieces.nodes, "the size of the pieces does not matter");
+    fuzz_require(whole.state != V2_STREAM_COMPLETE ||
+                     (whole.depth == 0 && whole.nodes > 0 && json_is_object(json_object_get(json, "node"))),
+                 "only valid JSON with a root node is complete");
+    json_decref(json);
+}
+
 const struct fuzz_target fuzz_etcd[] = {
     {"member list", feed_list, {"wire/replies"}, "list"},
     {"status", feed_status, {"wire/replies"}, "status"},
@@ -168,5 +218,6 @@ const struct fuzz_target fuzz_etcd[] = {
     {"snapshot", feed_snapshot, {"fuzz/corpus/snapshot"}, NULL},
     {"hash of the keys", feed_key_hash, {"fuzz/corpus/keys"}, NULL},
     {"gRPC", feed_grpc, {"fuzz/corpus/grpc"}, NULL},
+    {"v2 keys", feed_v2, {"fuzz/corpus/v2"}, NULL},
     {0},
 };

@@ -12,6 +12,7 @@
 #include "usher/core/join/join_decision.h"
 #include "usher/core/join/permit.h"
 #include "usher/host/bolt_stream.h"
+#include "usher/host/memory_limit.h"
 #include "usher/host/net_clients.h"
 #include "usher/host/record_json.h"
 #include "usher/host/settings.h"
@@ -213,6 +214,17 @@ static void feed_identity(const char *bytes, size_t length)
     fuzz_require(!s3_url_is_confidential(bytes) || strncasecmp(bytes, "http", 4) == 0, "only HTTP and HTTPS are accepted");
 }
 
+static void feed_cgroup(const char *bytes, size_t length)
+{
+    char path[MEMORY_CGROUP_BYTES];
+    bool is_v1;
+
+    (void)length;
+    if (memory_cgroup_parse(bytes, path, &is_v1))
+        fuzz_require(fuzz_is_terminated(path, sizeof path) && path[0] == '/' && strchr(path, '\n') == NULL,
+                     "a cgroup is one absolute path");
+}
+
 static enum data_health check_database(const char *bytes, size_t length, size_t piece_bytes)
 {
     struct usher_error err = {0};
@@ -281,5 +293,6 @@ const struct fuzz_target fuzz_host[] = {
     {"places", feed_place, {"fuzz/corpus/places"}, NULL},
     {"S3", feed_s3, {"fuzz/corpus/s3"}, NULL},
     {"credential services", feed_identity, {"fuzz/corpus/identity"}, NULL},
+    {"cgroup", feed_cgroup, {"fuzz/corpus/cgroup"}, NULL},
     {0},
 };

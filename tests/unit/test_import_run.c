@@ -229,6 +229,10 @@ static void ask(void *self, const char *address, const char *path, const char *b
     if (is_lost) {
         was_killed = kills;
         out->status = 0;
+        if (out->take_piece != NULL) /* the connection breaks in the middle of the keys */
+            assert_true(out->take_piece(out->self, text, strlen(text) / 2));
+    } else if (out->take_piece != NULL && out->status == 200) {
+        assert_true(out->take_piece(out->self, text, strlen(text)));
     } else {
         assert_true(bounded_text_add_c(&out->text, text));
     }

@@ -87,6 +87,9 @@ struct told_snapshot {
 struct plain_answer {
     long status;              /* of HTTP; 0 = no whole answer came, and `text` says why */
     struct bounded_text text; /* the caller's: bounded_text_done() */
+    /* Optional, set by the caller of a GET: receives the body of a 200 response piece by piece, in place of `text`. False ends the call. */
+    bool (*take_piece)(void *self, const char *piece, size_t bytes);
+    void *self;
 };
 
 struct tls_files { /* of a peer; "" = none */
