@@ -11,7 +11,7 @@
 #include "usher/host/foreign_text.h"
 #include "usher/join/observe.h"
 
-enum { PLAN_STEPS_MAX = 80, SIDE_MAX = 99 };
+enum { PLAN_STEPS_MAX = 80, SIDE_MAX = 99, LOGIN_POLLS_MAX = 20, LOGIN_POLL_MS = 500, LOGIN_WAIT_MS = 15 * 1000 };
 
 /* "REPLICAS:WHOLE:agent", "REPLICAS:WHOLE:plain" */
 static bool read_side(const char *text, struct move_side *out)
@@ -81,6 +81,8 @@ static void describe(const struct order *order, const struct move_facts *facts, 
                  (long long)facts->source.replicas);
     else if (order->settings->is_dry_run && decision->step == MOVE_WAIT && decision->reason != REASON_MOVE_JOINING)
         snprintf(out, bytes, "%s. The rest of the plan assumes that this is resolved", reason_sentence(decision->reason));
+    else if (decision->reason == REASON_ORDER_NO_QUORUM) /* its sentence says that nothing was changed */
+        snprintf(out, bytes, "the cluster has no quorum, or it cannot be reached");
     else if (decision->step == MOVE_REFUSE || decision->reason == REASON_MOVE_SOURCE_AWAY || decision->reason == REASON_MOVE_NOT_HEALTHY)
         snprintf(out, bytes, "%s. Next: %s", reason_sentence(decision->reason), reason_remedy(decision->reason));
     else if (names_member(order, decision->member))
@@ -158,6 +160,19 @@ static void find_dead(const struct order *order, struct move_facts *facts)
             facts->dead[facts->dead_count++] = list->members[i].id;
 }
 
+/* Each step is asked of a new process. One that gave up on a slow login would leave the next one to start it again. */
+static void poll_logged_in(struct order *order)
+{
+    const struct deadline by = deadline_in_ms(LOGIN_WAIT_MS);
+
+    order_look(order);
+    for (int i = 0; i < LOGIN_POLLS_MAX && order->usher.view.access == REASON_ACCESS_LOGIN && !deadline_is_over(by); i++) {
+        if (order->world->wait(order->world->self, deadline_in_ms(LOGIN_POLL_MS)))
+            return;
+        order_look(order);
+    }
+}
+
 enum usher_exit move_next(struct order *order, struct usher_error *err)
 {
     struct move_facts facts = {.seen = &order->facts, .record = &order->usher.record};
@@ -168,7 +183,7 @@ enum usher_exit move_next(struct order *order, struct usher_error *err)
     if (!tells_network && !read_words(order->settings, &facts, err))
         return err->exit;
     observe_record(&order->usher);
-    order_look(order);
+    poll_logged_in(order);
     if (tells_network) {
         (void)order_say_network(order);
         return USHER_EXIT_DONE;

@@ -8,6 +8,7 @@ from bed import Writer, call
 from bed.bed import USHER
 from bed.network import is_possible
 from bed.process import wait_until
+from test_tls_and_auth import secret  # noqa: F401
 
 
 def test_move_under_writes(bed):
@@ -97,3 +98,17 @@ def test_who_is_not_reached_from_one_pod_is_not_dead(bed, network):
     west[2].kill()
     assert step("2:3:plain")[0] == "wait"  # its pod is ready, by the API
     wait_until(lambda: step("2:3:plain", west[:2])[:3] == ["retire", "0", f"{gone:x}"], "the dead one goes")
+
+
+@pytest.mark.slow
+def test_a_step_waits_for_a_slow_login(bed, secret):  # noqa: F811
+    """etcd needs longer to check the password than one poll of the members takes."""
+    west = bed.pod("etcd-0")
+    west.etcd_flags = ["--bcrypt-cost=15"]
+    west.start_and_wait()
+    for path, body in (("user/add", {"name": "root", "password": "secret"}), ("role/add", {"name": "root"}),
+                       ("user/grant", {"user": "root", "role": "root"}), ("enable", {})):
+        call(west.client, f"/v3/auth/{path}", body, timeout=120)
+    east = bed.pod("etcd-0", "east", join=[west], bootstrap="never")
+    east.env_extra = {"USHER_USER": "root", "USHER_PASSWORD_FILE": str(secret)}
+    wait_until(lambda: next_step(east, "source=1:1:agent", "target=0:1:agent", "prepared").startswith("scale-target"), "the next step", 90)
