@@ -191,7 +191,7 @@ def test_migrate_replace_and_restore(bed, profile, configure, deploy_site, monke
         monkeypatch.setattr(client, "ROOT_PASSWORD", ["secret"])
     put(source[0], "kept")
     original = Cluster.of(source[0])
-    writer = Writer(lambda: [pod.client for site in (west, east) for pod in list(site.running)])
+    writer = Writer(lambda: [pod.client for site in (west, east) for pod in list(site.running)], pause=0.1)
     writer.start()
     migrate(west, east)
 
@@ -206,4 +206,5 @@ def test_migrate_replace_and_restore(bed, profile, configure, deploy_site, monke
     put(target[0], "later")
     migrated = Cluster.of(target[0])
     assert east.kubectl.usher("restore", "--from=after.db", "-y").outcome == COMPLETE
+    client.HEADERS_OF.clear()  # etcd does not refuse a simple token of the old cluster, but waits for its Raft index
     assert_replaced(migrated, target, has=["kept", writer.acknowledged[-1]], lacks=["later"])

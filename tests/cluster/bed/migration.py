@@ -10,6 +10,11 @@ from .stateful_set import MOUNT
 
 
 class MigratingSet(DeletableSet):
+    def find(self, kind, name):
+        if kind == "nodes":
+            return {"metadata": {"name": name}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}}
+        return super().find(kind, name)
+
     def _stateful_set_object(self):
         found = super()._stateful_set_object()
         template = found["spec"]["template"]["spec"]
