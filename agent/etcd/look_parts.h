@@ -15,6 +15,7 @@ struct probe {
     bool was_accepted, is_settled; /* settled: its state is final */
     bool was_silent;               /* as the request has it */
     bool lists_by_quorum;          /* and is asked for the list at once */
+    bool was_asked_without_token;  /* a login may complete before the reply arrives */
     bool has_status_reply;         /* whatever it says */
     enum reason access;            /* what it refused of us, be it that it answered other questions */
 };

@@ -83,6 +83,7 @@ void look_ask(struct look *look, struct http_batch *batch, struct probe *probe, 
     char url[HTTP_URL_BYTES];
     struct http_request request = etcd_client_request(look->client, probe->endpoint->address, paths[question], bodies[question], url);
 
+    probe->was_asked_without_token |= request.authorization[0] == '\0';
     *tag = (struct tag){probe, question};
     request.tag = tag;
     http_batch_add(batch, &request);
@@ -150,8 +151,8 @@ static void refuse(struct probe *probe, const char *message)
 static enum etcd_refusal read_refusal(struct probe *probe, const struct http_reply *reply, char message[PROBLEM_BYTES])
 {
     enum etcd_refusal refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, message, PROBLEM_BYTES);
-    enum reason access = access_of_refusal(refusal, etcd_client_has_user(probe->look->client, probe->endpoint->address),
-                                           etcd_client_token(probe->look->client, probe->endpoint->address)[0] != '\0');
+    enum reason access =
+        access_of_refusal(refusal, etcd_client_has_user(probe->look->client, probe->endpoint->address), !probe->was_asked_without_token);
 
     if (access == REASON_UNKNOWN)
         access = access_of_reply(reply);

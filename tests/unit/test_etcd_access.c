@@ -23,7 +23,7 @@ struct fake_etcd {
     struct fake_server server;
     bool has_auth, lists_to_all, is_learner;                    /* lists_to_all: as 3.4 tells the list and the status to everybody */
     const char *refuses_token_with, *roles, *members, *metrics; /* NULL: itself alone; none */
-    int login_takes_ms;
+    int login_takes_ms, denial_takes_ms;
     bool has_no_quorum, hangs_up;
     bool uses_common_name; /* of a client certificate, for requests without a token; no such user exists */
     atomic_int logins, good_token, writes;
@@ -70,7 +70,8 @@ static bool answer(struct fake_etcd *etcd, struct fake_server *server, int conne
         return log_in(etcd, server, connection);
     if (etcd->has_auth && !(etcd->lists_to_all && (is_list || is_status))) {
         if (token == 0 && etcd->uses_common_name)
-            return fake_reply(connection, 403, REFUSAL("permission denied"));
+            return (etcd->denial_takes_ms == 0 || fake_sleep(server, etcd->denial_takes_ms)) &&
+                   fake_reply(connection, 403, REFUSAL("permission denied"));
         if (token == 0)
             return fake_reply(connection, 400, REFUSAL("user name is empty"));
         if (token != atomic_load(&etcd->good_token))
@@ -339,6 +340,17 @@ static void a_denial_without_a_token_says_nothing_about_our_user(void **state)
     assert_int_equal(bench->view.access, REASON_UNKNOWN);
 }
 
+static void a_denial_is_judged_by_the_token_that_was_sent(void **state)
+{
+    struct bench *bench = *state;
+
+    bench->etcd.uses_common_name = true;
+    bench->etcd.login_takes_ms = 1300; /* the poll starts without a token after 1 s */
+    bench->etcd.denial_takes_ms = 800;
+    look(bench, 30 * 1000);
+    assert_int_not_equal(bench->view.access, REASON_ACCESS_NOT_ROOT);
+}
+
 static void waiting_for_a_quorum_does_not_lengthen_the_pause(void **state)
 {
     struct bench *bench = *state;
@@ -471,6 +483,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_slow_login_succeeds_and_delays_nobody, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_denial_without_a_token_says_nothing_about_our_user, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_keeps_us_out, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_denial_is_judged_by_the_token_that_was_sent, set_up, tear_down),
         cmocka_unit_test_setup_teardown(waiting_for_a_quorum_does_not_lengthen_the_pause, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_dead_machine_does_not_lengthen_the_pause, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_member_that_shuts_down_does_not_lengthen_the_pause, set_up, tear_down),
