@@ -34,6 +34,8 @@ def once(stateful_set, is_the_moment, action):
 
 def remove_at_once(requests):
     """Runs `etcd-usher replace` in the pod of each (StatefulSet, pod) at the same moment, and returns the sorted reasons. No pod is deleted."""
+    for stateful_set, pod in requests:
+        wait_until(lambda: stateful_set.exec(pod, "replace", pod.name, "--dry-run").returncode == 0, f"{pod.name} alone could be replaced")
     barrier = threading.Barrier(len(requests))
 
     def remove(request):
@@ -78,8 +80,11 @@ def test_three_sites_with_one_member_each(bed, install):
     put(pods[0], "kept")
     west.pods[0].join = pods[1:]
     before = members(pods[0])
-    assert remove_at_once(list(zip(sites, pods))) == ["replacement-other-site", "replacement-other-site", "replacement-removed"]
+    *refused, removed = remove_at_once(list(zip(sites, pods)))
+    assert removed == "replacement-removed" and set(refused) <= {"replacement-other-site", "replacement-degraded"}  # a poll may see the member stop
     site, = (site for site in sites if unless_refused(site.pods[0].status) is None or site.pods[0].peer not in members(site.pods[0]))
+    other = next(other for other in sites if other is not site)
+    wait_until(lambda: refusal(other, "replace", "etcd-0", "--dry-run") == (3, "replacement-other-site"), "the other sites still refuse")
     assert site.kubectl.usher("replace", "etcd-0", "--new-volume", "-y").code == 0
     assert_replaced(site, site.pods[0], before)
 
