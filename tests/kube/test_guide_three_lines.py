@@ -207,3 +207,40 @@ def test_a_release_goes_and_comes_back(sides):
     assert voters(west) == 3 and not east.pods() and not ours(east) and not ours(west)
     west.check(3, writer)
     print(f"{len(writer.acknowledged)} writes, {writer.failures} failed, longest gap {writer.longest_gap:.1f} s")
+
+
+def objects(*releases):
+    """What a migration creates or changes first."""
+    return [(ours(release), release.uids(), release.kubectl("get", "statefulset", release.name, "-o", "jsonpath={.spec.replicas} {.metadata.annotations}"))
+            for release in releases]
+
+
+def scalings(said):
+    return re.findall(r"^ +kubectl --context (\w+) scale statefulset \S+ --replicas=(\d+)$", said, re.MULTILINE)
+
+
+@pytest.mark.slow
+def test_the_plan_and_the_way_back(sides):
+    """With TLS and authentication. The plan before the first move changes nothing and matches the move. `--back` works from the pause and from the end."""
+    person, west, east = sides
+    writer = east.write([west])
+    walk = guides.Walk(GUIDE, person.folder, person.env, {})
+    for line in walk.guide.block("In three lines").commands()[:2]:
+        done = walk.shell(line)
+        assert done.returncode == 0, done.stderr
+    before, ids = objects(west, east), west.ids()
+    plan = walk.run("In three lines / The plan")
+    assert scalings(plan) == [("east", "3"), ("west", "2"), ("west", "1"), ("west", "0")]
+    east.lab.wait(lambda: objects(west, east) == before, lambda: f"the dry run leaves nothing behind: {objects(west, east)}", 60)
+    assert voters(west) == 3 and not list(person.folder.glob("*.db"))
+
+    code, said = person.types("move", "--from=west", "--to=east")
+    assert code == 0 and "The migration is paused" in said and voters(west) == 6
+    walk.run("In three lines / Back")
+    assert voters(west) == 3 and west.ids() == ids
+
+    moved = walk.run("In three lines / When your clients have moved")
+    assert scalings(moved) == scalings(plan) and voters(east) == 3
+    walk.run("In three lines / Back")
+    assert not set(west.ids().values()) & set(ids.values()), "removed members rejoin with new IDs"
+    counted(writer, west, east)
