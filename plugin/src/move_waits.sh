@@ -31,17 +31,17 @@ node_status() { # SIDE NODE
     say "${found#*/}"
 }
 
-# Prints a line for each pod that is not ready. Fails if one has no working node, which explains why its member is unreachable.
+# Prints a line for each pod that is not ready. Fails if one does not run at all, which explains why its member is unreachable.
 explain_pods() { # SIDE QUORUM
     local owner name node ready ending cause status=0
     while IFS='|' read -r owner name node ready ending cause; do
         [[ $owner == "$(set_of "$1")" && $ready/$ending != True/ ]] || continue
-        [ -n "$node" ] || status=1
         case $([ -z "$node" ] || node_status "$1" "$node") in
             deleted) say "The pod $name in $(context_of "$1") was on the deleted node $node. Kubernetes replaces the pod in about a minute."; status=1; continue ;;
             False | Unknown) explain_failed_node "$1" "$name" "$node" "$2" </dev/null; status=1; continue ;;
         esac
         [ -z "$ending" ] || cause='it is terminating'
+        [[ -n $node && -z $cause ]] || status=1
         say "The pod $name in $(context_of "$1")${node:+, on the node $node,} is not ready${cause:+: $cause}"
         if [ -n "$node" ] && [ -z "$cause" ]; then say "  $(line_of "$1" logs "$name" --all-containers --tail=10)"; else say "  $(line_of "$1" describe pod "$name")"; fi
     done <<<"$("$1" get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}|{.metadata.name}|{.spec.nodeName}|{.status.conditions[?(@.type=="Ready")].status}|{.metadata.deletionTimestamp}|{.status.conditions[?(@.type=="PodScheduled")].message}{.status.initContainerStatuses[*].state.waiting.reason}{.status.containerStatuses[*].state.waiting.message}{"\n"}{end}')"
@@ -49,9 +49,9 @@ explain_pods() { # SIDE QUORUM
 }
 
 explain_wait() { # REASON QUORUM
-    local network nodes=ready
-    explain_pods new "$2" || nodes=failed
-    explain_pods old "$2" || nodes=failed
+    local network is_explained=''
+    explain_pods new "$2" || is_explained=yes
+    explain_pods old "$2" || is_explained=yes
     if [ "$1" = order-no-quorum ]; then
         network=$(within_seconds 30 usher preflight --output=json 2>/dev/null | show_findings)
     else
@@ -60,7 +60,7 @@ explain_wait() { # REASON QUORUM
     [ -n "$network" ] || return 0
     say "As seen from $pod:"
     say "$network" | sed 's/^/  /'
-    [ "$nodes" = failed ] || say "Check that these names resolve and that their ports are open. This prints the addresses that each side needs: $(sides_command hosts)"
+    [ -n "$is_explained" ] || say "Check that these names resolve and that their ports are open. This prints the addresses that each side needs: $(sides_command hosts)"
 }
 
 # One iteration of a wait. Every 20 s it looks for the cause, and prints it if it has changed.

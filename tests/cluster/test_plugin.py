@@ -64,7 +64,7 @@ elif words[:2] == ["get", "node"]:
     print("fine/True" if words[2] == "fine" else "" if state["node_is_deleted"] else "failed/Unknown", end="")
 elif words[:2] == ["get", "pods"] and "nodeName" in path:
     for name, pod in pods[side].items():
-        print(f"etcd|{{name}}|{{'failed' if side == 'east' and name in state['on_failed_node'] else 'fine'}}|{{pod['ready']}}|{{pod['ends']}}|")
+        print(f"etcd|{{name}}|{{'failed' if side == 'east' and name in state['on_failed_node'] else 'fine'}}|{{pod['ready']}}|{{pod['ends']}}|{{state['cause']}}")
 elif words[:2] == ["get", "pods"]:
     for name, pod in pods[side].items():
         print(f"etcd/{{name}}/{{pod['ends']}}" if "phase" in path else f"etcd/{{pod['ends']}}/{{pod['ready']}}/{{name}}/{{pod['ip']}}")
@@ -97,7 +97,7 @@ class Person:
     def has(self, west, east, **more):
         """What the API shows of the StatefulSets."""
         self.state.write_text(json.dumps({"usher": [*map(str, self.pod.wrap), str(USHER)], "cut": {}, "scaled": [], "etcdctl": "", "ends_at_scale": False, "pod_ends_at": "", "ended": "",
-                                          "rewords": False, "on_failed_node": [], "node_is_deleted": False,
+                                          "rewords": False, "on_failed_node": [], "node_is_deleted": False, "cause": "",
                                           "sets": {"west": west, "east": east}, **more}))
 
     def has_pods(self, west, east=()):
@@ -221,19 +221,20 @@ def test_a_failed_node_is_named(bed, tmp_path):
     person.has_pods([("etcd-0", west[0].ip, True, False)], [(pod.name, pod.ip, pod is not east[0], False) for pod in east])
     move = person.begins("--snapshot=none")
     said = ""
-    for count, node_is_deleted in ((1, False), (2, True)):
+    for count, change in enumerate(({}, {"node_is_deleted": True}, {"on_failed_node": [], "cause": "PodInitializing"}), 1):
         changed = person.state.with_suffix(".changed")
-        changed.write_text(json.dumps({**person.seen(), "node_is_deleted": node_is_deleted}))
+        changed.write_text(json.dumps({**person.seen(), **change}))
         changed.rename(person.state)
         while said.count(f"no answer from etcd-0 ({failed:x}") < count:
             line = move.stdout.readline()
             assert line, said
             said += line
     os.killpg(move.pid, signal.SIGINT)
-    said += move.communicate(timeout=60)[0]
+    said += move.stdout.read()
+    move.wait(60)
     print(said)
     assert "The pod etcd-0 in east is on the node failed, which is not ready" in said and "kubectl --context east delete pvc data-etcd-0" in said
-    assert "The pod etcd-0 in east was on the deleted node failed" in said
+    assert "The pod etcd-0 in east was on the deleted node failed" in said and "is not ready: PodInitializing" in said
     assert len(re.findall(r"waiting: .*3 of 4 voters are healthy, no more may fail", said)) >= 3 and "Check that these names resolve" not in said
     assert move.returncode == 130 and "To resume: kubectl usher move --from=west --to=east --snapshot=none" in said
 
