@@ -3,6 +3,7 @@
 Apart from the guide's three lines, only commands that the product prints are typed. Run with -s to see the figures.
 """
 import contextlib
+import json
 import os
 import re
 import shutil
@@ -14,7 +15,8 @@ import pytest
 import sources
 from lab import Lab, connect, make_image, with_libraries
 from lab.image import people
-from release import Release
+from lab.machine import command
+from release import Release, call
 from test_guide_migration import voters
 from test_guide_plugin import Person
 from test_guide_three_lines import GUIDE, Terminal, counted
@@ -26,10 +28,18 @@ SPACE = "db"
 def load_etcd_3_4(lab):
     """Debian's, under the name that own-set.yaml uses, and the one that `kubectl usher values` derives from its version."""
     version = subprocess.run(["/usr/bin/etcd", "--version"], capture_output=True, text=True, check=True).stdout.split()[2]
-    programs = {"/usr/local/bin/etcd": "/usr/bin/etcd", "/usr/local/bin/etcdctl": "/usr/bin/etcdctl", "/bin/sh": shutil.which("dash")}
-    files = {**people(), **with_libraries(*programs.values()), **programs}
-    files = {path: source for path, source in files.items() if not path.startswith("/usr/bin/etcd")}
+    links = {"/usr/local/bin/etcd": "/usr/bin/etcd", "/usr/local/bin/etcdctl": "/usr/bin/etcdctl", "/bin/sh": shutil.which("dash")}
+    files = {**people(), **with_libraries(*links.values()), **links}
     lab.load_image(make_image(f"etcd-with-shell:1 gcr.io/etcd-development/etcd:v{version}", files, into=lab.folder / "images"))
+
+
+class Release34(Release):
+    @staticmethod
+    def same_hash(addresses):
+        """The JSON gateway of etcd 3.4 has no /v3/maintenance/hashkv."""
+        revision = min(int(call(address, "/v3/kv/range", {"key": "YQ==", "count_only": True})["header"]["revision"]) for address in addresses)
+        hashes = json.loads(command("/usr/bin/etcdctl", f"--endpoints={','.join(addresses)}", "endpoint", "hashkv", f"--rev={revision}", "-w", "json"))
+        return len(hashes) == len(addresses) and len({found["HashKV"]["hash"] for found in hashes}) == 1
 
 
 @pytest.fixture(params=["production", "foreign"])
@@ -42,7 +52,8 @@ def sides(request, tmp_path):
                 load_etcd_3_4(lab)
             lab.kubectl("create", "namespace", SPACE)
         connect(west_lab, east_lab)
-        west, east = Release(west_lab, SPACE), Release(east_lab, SPACE, "etcd-b")
+        kind = Release34 if request.param == "foreign" else Release
+        west, east = kind(west_lab, SPACE), kind(east_lab, SPACE, "etcd-b")
         east.selector = west.selector
         with getattr(sources, request.param)(west, east, tmp_path):
             yield Person(tmp_path, SPACE, west_lab, east_lab), west, east
@@ -83,7 +94,7 @@ def test_restarts_and_a_lost_node_during_the_pause(sides):
         for pod in ("etcd-1", "etcd-0"):
             restart(west, pod, east)
         east.roll()
-        west.check(3, others=[east])
+        east.check(3, others=[west.wait_ready(3)])
 
     nodes = [pod["spec"]["nodeName"] for pod in east.pods().values()]
     node = min(nodes, key=nodes.count)
@@ -91,8 +102,8 @@ def test_restarts_and_a_lost_node_during_the_pause(sides):
     with running(person, "move", "--from=west", "--to=east", "--clients=moved") as move:
         east.lab.wait(lambda: f"delete node {node}\n" in move.said, lambda: f"the node is named: {move.said}", 240)
         assert "5 of 6 voters are healthy, 1 more may fail" in move.said and len(west.ready()) == 3
-        for command in re.findall(r"^ +(kubectl .* delete .*)$", move.said, re.MULTILINE):
-            assert walk.shell(command).returncode == 0
+        for line in re.findall(r"^ +(kubectl .* delete .*)$", move.said, re.MULTILINE):
+            assert walk.shell(line).returncode == 0
         east.lab.wait(lambda: move.popen.poll() is not None, lambda: f"the migration ends: {move.said}", 420)
         assert move.popen.returncode == 0, move.said
     assert voters(east) == 3
