@@ -187,37 +187,70 @@ static struct member_id take_corrupt(const char *key)
     return strcmp(key, "\x10\x02") == 0 ? id : (struct member_id){0};
 }
 
-/* "members" and "members_removed" have the IDs for keys, "meta" the index of the last entry that was applied. Stops at what it cannot read. */
-static bool take_the_past(void *self, const struct database *database, const struct bucket *bucket)
+/* "members" and "members_removed" have the IDs as keys, and "meta" has the index of the last entry that was applied. */
+static bool take_element(struct database_facts *past, const struct database *database, const struct bucket *leaf, uint64_t i)
 {
-    struct database_facts *past = self;
-    bool has_members = strcmp(bucket->name, "members") == 0, has_index = strcmp(bucket->name, "meta") == 0;
-    bool has_alarms = strcmp(bucket->name, "alarm") == 0;
+    bool is_member = strcmp(leaf->name, "members") == 0;
     uint64_t value_at;
     uint8_t index[8];
     char key[32];
 
-    if (!has_members && !has_index && !has_alarms && strcmp(bucket->name, "members_removed") != 0)
+    if (!read_key(database, leaf, i, key, &value_at))
         return false;
-    for (uint64_t i = 0; i < bucket->count; i++) {
-        if (!bucket->is_leaf || !read_key(database, bucket, i, key, &value_at))
-            return true;
-        if (has_index && strcmp(key, "consistent_index") == 0) {
-            if (!take(database, value_at, index, sizeof index))
-                return true;
-            for (size_t k = 0; k < sizeof index; k++)
-                past->applied_index = past->applied_index << 8 | index[k];
-        } else if (has_alarms) {
-            struct member_id corrupt = take_corrupt(key);
-            past->corrupt = member_id_is_known(corrupt) ? corrupt : past->corrupt;
-        } else if (!has_index) {
-            if (past->known_count == KNOWN_MEMBERS_MAX || !id_from_hex(key, &past->known[past->known_count].value))
-                return true;
-            past->known_count++;
-            past->member_count += has_members ? 1 : 0;
-        }
+    if (strcmp(leaf->name, "alarm") == 0) {
+        struct member_id corrupt = take_corrupt(key);
+        past->corrupt = member_id_is_known(corrupt) ? corrupt : past->corrupt;
+    } else if (strcmp(leaf->name, "meta") != 0) {
+        if (past->known_count == KNOWN_MEMBERS_MAX) /* etcd never forgets a removed member */
+            return !is_member;
+        if (!id_from_hex(key, &past->known[past->known_count].value))
+            return false;
+        past->known_count++;
+        past->member_count += is_member ? 1 : 0;
+    } else if (strcmp(key, "consistent_index") == 0) {
+        if (!take(database, value_at, index, sizeof index))
+            return false;
+        for (size_t k = 0; k < sizeof index; k++)
+            past->applied_index = past->applied_index << 8 | index[k];
     }
-    return false;
+    return true;
+}
+
+static bool take_leaf(struct database_facts *past, const struct database *database, const struct bucket *leaf)
+{
+    for (uint64_t i = 0; i < leaf->count; i++)
+        if (!take_element(past, database, leaf, i))
+            return false;
+    return true;
+}
+
+/* About a dozen members fill a page. Two levels hold more than etcd can run. */
+static bool take_branch(struct database_facts *past, const struct database *database, const struct bucket *branch)
+{
+    struct bucket leaf = *branch;
+    uint8_t header[HEADER_BYTES], element[ELEMENT_BYTES];
+
+    for (uint64_t i = 0; i < branch->count; i++) {
+        if (!take(database, branch->page_at + HEADER_BYTES + i * ELEMENT_BYTES, element, sizeof element))
+            return false;
+        leaf.page_at = bolt_number(element + 8, 8) * database->page_bytes;
+        if (!take(database, leaf.page_at, header, sizeof header) || bolt_number(header + 8, 2) != PAGE_LEAF)
+            return false;
+        leaf.count = bolt_number(header + 10, 2);
+        if (!take_leaf(past, database, &leaf))
+            return false;
+    }
+    return true;
+}
+
+/* Stops at what it cannot read. Removed members are read only if they fit one page, since few of a longer list would be kept. */
+static bool take_the_past(void *self, const struct database *database, const struct bucket *bucket)
+{
+    if (strcmp(bucket->name, "members_removed") == 0)
+        return bucket->is_leaf && !take_leaf(self, database, bucket);
+    if (strcmp(bucket->name, "members") != 0 && strcmp(bucket->name, "meta") != 0 && strcmp(bucket->name, "alarm") != 0)
+        return false;
+    return !(bucket->is_leaf ? take_leaf(self, database, bucket) : take_branch(self, database, bucket));
 }
 
 void data_read_past(const char *data_dir, struct database_facts *out)

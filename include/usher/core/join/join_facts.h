@@ -39,7 +39,7 @@ enum { KNOWN_MEMBERS_MAX = 64 };
 /* What etcd's database says of its cluster: as of the last moment that this data has seen. Zeroed = not read. */
 struct database_facts {
     uint64_t applied_index; /* of raft's log */
-    size_t member_count;    /* how many of `known` are members; those behind them were removed */
+    size_t member_count;    /* how many of `known` are members; those after them were removed, and may not be all that were */
     size_t known_count;
     struct member_id known[KNOWN_MEMBERS_MAX];
     struct member_id corrupt; /* whom an alarm CORRUPT names, the last of several; 0 = nobody */

@@ -1,0 +1,40 @@
+"""The agent reads the database of a cluster that has had many members. Rescue and several checks before a start depend on that."""
+import json
+
+import pytest
+from bed import call
+
+
+def database_facts(pod):
+    """As init reads them at the next start."""
+    pod.stop(hook=False)
+    pod.new_life()
+    assert pod.init().returncode == 0
+    return json.loads((pod.plan / "facts.json").read_text())["database"]
+
+
+def add_learner(bed, pod, number):
+    url = f"http://{bed.address(200)}:{20000 + number}"
+    return call(pod.client, "/v3/cluster/member/add", {"peerURLs": [url], "isLearner": True}, 20)["member"]["ID"]
+
+
+@pytest.mark.parametrize("removals", [70, 250], ids=["more-than-are-kept", "more-than-one-page"])
+def test_many_removed_members(bed, removals):
+    """Every restart of a member on emptyDir adds one."""
+    pod, = bed.grow(bed.set(1, leave="asked"))
+    for number in range(removals):
+        call(pod.client, "/v3/cluster/member/remove", {"ID": add_learner(bed, pod, number)}, 20)
+    bed.settle([pod])
+    facts = database_facts(pod)
+    assert facts["members"] == 1 and facts["applied"] > 2 * removals
+
+
+def test_more_members_than_fit_one_page(bed):
+    if bed.version < "3.6":
+        pytest.skip("etcd 3.6 is the first with --max-learners")
+    pod, = bed.set(1, leave="asked")
+    pod.etcd_flags = ["--max-learners=50"]
+    pod.start_and_wait().sidecar.kill()
+    for number in range(50):
+        add_learner(bed, pod, number)
+    assert database_facts(pod)["members"] == 51
