@@ -1,6 +1,13 @@
 #include "usher/etcd/auth_state.h"
 
+#include <jansson.h>
+#include <openssl/crypto.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
 #include "usher/etcd/etcd_wire.h"
+#include "usher/host/password.h"
 
 /* base64("etcd-usher/barrier"); the key need not exist. */
 #define READ_BODY "{\"key\":\"ZXRjZC11c2hlci9iYXJyaWVy\",\"count_only\":true}"
@@ -8,19 +15,21 @@
 struct result {
     bool is_accepted;
     enum etcd_refusal refusal;
+    char message[PROBLEM_BYTES]; /* unless it was accepted */
 };
 
 static void take_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     struct result *result = self;
-    char message[PROBLEM_BYTES];
 
     (void)batch, (void)tag;
-    if (reply->outcome != HTTP_ANSWERED)
+    if (reply->outcome != HTTP_ANSWERED) {
+        snprintf(result->message, sizeof result->message, "%.250s", reply->problem);
         return;
+    }
     result->is_accepted = reply->status == 200;
     if (!result->is_accepted)
-        result->refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, message, sizeof message);
+        result->refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, result->message, sizeof result->message);
 }
 
 static void call_anonymously(struct etcd_client *client, const char *address, const char *path, const char *body, struct deadline deadline,
@@ -30,7 +39,7 @@ static void call_anonymously(struct etcd_client *client, const char *address, co
     struct http_request request = etcd_client_request(client, address, path, body, url);
     struct http_batch *batch;
 
-    *out = (struct result){0};
+    *out = (struct result){.message = "the request was not sent"};
     request.authorization = NULL;
     if (http_batch_begin(client->http, deadline, take_reply, out, &batch, NULL)) {
         http_batch_add(batch, &request);
@@ -55,4 +64,48 @@ void etcd_auth_renew_token(struct etcd_client *client, const char *address, stru
 {
     if (etcd_client_has_user(client, address) && etcd_auth_is_enabled(client, address, deadline) == TRI_YES)
         etcd_client_token_refused(client, address);
+}
+
+/* Takes ownership of `request`. */
+static bool change(struct etcd_client *client, const char *address, const char *path, json_t *request, struct deadline deadline,
+                   struct usher_error *err)
+{
+    char *body = request != NULL ? json_dumps(request, JSON_COMPACT) : NULL;
+    struct result result;
+
+    json_decref(request);
+    if (body == NULL)
+        return usher_error_set(err, "%s: the user name or password is not UTF-8", path);
+    call_anonymously(client, address, path, body, deadline, &result);
+    OPENSSL_cleanse(body, strlen(body));
+    free(body);
+    return result.is_accepted || usher_error_set(err, "%s: %s", path, result.message);
+}
+
+static json_t *credentials(const char *user, const char *password) { return json_pack("{s:s, s:s}", "name", user, "password", password); }
+
+static json_t *root_role_for(const char *user) { return json_pack("{s:s, s:s}", "user", user, "role", "root"); }
+
+/* Adding a user fails if it exists. The request after each add fails if it does not. */
+bool etcd_auth_enable(struct etcd_client *client, const char *address, struct deadline deadline, struct usher_error *err)
+{
+    const char *user = client->settings->tls.user;
+    char password[NAME_BYTES];
+    bool is_done;
+
+    if (!password_read(&client->settings->tls, password))
+        return usher_error_set(err, "the password file cannot be read, or is empty");
+    is_done = (change(client, address, "/v3/auth/user/add", credentials(user, password), deadline, NULL) ||
+               change(client, address, "/v3/auth/user/changepw", credentials(user, password), deadline, err)) &&
+              change(client, address, "/v3/auth/user/grant", root_role_for(user), deadline, err);
+    if (is_done && strcmp(user, "root") != 0) {
+        (void)change(client, address, "/v3/auth/user/add", credentials("root", password), deadline, NULL);
+        is_done = change(client, address, "/v3/auth/user/grant", root_role_for("root"), deadline, err);
+    }
+    OPENSSL_cleanse(password, sizeof password);
+    if (!is_done || !change(client, address, "/v3/auth/enable", json_object(), deadline, err))
+        return false;
+    client->login.is_wanted = true;
+    client->login.again_at_ms = 0;
+    return true;
 }

@@ -94,6 +94,18 @@ static void check_restore(const struct settings *settings, struct usher_error *p
         check_record(settings, problems);
 }
 
+static void check_secrets(const struct secrets_settings *secrets, struct usher_error *problems)
+{
+    bool has_ca = secrets->ca_secret[0] != '\0', has_certificate = secrets->server_secret[0] != '\0' || secrets->peer_secret[0] != '\0';
+
+    if (secrets->inventory[0] == '\0')
+        settings_problem(problems, "--inventory is missing: without it, a deleted password or CA would be replaced by a new one");
+    if (!has_ca && !has_certificate && secrets->password_secret[0] == '\0')
+        settings_problem(problems, "nothing to generate: give --password-secret, --server-secret or --peer-secret");
+    if (has_ca != has_certificate || has_ca != (secrets->hosts[0] != '\0'))
+        settings_problem(problems, "certificates need --ca-secret, --hosts, and --server-secret or --peer-secret");
+}
+
 void settings_check(enum settings_command command, const struct settings *settings, const struct settings_given *given,
                     struct usher_error *problems)
 {
@@ -110,6 +122,10 @@ void settings_check(enum settings_command command, const struct settings *settin
         settings_problem(problems, "--check and --list cannot be combined");
     if (settings->s3.encryption == S3_ENCRYPTION_AES256 && settings->s3.kms_key_id[0] != '\0')
         settings_problem(problems, "--s3-sse-kms-key-id cannot be combined with --s3-sse=AES256: use aws:kms");
+    if (settings->enables_auth && settings->tls.user[0] == '\0')
+        settings_problem(problems, "--enable-auth needs --user and --password-file");
+    if (command == SETTINGS_FOR_SECRETS)
+        check_secrets(&settings->secrets, problems);
     if (command == SETTINGS_FOR_RETIRE)
         check_retire(settings, problems);
     if (command == SETTINGS_FOR_REPLACE)

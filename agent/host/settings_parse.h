@@ -35,12 +35,13 @@ enum {
     FOR_IMPORT = 8192,
     FOR_VERIFY = 1 << 17,
     FOR_REPLACE = 1 << 24,
+    FOR_SECRETS = 1 << 25,
     FOR_AGENT = FOR_INIT | FOR_SIDECAR,
     FOR_ETCD = FOR_AGENT | FOR_ORDER | FOR_READER,                          /* who speaks to etcd */
     FOR_SET = FOR_AGENT | FOR_RETIRE | FOR_MOVE | FOR_RESCUE | FOR_REPLACE, /* who has to know our own set */
     FOR_PLAN = FOR_AGENT | FOR_CLIENT,
     FOR_STORE = FOR_AGENT | FOR_SNAPSHOT, /* who writes or reads snapshots in S3 */
-    FOR_ALL = FOR_PLAN | FOR_ARCHIVES | FOR_ORDER | FOR_READER,
+    FOR_ALL = FOR_PLAN | FOR_ARCHIVES | FOR_ORDER | FOR_READER | FOR_SECRETS,
 };
 
 struct setting {
@@ -53,7 +54,7 @@ struct setting {
     const char *help;
 };
 
-enum { SETTING_COUNT = 89 };
+enum { SETTING_COUNT = 96 };
 extern const struct setting settings_table[SETTING_COUNT];
 
 /* "snapshot-to" of USHER is USHER_SNAPSHOT_TO. */

@@ -60,6 +60,12 @@ TEXT_SETTING(set_pod_uid, pod_uid)
 TEXT_SETTING(set_etcd_flags, etcd_flags)
 TEXT_SETTING(set_ignored_checks, ignored_checks)
 TEXT_SETTING(set_transformer, transformer)
+TEXT_SETTING(set_inventory, secrets.inventory)
+TEXT_SETTING(set_password_secret, secrets.password_secret)
+TEXT_SETTING(set_ca_secret, secrets.ca_secret)
+TEXT_SETTING(set_server_secret, secrets.server_secret)
+TEXT_SETTING(set_peer_secret, secrets.peer_secret)
+TEXT_SETTING(set_hosts, secrets.hosts)
 DURATION_SETTING(set_leave_timeout, leave_timeout_ms)
 DURATION_SETTING(set_orphan_after, orphan_after_ms)
 DURATION_SETTING(set_ghost_after, ghost_after_ms)
@@ -82,6 +88,7 @@ WORD_SETTING(set_log_format, log_format, enum log_format, {"text", LOG_FORMAT_TE
 WORD_SETTING(set_log_level, log_level, enum log_level, {"debug", LOG_LEVEL_DEBUG}, {"info", LOG_LEVEL_INFO}, {"warn", LOG_LEVEL_WARN},
              {"error", LOG_LEVEL_ERROR})
 WORD_SETTING(set_render_config, render_config, bool, {"true", 1}, {"false", 0})
+WORD_SETTING(set_enable_auth, enables_auth, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_with_init, with_init, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_output, output, enum status_output, {"table", STATUS_OUTPUT_TABLE}, {"json", STATUS_OUTPUT_JSON})
 WORD_SETTING(set_delete_replaced, deletes_replaced, bool, {"true", 1}, {"false", 0})
@@ -158,6 +165,13 @@ const struct setting settings_table[] = {
     {"tls-server-name", {NULL}, set_server_name, NULL, "NAME", FOR_ETCD, "name that the server certificates must contain"},
     {"user", {"ETCDCTL_USER"}, set_user, NULL, "NAME", FOR_ETCD, "etcd user, of role root"},
     {"password-file", {NULL}, set_password_file, NULL, "FILE", FOR_ETCD, "its password (or the variable ETCDCTL_PASSWORD)"},
+    {"enable-auth",
+     {NULL},
+     set_enable_auth,
+     "false",
+     NULL,
+     FOR_SIDECAR,
+     "whenever authentication is disabled, create --user and enable it"},
     {"remote-cacert", {NULL}, set_remote_cacert, NULL, "FILE", FOR_ETCD, "as --cacert, for --remote-endpoints"},
     {"remote-cert", {NULL}, set_remote_cert, NULL, "FILE", FOR_ETCD, "as --cert"},
     {"remote-key", {NULL}, set_remote_key, NULL, "FILE", FOR_ETCD, "as --key"},
@@ -305,8 +319,14 @@ const struct setting settings_table[] = {
     {"render-config", {NULL}, set_render_config, "false", NULL, FOR_AGENT, "also write etcd.json, a complete config file for etcd"},
     {"with-init", {NULL}, set_with_init, "false", NULL, FOR_SIDECAR, "also do the work of init, in a native sidecar"},
     {"pod-name", {"POD_NAME"}, set_pod_name, NULL, "NAME", FOR_SET, "name of the pod, or of the machine (default: --name)"},
-    {"pod-namespace", {"POD_NAMESPACE"}, set_pod_namespace, NULL, "NAME", FOR_SET, "the pod's namespace"},
+    {"pod-namespace", {"POD_NAMESPACE"}, set_pod_namespace, NULL, "NAME", FOR_SET | FOR_SECRETS, "the pod's namespace"},
     {"pod-uid", {"POD_UID"}, set_pod_uid, NULL, "UID", FOR_AGENT, "the pod's UID"},
+    {"inventory", {NULL}, set_inventory, NULL, "NAME", FOR_SECRETS, "ConfigMap that lists the Secrets that must not be generated again"},
+    {"password-secret", {NULL}, set_password_secret, NULL, "NAME", FOR_SECRETS, "Secret for a generated password"},
+    {"ca-secret", {NULL}, set_ca_secret, NULL, "NAME", FOR_SECRETS, "Secret for the CA that signs the certificates"},
+    {"server-secret", {NULL}, set_server_secret, NULL, "NAME", FOR_SECRETS, "Secret for the certificate of the client port"},
+    {"peer-secret", {NULL}, set_peer_secret, NULL, "NAME", FOR_SECRETS, "Secret for the certificate of the peer port"},
+    {"hosts", {NULL}, set_hosts, NULL, "LIST", FOR_SECRETS, "DNS names and IP addresses in both certificates"},
     {"log-format", {NULL}, set_log_format, NULL, "FORMAT", FOR_ALL, "text | json (default: text on a terminal, else json)"},
     {"log-level", {NULL}, set_log_level, "info", "LEVEL", FOR_ALL, "debug | info | warn | error"},
     {"output",

@@ -1,41 +1,89 @@
-/* Warns if the agent has credentials (--user), but etcd's authentication is disabled. That setting is part of the data, so restoring a snapshot
- * from before `auth enable` opens the cluster to every client. */
+/* The agent has credentials (--user), but etcd's authentication is disabled: enables it (--enable-auth), or warns. That setting is part of the
+ * data, so restoring a snapshot from before `auth enable` opens the cluster to every client. */
 #include <stdio.h>
 
 #include "usher/host/log.h"
 #include "usher/host/text_parts.h"
 #include "usher/sidecar/duty.h"
 
-enum { CHECK_EVERY_MS = 60 * 1000, CHECK_SOON_MS = 5000, CALL_MS = 1000 };
+enum { CHECK_EVERY_MS = 60 * 1000, CHECK_SOON_MS = 5000, CALL_MS = 1000, ENABLE_MS = 3000 };
 
 struct memory {
     struct cluster_id cluster; /* that was checked last */
     int64_t check_at_ms;
     enum tri is_enabled; /* the last known state */
-    char warning[512];
+    char warning[1024];
 };
+
+/* The members and clients of another site, such as the source of a migration, may have no credentials. */
+static bool has_only_our_voters(const struct usher *usher)
+{
+    const struct member_list *list = &usher->view.list;
+
+    for (size_t i = 0; usher->record_store.read != NULL && i < list->count; i++)
+        if (!list->members[i].is_learner && !set_record_has_id(&usher->record, list->members[i].id))
+            return false;
+    return usher->view.live == LIVE_REACHABLE;
+}
+
+static enum tri check(const struct usher *usher)
+{
+    return usher->world->auth_is_enabled(usher->world->self, usher->settings->local_endpoint, deadline_in_ms(CALL_MS));
+}
+
+/* Returns the state afterwards. If that is TRI_NO, `problem` says why. Another member may do the same concurrently. */
+static enum tri enable(const struct turn *turn, struct usher_error *problem)
+{
+    struct usher *usher = turn->usher;
+    bool is_done;
+    enum tri is_enabled;
+
+    if (!has_only_our_voters(usher) && !(turn_read_record(turn) && has_only_our_voters(usher))) {
+        usher_error_set(problem, "not all voters are known to belong to this StatefulSet");
+        return TRI_NO;
+    }
+    usher_error_set(problem, "it was disabled again");
+    is_done = usher->world->enable_auth(usher->world->self, usher->settings->local_endpoint, deadline_in_ms(ENABLE_MS), problem);
+    is_enabled = check(usher);
+    if (is_done && is_enabled == TRI_YES) {
+        log_info("enabled etcd's authentication; the user %s has the role root", usher->settings->tls.user);
+        usher_event(usher, false, "AuthEnabled", "etcd's authentication was enabled");
+    }
+    return is_enabled;
+}
+
+static void warn(struct memory *memory, const struct usher *usher, const struct usher_error *problem)
+{
+    snprintf(memory->warning, sizeof memory->warning, "%s" TEXT_SEEN "--user is %.100s%s%.300s" TEXT_NEXT "%s",
+             reason_sentence(REASON_AUTH_DISABLED), usher->settings->tls.user,
+             usher->settings->enables_auth ? "; --enable-auth has not succeeded, and is retried: " : "", problem->text,
+             usher->settings->enables_auth ? "correct that cause, or enable authentication with etcdctl"
+                                           : reason_remedy(REASON_AUTH_DISABLED));
+    usher_warn(usher, REASON_AUTH_DISABLED, "AuthDisabled", memory->warning);
+}
 
 static void take_turn(void *own, const struct turn *turn)
 {
     struct memory *memory = own;
     const struct usher *usher = turn->usher;
-    const char *user = usher->settings->tls.user;
     int64_t now_ms = usher->world->now_ms(usher->world->self);
+    struct usher_error problem = {0};
     enum tri is_enabled;
 
-    if (user[0] == '\0' || usher->world->auth_is_enabled == NULL || turn->membership != MEMBERSHIP_VOTER || !turn->own.has_quorum)
+    if (usher->settings->tls.user[0] == '\0' || usher->world->auth_is_enabled == NULL || turn->membership != MEMBERSHIP_VOTER ||
+        !turn->own.has_quorum)
         return;
     if (now_ms < memory->check_at_ms && cluster_id_equals(memory->cluster, turn->cluster))
         return;
-    is_enabled = usher->world->auth_is_enabled(usher->world->self, usher->settings->local_endpoint, deadline_in_ms(CALL_MS));
+    is_enabled = check(usher);
+    if (is_enabled == TRI_NO && usher->settings->enables_auth)
+        is_enabled = enable(turn, &problem);
     memory->cluster = turn->cluster;
     memory->check_at_ms = now_ms + (is_enabled == TRI_YES ? CHECK_EVERY_MS : CHECK_SOON_MS);
     if (is_enabled == TRI_UNKNOWN || is_enabled == memory->is_enabled)
         return;
     if (is_enabled == TRI_NO) {
-        snprintf(memory->warning, sizeof memory->warning, "%s" TEXT_SEEN "--user is %.100s" TEXT_NEXT "%s",
-                 reason_sentence(REASON_AUTH_DISABLED), user, reason_remedy(REASON_AUTH_DISABLED));
-        usher_warn(usher, REASON_AUTH_DISABLED, "AuthDisabled", memory->warning);
+        warn(memory, usher, &problem);
     } else if (memory->is_enabled == TRI_NO) {
         memory->warning[0] = '\0';
         log_info("etcd's authentication is now enabled");

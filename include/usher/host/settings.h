@@ -47,6 +47,12 @@ struct restore_settings {
     char expected[NAME_BYTES];                                 /* --expect-plan; "" = any */
 };
 
+/* Of `etcd-usher secrets`: names of objects in the pod's namespace; "" = not wanted. */
+struct secrets_settings {
+    char inventory[NAME_BYTES], password_secret[NAME_BYTES], ca_secret[NAME_BYTES], server_secret[NAME_BYTES], peer_secret[NAME_BYTES];
+    char hosts[4 * SETTING_TEXT_BYTES]; /* as written */
+};
+
 struct settings {
     struct join_settings join;   /* name, slot name, peer URLs, policies */
     struct url_list client_urls; /* --client-url */
@@ -109,6 +115,8 @@ struct settings {
     char snapshot_to[PATH_BYTES];       /* where such a snapshot goes, as written */
     struct s3_settings s3;
     struct restore_settings restore;
+    struct secrets_settings secrets;
+    bool enables_auth;                       /* --enable-auth */
     size_t word_count;                       /* of an order: what stands without a flag (members, a file); borrowed from argv */
     struct url_list reach_urls;              /* preflight --reach */
     int64_t listen_for_ms;                   /* preflight --listen-for */
@@ -137,6 +145,8 @@ enum settings_command {
     SETTINGS_FOR_PREFLIGHT,
     SETTINGS_FOR_IMPORT_V2,
     SETTINGS_FOR_REPLACE,
+    SETTINGS_FOR_SECRETS,
+    SETTINGS_FOR_CHECK_AUTH,
 };
 
 /* Fills *out from argv (after the subcommand's name) and environ; it comes zeroed, from calloc: most of its room is never written. `environment`

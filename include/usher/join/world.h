@@ -180,6 +180,8 @@ struct world {
     void (*ask)(void *self, const char *address, const char *path, const char *body, struct deadline deadline, struct plain_answer *out);
     /* Is etcd's authentication enabled? Sends no credentials. NULL = it is never checked. */
     enum tri (*auth_is_enabled)(void *self, const char *address, struct deadline deadline);
+    /* Creates our user and enables authentication (etcd/auth_state.h). NULL only where auth_is_enabled is. */
+    bool (*enable_auth)(void *self, const char *address, struct deadline deadline, struct usher_error *err);
     /* Later calls to this address use a token from the etcd there, if that requires one. May be NULL. */
     void (*renew_token)(void *self, const char *address, struct deadline deadline);
     /* Does a TCP connect succeed? TRI_NO only for a refusal; a time-out is TRI_UNKNOWN. */

@@ -27,7 +27,7 @@
       "do not start more of its members: with a quorum this becomes a split brain. Stop it, or let its site join this cluster "            \
       "(docs/operations.md, Two clusters)")                                                                                                \
     X(660, AUTH_DISABLED, "auth-disabled", "J15", "etcd's authentication is disabled: every client can read and write all keys",           \
-      "run `etcdctl user add root:PASSWORD`, `etcdctl user grant-role root root` and `etcdctl auth enable`. If --user is not root, first " \
-      "add that user in the same way, with the agent's password and the role root")
+      "set --enable-auth (chart: auth.autoEnable). Or run `etcdctl user add root`, `etcdctl user grant-role root root` and `etcdctl auth " \
+      "enable`; if --user is not root, first add that user in the same way, with the agent's password")
 
 #endif

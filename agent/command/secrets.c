@@ -1,0 +1,33 @@
+/* `etcd-usher secrets`: what the chart's Job and CronJob run (usher/kube/generated_secrets.h). */
+#include <stdlib.h>
+
+#include "usher/command/commands.h"
+#include "usher/command/common.h"
+#include "usher/kube/generated_secrets.h"
+
+static enum usher_exit run(const struct settings *settings)
+{
+    struct usher_error err = {0};
+    struct kube_client client;
+    bool is_done;
+
+    command_harden();
+    is_done = kube_client_init(&client, settings, -1, &err) && generated_secrets_ensure(&client, &settings->secrets, &err);
+    kube_client_done(&client);
+    return command_end("secrets",
+                       is_done                          ? USHER_EXIT_DONE
+                       : err.exit == USHER_EXIT_REFUSED ? USHER_EXIT_REFUSED
+                                                        : USHER_EXIT_FAILED,
+                       &err);
+}
+
+enum usher_exit command_secrets(int argc, char *argv[])
+{
+    struct settings *settings = calloc(1, sizeof *settings);
+    enum usher_exit result = USHER_EXIT_FAILED;
+
+    if (settings != NULL && command_settings(SETTINGS_FOR_SECRETS, "secrets", argc, argv, settings, &result))
+        result = run(settings);
+    free(settings);
+    return result;
+}

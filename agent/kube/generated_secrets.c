@@ -1,0 +1,194 @@
+#include "usher/kube/generated_secrets.h"
+
+#include <openssl/crypto.h>
+#include <openssl/rand.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "usher/host/log.h"
+#include "usher/host/pki.h"
+#include "usher/host/text_parts.h"
+#include "usher/kube/kube_data.h"
+
+enum { PASSWORD_BYTES = 24, SERVER = 0, PEER, LEAVES };
+
+struct run {
+    struct kube_client *client;
+    const struct secrets_settings *settings;
+    struct kube_data inventory, password, ca, leaves[LEAVES];
+    struct pki_pair signer, leaf;
+    char bundle[PKI_PEM_BYTES], leaf_bundle[PKI_PEM_BYTES]; /* ca.crt of the CA's Secret, and of a certificate's */
+};
+
+static bool refuse(struct usher_error *err)
+{
+    err->exit = USHER_EXIT_REFUSED;
+    return false;
+}
+
+/* A new password or CA in the place of a deleted one would lock the running members out. */
+static bool may_create(const struct run *run, const struct kube_data *secret, struct usher_error *err)
+{
+    if (!kube_data_has(&run->inventory, secret->name))
+        return true;
+    usher_error_set(err,
+                    "the Secret %s was generated earlier and is missing now; a new one would not fit the cluster" TEXT_NEXT
+                    "restore it from a backup. If that cluster is gone for good, delete the ConfigMap %s and run this job again",
+                    secret->name, run->inventory.name);
+    return refuse(err);
+}
+
+static bool add_to_inventory(struct run *run, const struct kube_data *secret, struct usher_error *err)
+{
+    return kube_data_has(&run->inventory, secret->name) ||
+           (kube_data_put(&run->inventory, secret->name, "in use", err) && kube_data_write(run->client, &run->inventory, err));
+}
+
+static bool create_password(struct run *run, struct usher_error *err)
+{
+    unsigned char random[PASSWORD_BYTES];
+    char text[2 * PASSWORD_BYTES + 1];
+    bool is_created;
+
+    if (RAND_priv_bytes(random, sizeof random) != 1 || OPENSSL_buf2hexstr_ex(text, sizeof text, NULL, random, sizeof random, '\0') != 1)
+        return usher_error_set(err, "cannot generate a password: no random numbers");
+    is_created = kube_data_put(&run->password, "password", text, err) && kube_data_write(run->client, &run->password, err);
+    OPENSSL_cleanse(random, sizeof random);
+    OPENSSL_cleanse(text, sizeof text);
+    if (is_created)
+        log_info("created the Secret %s with a new password", run->password.name);
+    return is_created;
+}
+
+static bool ensure_password(struct run *run, struct usher_error *err)
+{
+    struct kube_data *secret = &run->password;
+
+    if (!kube_data_read(run->client, KUBE_SECRET, run->settings->password_secret, secret, err))
+        return false;
+    if (!secret->exists && (!may_create(run, secret, err) || !create_password(run, err)))
+        return false;
+    if (!kube_data_has(secret, "password")) {
+        usher_error_set(err, "the Secret %s has no key `password`" TEXT_NEXT "add that key, or use another Secret", secret->name);
+        return refuse(err);
+    }
+    return add_to_inventory(run, secret, err);
+}
+
+static bool write_pair(struct run *run, struct kube_data *secret, const struct pki_pair *pair, struct usher_error *err)
+{
+    return kube_data_put(secret, "tls.crt", pair->certificate, err) && kube_data_put(secret, "tls.key", pair->key, err) &&
+           kube_data_put(secret, "ca.crt", run->bundle, err) && kube_data_write(run->client, secret, err);
+}
+
+static void read_pair(const struct kube_data *secret, struct pki_pair *out_pair, char out_bundle[PKI_PEM_BYTES])
+{
+    kube_data_get(secret, "tls.crt", out_pair->certificate, sizeof out_pair->certificate);
+    kube_data_get(secret, "tls.key", out_pair->key, sizeof out_pair->key);
+    kube_data_get(secret, "ca.crt", out_bundle, PKI_PEM_BYTES);
+}
+
+static bool create_ca(struct run *run, struct usher_error *err)
+{
+    for (size_t i = 0; i < LEAVES; i++)
+        if (run->leaves[i].exists) {
+            usher_error_set(err,
+                            "the Secret %s has a certificate, but the Secret %s with its CA is missing; members would reject certificates "
+                            "of a new CA" TEXT_NEXT
+                            "restore that Secret, or manage the certificates yourself (chart: tls.*.existingSecret)",
+                            run->leaves[i].name, run->ca.name);
+            return refuse(err);
+        }
+    if (!may_create(run, &run->ca, err) || !pki_create_ca("etcd CA", &run->signer, err))
+        return false;
+    memcpy(run->bundle, run->signer.certificate, sizeof run->bundle);
+    if (!write_pair(run, &run->ca, &run->signer, err))
+        return false;
+    log_info("created the Secret %s with a new CA", run->ca.name);
+    return true;
+}
+
+static bool ensure_ca(struct run *run, struct usher_error *err)
+{
+    if (!kube_data_read(run->client, KUBE_TLS_SECRET, run->settings->ca_secret, &run->ca, err) || (!run->ca.exists && !create_ca(run, err)))
+        return false;
+    read_pair(&run->ca, &run->signer, run->bundle);
+    if (!kube_data_has(&run->ca, "ca.crt")) /* as `kubectl create secret tls` makes it */
+        memcpy(run->bundle, run->signer.certificate, sizeof run->bundle);
+    if (!pki_bundle_contains(run->bundle, run->signer.certificate)) {
+        usher_error_set(err, "ca.crt of the Secret %s does not contain the certificate of its tls.crt" TEXT_NEXT "add it there",
+                        run->ca.name);
+        return refuse(err);
+    }
+    return add_to_inventory(run, &run->ca, err);
+}
+
+static bool ensure_leaf(struct run *run, struct kube_data *secret, const char *common_name, struct usher_error *err)
+{
+    const struct pki_request request = {.common_name = common_name, .hosts = run->settings->hosts};
+    const char *cause;
+
+    read_pair(secret, &run->leaf, run->leaf_bundle);
+    if (secret->exists && !pki_bundle_contains(run->leaf_bundle, run->signer.certificate)) {
+        usher_error_set(
+            err,
+            "ca.crt of the Secret %s does not contain the CA of the Secret %s; members would reject a certificate of that CA" TEXT_NEXT
+            "put the previous CA back. To change the CA, first add the new one to ca.crt of %s, run this job, and restart the members",
+            secret->name, run->ca.name, run->ca.name);
+        return refuse(err);
+    }
+    cause = secret->exists ? pki_renewal_cause(&run->leaf, &run->signer, &request) : "it did not exist";
+    if (cause == NULL && strcmp(run->leaf_bundle, run->bundle) == 0) {
+        log_info("the Secret %s is up to date", secret->name);
+        return true;
+    }
+    if (cause != NULL && !pki_issue(&run->signer, &request, &run->leaf, err))
+        return usher_error_wrap(err, "cannot issue the certificate of %s with the CA of %s", secret->name, run->ca.name);
+    if (!write_pair(run, secret, &run->leaf, err))
+        return false;
+    if (cause != NULL)
+        log_info("issued the certificate of the Secret %s: %s", secret->name, cause);
+    else
+        log_info("updated ca.crt of the Secret %s; etcd reads it when it restarts", secret->name);
+    return true;
+}
+
+/* The server's certificate has no common name: the agent may show it as its own, and etcd would take that name as its user. */
+static bool ensure_certificates(struct run *run, struct usher_error *err)
+{
+    const char *const names[LEAVES] = {run->settings->server_secret, run->settings->peer_secret};
+
+    for (size_t i = 0; i < LEAVES; i++)
+        if (names[i][0] != '\0' && !kube_data_read(run->client, KUBE_TLS_SECRET, names[i], &run->leaves[i], err))
+            return false;
+    if (!ensure_ca(run, err))
+        return false;
+    for (size_t i = 0; i < LEAVES; i++)
+        if (names[i][0] != '\0' && !ensure_leaf(run, &run->leaves[i], i == PEER ? "etcd-peer" : NULL, err))
+            return false;
+    return true;
+}
+
+/* Certificates come first, so that a problem with the password does not let them expire. */
+bool generated_secrets_ensure(struct kube_client *client, const struct secrets_settings *settings, struct usher_error *err)
+{
+    struct run *run = calloc(1, sizeof *run);
+    bool is_done;
+
+    if (run == NULL)
+        return usher_error_set(err, "out of memory");
+    run->client = client;
+    run->settings = settings;
+    is_done = kube_data_read(client, KUBE_CONFIG_MAP, settings->inventory, &run->inventory, err) &&
+              (settings->ca_secret[0] == '\0' || ensure_certificates(run, err)) &&
+              (settings->password_secret[0] == '\0' || ensure_password(run, err));
+    kube_data_done(&run->inventory);
+    kube_data_done(&run->password);
+    kube_data_done(&run->ca);
+    for (size_t i = 0; i < LEAVES; i++)
+        kube_data_done(&run->leaves[i]);
+    OPENSSL_cleanse(run, sizeof *run);
+    free(run);
+    return is_done;
+}

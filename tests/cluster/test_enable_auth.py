@@ -1,0 +1,71 @@
+"""--enable-auth: the agent creates its user and enables authentication. `check-auth` tells whether it is enabled."""
+import subprocess
+
+import pytest
+from bed import call
+from bed.process import wait_until
+from test_after_restore import prepare_restore, snapshot_of, status_of, warnings_of
+from test_tls_and_auth import Authority, secret, tls_set  # noqa: F401 (secret is a fixture)
+
+
+def check_auth(pod, *flags):
+    return subprocess.run([pod.usher, "check-auth", f"--endpoints=http://{pod.client}", *flags], capture_output=True, text=True, timeout=60)
+
+
+def restart_with_enable_auth(pod):
+    pod.sidecar.kill()
+    pod.env_extra["USHER_ENABLE_AUTH"] = "true"
+    pod.start_sidecar()
+
+
+def wait_enabled(pod):
+    wait_until(lambda: check_auth(pod).returncode == 0, pod.sidecar.tail)
+    pod.wait_ready()
+    wait_until(lambda: status_of(pod)["auth_enabled"], "status reports it")
+
+
+def test_it_is_enabled_with_tls_and_again_after_a_restore(bed, secret):  # noqa: F811
+    """A client certificate with a common name makes the agent use gRPC."""
+    authority = Authority(bed.folder, "ours")
+    pod, = tls_set(bed, authority, 1, authority.client("/O=usher/CN=agent"), user="agent", password_file=secret)
+    pod.start_and_wait()
+    call(pod.client, "/v3/auth/user/add", {"name": "agent", "password": "outdated"}, 20)
+    without_auth = snapshot_of(pod)
+    refused = check_auth(pod)
+    assert refused.returncode == 3 and "accepted a read without credentials" in refused.stderr
+
+    restart_with_enable_auth(pod)
+    wait_enabled(pod)
+    with pytest.raises(RuntimeError, match="user name is empty"):
+        call(pod.client, "/v3/kv/range", {"key": "YQ=="})
+    prepare_restore(pod, without_auth)
+    pod.start()
+    wait_enabled(pod)
+    log = (pod.folder / "sidecar.log").read_text()
+    assert log.count("enabled etcd's authentication") == 2 and secret.read_text().strip() not in log
+
+
+def test_a_new_cluster_grows_with_it(bed, secret):  # noqa: F811
+    pods = bed.set(3, user="root", password_file=secret)
+    for pod in pods:
+        pod.env_extra["USHER_ENABLE_AUTH"] = "true"
+        pod.begin()
+    wait_until(lambda: all([pod.go_on() for pod in pods]), "all pods have started", 120)
+    for pod in pods:
+        wait_enabled(pod)
+
+
+@pytest.mark.one_version
+def test_not_while_another_site_has_voters(bed, secret):  # noqa: F811
+    """The clients of a migration's source may have no credentials."""
+    source, = bed.grow(bed.set(1))
+    target = bed.pod("etcd-0", "east", join=[source], bootstrap="never", user="root", password_file=secret)
+    target.flags["name"] = "east-0"
+    target.start_and_wait()
+    restart_with_enable_auth(target)
+    target.wait_ready()
+    wait_until(lambda: "not all voters are known to belong to this StatefulSet" in warnings_of(target), lambda: warnings_of(target))
+    assert check_auth(source).returncode == 3
+    source.stop()
+    wait_enabled(target)
+    assert check_auth(source).returncode == 1
