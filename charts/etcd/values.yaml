@@ -39,7 +39,7 @@ usher:
   image:
     # A registry before the repository, for mirrors
     registry: ""
-    # The image of etcd-usher
+    # The image of etcd-usher. The default name is not published: run `make image`, push it to your registry, and set this value
     repository: ghcr.io/etcd-usher/etcd-usher
     # Version of etcd-usher
     tag: 0.1.0
@@ -150,7 +150,17 @@ ports:
   peer: 2380
   # Port for the probes, status and metrics of etcd-usher
   usher: 2383
-# More flags for etcd, such as --quota-backend-bytes=8589934592
+autoCompaction:
+  # periodic: `retention` is a duration. revision: it is a number of revisions
+  mode: periodic
+  # How much history of the keys to keep, such as 1h. Empty: all, so the database grows unless a client compacts it
+  retention: ""
+# The database size at which etcd refuses writes: bytes, or a whole number of M, Mi, G or Gi. Empty: etcd's default, 2Gi
+quotaBackendBytes: ""
+# Put the CA, the user and the password into etcd's container as ETCDCTL_ variables, so that `kubectl exec POD -- etcdctl` needs no flags for them.
+# etcdctl then refuses those flags.
+etcdctlEnv: false
+# More flags for etcd, such as --max-request-bytes=10485760
 extraArgs: []
 # More variables for etcd: a list of name and value
 extraEnv: []
@@ -330,17 +340,21 @@ service:
     externalTrafficPolicy: ""
 
 tls:
+  # Create a CA and the certificates that you do not name, and renew the certificates. `certManager` takes precedence
+  generate: false
+  # More DNS names and IP addresses for the certificates of `generate`
+  extraHosts: []
   client:
     # Clients use TLS
     enabled: false
-    # Secret with tls.crt, tls.key and ca.crt. README.md has the names that the certificate must contain. Empty: created by `tls.certManager`
+    # Secret with tls.crt, tls.key and ca.crt. README.md has the names that the certificate must contain. Empty: created by `tls.generate` or `tls.certManager`
     existingSecret: ""
     # Ask clients for certificates
     clientCertAuth: false
   peer:
     # Members use TLS with each other
     enabled: false
-    # Secret with tls.crt, tls.key and ca.crt. Empty: created by `tls.certManager`
+    # Secret with tls.crt, tls.key and ca.crt. Empty: created by `tls.generate` or `tls.certManager`
     existingSecret: ""
     # Ask members for certificates
     clientCertAuth: true
@@ -365,7 +379,7 @@ tls:
     # Let cert-manager create the Secrets that you do not name
     enabled: false
     issuerRef:
-      # Name of the issuer
+      # Name of the issuer. Empty: the chart creates a CA and its Issuer
       name: ""
       # Issuer or ClusterIssuer
       kind: Issuer
@@ -381,9 +395,12 @@ tls:
     extraIpAddresses: []
 
 auth:
-  # etcd asks for a user and a password, and etcd-usher uses those below. You must also switch this on in etcd, once: the notes after the install say
-  # how.
+  # etcd-usher logs in to etcd with the user and password below. This alone does not enable authentication: see `autoEnable`
   enabled: false
+  # Whenever authentication is disabled in etcd, etcd-usher sets up that user and enables it; also after a restore
+  autoEnable: false
+  # Without `existingSecret`: create a Secret with a random password
+  generatePassword: false
   # etcd-usher's user in etcd, with the role root
   user: root
   # Secret with the password of this user
@@ -431,7 +448,7 @@ metrics:
     annotations: {}
 
 snapshots:
-  # How often to take a snapshot of all keys, such as 6h. Empty: never
+  # How often to take a snapshot of all keys, such as 1h; or off. Empty: 6h, if `to` is set
   every: ""
   # Where the snapshots go: s3://BUCKET/PREFIX, or file:/DIR with `existingClaim`
   to: ""

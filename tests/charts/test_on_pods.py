@@ -2,7 +2,6 @@
 
 How the agent decides is the business of tests/kube; here it has no API (`usher.api=false`), so that nothing but the chart is in question."""
 import json
-import subprocess
 
 import pytest
 
@@ -87,11 +86,9 @@ def test_certificates_and_a_password(pods, tmp_path):
               "tls.client.enabled=true,tls.client.existingSecret=etcd-server,tls.client.clientCertAuth=true", OPENSHIFT)
     notes = release.install(*values)
     release.ready(1)
-    steps = [line.strip() for line in notes.splitlines() if any(part in line for part in (" user add ", " user grant-role ", " auth enable"))]
-    assert len(steps) == 3
-    for step in steps:
-        done = subprocess.run(step.replace("PASSWORD", "secret"), shell=True, env=pods.env(), timeout=120, capture_output=True, text=True, check=False)
-        assert done.returncode == 0, (step, done.stderr)
+    assert "upgrade with auth.autoEnable=true" in notes
+    values += ("auth.autoEnable=true",)
+    release.install(*values, verb="upgrade")
     release.scale(3)
     release.install(*values, "replicaCount=3", verb="upgrade")
     release.helm_test()

@@ -526,7 +526,7 @@ def test_notes_say_what_to_type_next(notes):
                  "http://etcd.default.svc.cluster.local:2379", "kubectl -n default logs etcd-0 -c usher\n",
                  '''kubectl -n default patch configmap etcd-usher --type=merge -p '{"data":{"permit":"forget=CLUSTER_ID"}}\''''):
         assert line in text
-    assert "WARNING" not in text
+    assert "WARNING" not in notes("--set", "autoCompaction.retention=1h,usher.image.repository=YOUR/etcd-usher")
 
 
 @pytest.mark.parametrize("values, expected", [
@@ -538,9 +538,13 @@ def test_notes_say_what_to_type_next(notes):
     ("usher.mode=plain", "logs etcd-0 -c usher-init"),
     ("join.endpoints={http://west:2379}", "3 members join the cluster at http://west:2379"),
     ("ordinals.start=3", "exec etcd-3 -c etcd"),
-    ("auth.enabled=true,auth.existingSecret=s", "etcdctl auth enable"),
+    ("auth.enabled=true,auth.existingSecret=s", "upgrade with auth.autoEnable=true"),
+    ("replicaCount=3", "WARNING: auto-compaction is off"),
+    ("replicaCount=3", "is not published"),
+    ("replicaCount=3", "etcd-usher status --output=table"),
+    ("join.endpoints={http://west:2379}", "run `kubectl usher move"),
     ("tls.client.enabled=true,tls.client.existingSecret=s,tls.client.clientCertAuth=true",
-     "--cacert=/etc/etcd/tls/client/ca.crt --cert=/etc/etcd/tls/client/tls.crt --key=/etc/etcd/tls/client/tls.key --endpoints=https://etcd-headless"),
+     "--cacert=/etc/etcd/tls/client/ca.crt --cert=/etc/etcd/tls/client/tls.crt --key=/etc/etcd/tls/client/tls.key member list"),
 ])
 def test_notes_say_what_is_special(notes, values, expected):
     assert expected in notes("--set", values)

@@ -128,7 +128,6 @@ REFUSED = [
     ("tls.client.enabled=true", "tls.client is enabled and has no certificate: name a secret in tls.client.existingSecret"),
     ("tls.peer.existingSecret=x", "tls.peer.existingSecret is named, and tls.peer.enabled is false"),
     ("tls.client.clientCertAuth=true", "tls.client.clientCertAuth needs tls.client.enabled"),
-    ("tls.certManager.enabled=true", "tls.certManager.issuerRef.name is empty"),
     ("auth.enabled=true", "auth.existingSecret is empty: name the secret with the password"),
     ("join.deferStart=true,scaledBy=helm", "join.deferStart cannot be combined with scaledBy=helm"),
     ("join.user=root", "join.user needs join.passwordSecret"),

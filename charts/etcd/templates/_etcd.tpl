@@ -36,8 +36,40 @@
 - --{{ include "etcd.skipSanFlag" . }}
 {{- end }}
 {{- end }}
+{{- range $flag, $value := include "etcd.typedFlags" . | fromYaml }}
+- --{{ $flag }}={{ $value }}
+{{- end }}
 {{- range .Values.extraArgs }}
 - {{ tpl . $ | quote }}
+{{- end }}
+{{- end }}
+
+{{- /* The flags that have values of their own. These are missing after `helm upgrade --reuse-values` from an older chart. */}}
+{{- define "etcd.typedFlags" -}}
+{{- with (.Values.autoCompaction | default dict).retention }}
+auto-compaction-mode: {{ $.Values.autoCompaction.mode | default "periodic" }}
+auto-compaction-retention: {{ ternary . (int64 .) (kindIs "string" .) | quote }}
+{{- end }}
+{{- with .Values.quotaBackendBytes }}
+{{- $text := ternary . (int64 . | toString) (kindIs "string" .) }}
+{{- $units := dict "" 1 "M" 1000000 "G" 1000000000 "Mi" 1048576 "Gi" 1073741824 }}
+quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (regexFind "[A-Za-z]*$" $text)) | quote }}
+{{- end }}
+{{- end }}
+
+{{- /* Takes (list $ FLAG): true if extraArgs or extraEnv sets it. */}}
+{{- define "etcd.setsFlag" -}}
+{{- $flag := last . }}
+{{- range (first .).Values.extraArgs }}{{ if regexMatch (printf "^--?%s(=|$)" $flag) . }}true{{ end }}{{ end }}
+{{- range (first .).Values.extraEnv }}{{ if eq (.name | default "") (printf "ETCD_%s" ($flag | upper | replace "-" "_")) }}true{{ end }}{{ end }}
+{{- end }}
+
+{{- /* True if auth.autoEnable is new, and running pods may still lack the password: authentication would lock their agents out. */}}
+{{- define "etcd.enablesAuthTooEarly" -}}
+{{- with and .Values.auth.autoEnable (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "etcd.fullname" .)) }}
+{{- $pod := toJson .spec.template.spec }}
+{{- $isRolledOut := and (eq (int .status.observedGeneration) (int .metadata.generation)) (eq (int .status.updatedReplicas) (int .status.replicas)) }}
+{{- if and (int .status.replicas) (not (contains "\"USHER_ENABLE_AUTH\"" $pod)) (not (and $isRolledOut (contains "\"USHER_USER\"" $pod))) }}true{{ end }}
 {{- end }}
 {{- end }}
 
@@ -72,21 +104,37 @@
 {{- end }}
 {{- range $which := list "client" "peer" }}
 {{- $tls := get $v.tls $which }}
-{{- if and $tls.enabled (not $tls.existingSecret) (not $v.tls.certManager.enabled) }}
-{{- $problems = append $problems (printf "tls.%s is enabled and has no certificate: name a secret in tls.%s.existingSecret, or set tls.certManager.enabled" $which $which) }}
+{{- if and $tls.enabled (not $tls.existingSecret) (not $v.tls.certManager.enabled) (not $v.tls.generate) }}
+{{- $problems = append $problems (printf "tls.%s is enabled and has no certificate: name a secret in tls.%s.existingSecret, or set tls.generate or tls.certManager.enabled" $which $which) }}
 {{- end }}
 {{- if and (not $tls.enabled) $tls.existingSecret }}
 {{- $problems = append $problems (printf "tls.%s.existingSecret is named, and tls.%s.enabled is false: without it etcd speaks plain HTTP" $which $which) }}
 {{- end }}
 {{- end }}
-{{- if and $v.tls.certManager.enabled (not $v.tls.certManager.issuerRef.name) }}
-{{- $problems = append $problems "tls.certManager is enabled and tls.certManager.issuerRef.name is empty: name the issuer" }}
+{{- if and (include "etcd.generatedCertificates" .) (ne (print $v.tls.certFile $v.tls.keyFile $v.tls.caFile) "tls.crttls.keyca.crt") }}
+{{- $problems = append $problems "tls.generate writes the keys tls.crt, tls.key and ca.crt: leave tls.certFile, tls.keyFile and tls.caFile at their defaults" }}
+{{- end }}
+{{- range $flag, $_ := include "etcd.typedFlags" . | fromYaml }}
+{{- if include "etcd.setsFlag" (list $ $flag) }}
+{{- $problems = append $problems (printf "--%s is set by %s, and also in extraArgs or extraEnv: remove one of the two" $flag (ternary "quotaBackendBytes" "autoCompaction" (hasPrefix "quota" $flag))) }}
+{{- end }}
+{{- end }}
+{{- with include "etcd.typedFlags" . | fromYaml }}
+{{- if and (eq (get . "auto-compaction-mode") "revision") (not (regexMatch "^[0-9]+$" (get . "auto-compaction-retention"))) }}
+{{- $problems = append $problems "autoCompaction.mode is revision, so autoCompaction.retention must be a number of revisions, such as 100000" }}
+{{- end }}
 {{- end }}
 {{- if and $v.tls.client.clientCertAuth (not $v.tls.client.enabled) }}
 {{- $problems = append $problems "tls.client.clientCertAuth needs tls.client.enabled" }}
 {{- end }}
-{{- if and $v.auth.enabled (not $v.auth.existingSecret) }}
-{{- $problems = append $problems "auth is enabled and auth.existingSecret is empty: name the secret with the password" }}
+{{- if and $v.auth.enabled (not $v.auth.existingSecret) (not $v.auth.generatePassword) }}
+{{- $problems = append $problems "auth is enabled and auth.existingSecret is empty: name the secret with the password, or set auth.generatePassword" }}
+{{- end }}
+{{- if and (include "etcd.generatesPassword" .) (ne $v.auth.existingSecretKey "password") }}
+{{- $problems = append $problems "auth.generatePassword writes the key `password`: leave auth.existingSecretKey at its default" }}
+{{- end }}
+{{- if and $v.auth.enabled (include "etcd.enablesAuthTooEarly" .) }}
+{{- $problems = append $problems "auth.autoEnable would enable authentication before every running pod has the password. First upgrade with auth.autoEnable=false, and wait for the rollout (README.md, \"Users and passwords\")" }}
 {{- end }}
 {{- if and (include "etcd.joinIsRemote" .) (not $v.join.endpoints) }}
 {{- $problems = append $problems "join has credentials and no join.endpoints: name client URLs of the cluster to join" }}
@@ -121,7 +169,7 @@
 {{- if not (regexMatch "^(|s3://[^/]+(/.*)?|file:/.+)$" $to) }}
 {{- $problems = append $problems (printf "snapshots.to is %q: s3://BUCKET/PREFIX or file:/DIR" $to) }}
 {{- end }}
-{{- if ne (empty $v.snapshots.every) (empty $to) }}
+{{- if and $v.snapshots.every (not $to) }}
 {{- $problems = append $problems "snapshots.every and snapshots.to go together: how often, and where to" }}
 {{- end }}
 {{- if ne (hasPrefix "file:" $to) (not (empty $v.snapshots.existingClaim)) }}

@@ -132,8 +132,58 @@ annotations: {{- tpl (toYaml .) $root | nindent 2 }}
 
 {{- define "etcd.image" -}}
 {{- with .Values.image }}
-{{- if .registry }}{{ .registry }}/{{ end }}{{ .repository }}
+{{- include "etcd-usher.repository" (list $ . "gcr.io/etcd-development/etcd") }}
 {{- if .digest }}@{{ .digest }}{{ else }}:{{ .tag }}{{ end -}}
+{{- end }}
+{{- end }}
+
+{{- /* The chart's own, and those of a parent chart, which may be names or objects with a name. */}}
+{{- define "etcd.imagePullSecrets" -}}
+{{- $names := list }}
+{{- range concat (.Values.imagePullSecrets | default list) (dig "imagePullSecrets" list (.Values.global | default dict) | default list) }}
+{{- if kindIs "map" . }}{{ $names = append $names .name }}{{ else }}{{ $names = append $names . }}{{ end }}
+{{- end }}
+{{- range $i, $name := uniq $names }}{{ if $i }}{{ "\n" }}{{ end }}- name: {{ $name }}{{ end }}
+{{- end }}
+
+{{- /* The DNS names in the certificates that the chart requests. */}}
+{{- define "etcd.dnsNames" -}}
+{{- $names := list "localhost" (include "etcd.headlessDomain" .) (printf "*.%s" (include "etcd.headlessDomain" .)) }}
+{{- range list (include "etcd.headless" .) (include "etcd.fullname" .) }}
+{{- $names = concat $names (list . (printf "%s.%s" . $.Release.Namespace) (printf "%s.%s.svc" . $.Release.Namespace)) }}
+{{- end }}
+{{- append $names (printf "%s.%s.svc.%s" (include "etcd.fullname" .) .Release.Namespace .Values.clusterDomain) | toYaml }}
+{{- end }}
+
+{{- /* `server` and `peer`: the Secrets that `etcd-usher secrets` maintains. */}}
+{{- define "etcd.generatedCertificates" -}}
+{{- if and .Values.tls.generate (not .Values.tls.certManager.enabled) }}
+{{- if and .Values.tls.client.enabled (not .Values.tls.client.existingSecret) }}
+server: {{ include "etcd.clientSecret" . }}
+{{- end }}
+{{- if and .Values.tls.peer.enabled (not .Values.tls.peer.existingSecret) }}
+peer: {{ include "etcd.peerSecret" . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "etcd.generatesPassword" -}}{{ if and .Values.auth.enabled .Values.auth.generatePassword (not .Values.auth.existingSecret) }}true{{ end }}{{- end }}
+{{- define "etcd.authSecret" -}}{{ tpl .Values.auth.existingSecret . | default (printf "%s-auth" (include "etcd.fullname" .)) }}{{- end }}
+
+{{- /* The credentials of etcdctl, as variables; takes (list $ CERTIFICATE-DIRECTORY), which is empty where it shows no certificate. */}}
+{{- define "etcd.ctlCredentials" -}}
+{{- $v := (first .).Values }}
+{{- if $v.tls.client.enabled }}
+- {name: ETCDCTL_CACERT, value: /etc/etcd/tls/client/{{ $v.tls.caFile }}}
+{{- with last . }}
+- {name: ETCDCTL_CERT, value: {{ . }}/{{ $v.tls.certFile }}}
+- {name: ETCDCTL_KEY, value: {{ . }}/{{ $v.tls.keyFile }}}
+{{- end }}
+{{- end }}
+{{- if $v.auth.enabled }}
+- {name: ETCDCTL_USER, value: {{ $v.auth.user | quote }}}
+- name: ETCDCTL_PASSWORD
+  valueFrom: {secretKeyRef: {name: {{ include "etcd.authSecret" (first .) | quote }}, key: {{ $v.auth.existingSecretKey }}}}
 {{- end }}
 {{- end }}
 
@@ -172,7 +222,7 @@ annotations: {{- tpl (toYaml .) $root | nindent 2 }}
 {{- end }}
 {{- if .Values.auth.enabled }}
 - name: auth
-  secret: {secretName: {{ tpl .Values.auth.existingSecret . | quote }}, defaultMode: 0440}
+  secret: {secretName: {{ include "etcd.authSecret" . | quote }}, defaultMode: 0440}
 {{- end }}
 {{- end }}
 
@@ -279,7 +329,7 @@ etcdVersion: {{ ternary .Values.image.tag "" (empty .Values.image.digest) | quot
 token: {{ .Values.initialClusterToken | default (printf "%s-%s" .Release.Namespace (include "etcd.fullname" .)) | quote }}
 expectClusterId: {{ .Values.join.expectClusterId | quote }}
 bootstrap: {{ ternary "record" "never" (empty .Values.join.endpoints) }}
-snapshotEvery: {{ .Values.snapshots.every | quote }}
+snapshotEvery: {{ .Values.snapshots.every | default (ternary "" "6h" (empty .Values.snapshots.to)) | quote }}
 snapshotTo: {{ .Values.snapshots.to | quote }}
 snapshotKeep: {{ .Values.snapshots.keep | toJson }}
 env: {{- include "etcd.s3Env" . | nindent 2 }}
@@ -305,6 +355,7 @@ tls:
 {{- if .Values.auth.enabled }}
 user: {{ .Values.auth.user | quote }}
 passwordFile: /etc/etcd/auth/{{ .Values.auth.existingSecretKey }}
+enableAuth: {{ .Values.auth.autoEnable | default false }}
 {{- end }}
 {{- if .Values.join.tlsSecret }}
 remoteTls:

@@ -1,10 +1,37 @@
 {{- if .Values.tls.certManager.enabled }}
 {{- $cm := .Values.tls.certManager }}
-{{- $names := list "localhost" (include "etcd.headlessDomain" .) (printf "*.%s" (include "etcd.headlessDomain" .)) }}
-{{- range list (include "etcd.headless" .) (include "etcd.fullname" .) }}
-{{- $names = concat $names (list . (printf "%s.%s" . $.Release.Namespace) (printf "%s.%s.svc" . $.Release.Namespace)) }}
+{{- $names := include "etcd.dnsNames" . | fromYamlArray }}
+{{- $issuer := $cm.issuerRef }}
+{{- if not $issuer.name }}
+{{- $ca := printf "%s-ca" (include "etcd.fullname" .) }}
+{{- $issuer = dict "name" $ca "kind" "Issuer" "group" "cert-manager.io" }}
+apiVersion: cert-manager.io/v1
+kind: Issuer
+metadata:
+  {{- include "etcd.metadata" (list . "-self-signed" (dict)) | nindent 2 }}
+spec:
+  selfSigned: {}
+---
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata:
+  {{- include "etcd.metadata" (list . "-ca" (dict)) | nindent 2 }}
+spec:
+  secretName: {{ $ca }}
+  isCA: true
+  commonName: etcd CA
+  duration: 87600h
+  # Running members trust only the key that they read when they started.
+  privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Never}
+  issuerRef: {name: {{ include "etcd.fullname" . }}-self-signed, kind: Issuer, group: cert-manager.io}
+---
+apiVersion: cert-manager.io/v1
+kind: Issuer
+metadata:
+  {{- include "etcd.metadata" (list . "-ca" (dict)) | nindent 2 }}
+spec:
+  ca: {secretName: {{ $ca }}}
 {{- end }}
-{{- $names = append $names (printf "%s.%s.svc.%s" (include "etcd.fullname" .) .Release.Namespace .Values.clusterDomain) }}
 {{- range $which := list "client" "peer" }}
 {{- $tls := get $.Values.tls $which }}
 {{- $suffix := ternary "-server-tls" "-peer-tls" (eq $which "client") }}
@@ -26,7 +53,7 @@ spec:
   usages: [digital signature, key encipherment, server auth, client auth]
   dnsNames: {{- concat $names $cm.extraDnsNames | toYaml | nindent 4 }}
   ipAddresses: {{- concat (list "127.0.0.1" "::1") $cm.extraIpAddresses | toYaml | nindent 4 }}
-  issuerRef: {{- toYaml $cm.issuerRef | nindent 4 }}
+  issuerRef: {{- toYaml $issuer | nindent 4 }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -42,11 +42,8 @@ spec:
       # Services of the namespace would come as ETCD_... variables, which etcd takes for its own.
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . }}
-        {{- end }}
+      {{- with include "etcd.imagePullSecrets" . }}
+      imagePullSecrets: {{- . | nindent 8 }}
       {{- end }}
       {{- if .Values.hostNetwork }}
       hostNetwork: true
@@ -108,6 +105,11 @@ spec:
             {{- include "etcd.flags" . | nindent 12 }}
           env:
             {{- include "etcd-usher.launcherEnv" . | nindent 12 }}
+            {{- if .Values.etcdctlEnv }}
+            {{- with include "etcd.ctlCredentials" (list . (ternary "/etc/etcd/tls/client" "" .Values.tls.client.clientCertAuth)) | trim }}
+            {{- . | nindent 12 }}
+            {{- end }}
+            {{- end }}
             {{- with .Values.extraEnv }}
             {{- tpl (toYaml .) $ | nindent 12 }}
             {{- end }}

@@ -8,21 +8,11 @@ app.kubernetes.io/component: test
 {{- define "etcd.ctlEnv" -}}
 - {name: ETCDCTL_DIAL_TIMEOUT, value: {{ int .Values.test.timeoutSeconds }}s}
 - {name: ETCDCTL_COMMAND_TIMEOUT, value: {{ int .Values.test.timeoutSeconds }}s}
-{{- if .Values.tls.client.enabled }}
-- {name: ETCDCTL_CACERT, value: /etc/etcd/tls/client/{{ .Values.tls.caFile }}}
-{{- if include "etcd.usherShowsCert" . }}
-- {name: ETCDCTL_CERT, value: {{ include "etcd.usherCertDir" . }}/{{ .Values.tls.certFile }}}
-- {name: ETCDCTL_KEY, value: {{ include "etcd.usherCertDir" . }}/{{ .Values.tls.keyFile }}}
-{{- end }}
-{{- end }}
-{{- if .Values.auth.enabled }}
-- {name: ETCDCTL_USER, value: {{ .Values.auth.user | quote }}}
-- name: ETCDCTL_PASSWORD
-  valueFrom: {secretKeyRef: {name: {{ tpl .Values.auth.existingSecret . | quote }}, key: {{ .Values.auth.existingSecretKey }}}}
-{{- end }}
+{{- include "etcd.ctlCredentials" (list . (ternary "" (include "etcd.usherCertDir" .) (empty (include "etcd.usherShowsCert" .)))) }}
 {{- end }}
 
 {{- /* There is no shell in the image, so each step is a container, and etcdctl's exit code is what is checked:
+  auth    with `auth.enabled`, and by etcd-usher: each member refuses a client without credentials;
   voters  a quorum read through each pod's own member: a learner refuses it, so this many voters answer;
   put     a value, through the client Service, under a key of this run alone;
   get     `put --ignore-value` is refused when the key is not there: the value came through to each pod;
@@ -64,11 +54,8 @@ spec:
   restartPolicy: Never
   automountServiceAccountToken: false
   enableServiceLinks: false
-  {{- with .Values.imagePullSecrets }}
-  imagePullSecrets:
-    {{- range . }}
-    - name: {{ . }}
-    {{- end }}
+  {{- with include "etcd.imagePullSecrets" . }}
+  imagePullSecrets: {{- . | nindent 4 }}
   {{- end }}
   {{- with .Values.tolerations }}
   tolerations: {{- toYaml . | nindent 4 }}
@@ -81,6 +68,20 @@ spec:
   {{- end }}
   {{- range $which := list "initContainers" "containers" }}
   {{ $which }}:
+    {{- if and $.Values.auth.enabled (eq $which "initContainers") }}
+    - name: auth
+      command: [etcd-usher]
+      args:
+        - check-auth
+        - --endpoints={{ join "," $pods }}
+        {{- range $flag, $value := (include "etcd-usher.settings" $ | fromYaml).tls }}
+        {{- if $value }}
+        - --{{ $flag | replace "serverName" "tls-server-name" }}={{ tpl $value $ }}
+        {{- end }}
+        {{- end }}
+      {{- include "etcd-usher.containerBasics" $ | nindent 6 }}
+      volumeMounts: {{- include "etcd.clientTlsMounts" $ | trim | nindent 8 }}
+    {{- end }}
     {{- range (ternary $steps $members (eq $which "initContainers")) }}
     - name: {{ first . }}
       image: {{ include "etcd.image" $ | quote }}

@@ -50,6 +50,7 @@
     (list "TLS_SERVER_NAME" $s.tls.serverName)
     (list "USER" $s.user)
     (list "PASSWORD_FILE" $s.passwordFile)
+    (list "ENABLE_AUTH" (ternary "true" "" $s.enableAuth))
     (list "REMOTE_CACERT" $s.remoteTls.cacert)
     (list "REMOTE_CERT" $s.remoteTls.cert)
     (list "REMOTE_KEY" $s.remoteTls.key)

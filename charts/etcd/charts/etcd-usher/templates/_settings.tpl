@@ -42,6 +42,8 @@ port: 2383
 tls: {cacert: "", cert: "", key: "", serverName: ""}
 user: ""
 passwordFile: ""
+# true: the agent creates `user` and enables authentication whenever it is disabled.
+enableAuth: false
 remoteTls: {cacert: "", cert: "", key: "", serverName: ""}
 remoteUser: ""
 remotePasswordFile: ""
@@ -141,9 +143,19 @@ securityContext:
 {{- if or (eq $s.mode "native") (and (eq $s.mode "auto") (semverCompare ">=1.29.0-0" .Capabilities.KubeVersion.Version)) }}true{{ end -}}
 {{- end }}
 
+{{- /* Takes (list $ IMAGE DEFAULT-REPOSITORY). global.imageRegistry applies unless the user has named a registry for this image. */}}
+{{- define "etcd-usher.repository" -}}
+{{- $image := index . 1 -}}
+{{- $global := dig "imageRegistry" "" ((first .).Values.global | default dict) | default "" | trimSuffix "/" -}}
+{{- $host := regexFind "^([^/]*[.:][^/]*|localhost)/" $image.repository -}}
+{{- if $image.registry }}{{ $image.registry }}/{{ $image.repository }}
+{{- else if and $global (or (not $host) (eq $image.repository (last .))) }}{{ $global }}/{{ trimPrefix $host $image.repository }}
+{{- else }}{{ $image.repository }}{{ end -}}
+{{- end }}
+
 {{- define "etcd-usher.image" -}}
 {{- $image := (include "etcd-usher.settings" . | fromYaml).image -}}
-{{- if $image.registry }}{{ $image.registry }}/{{ end }}{{ $image.repository }}
+{{- include "etcd-usher.repository" (list . $image "ghcr.io/etcd-usher/etcd-usher") }}
 {{- if $image.digest }}@{{ $image.digest }}{{ else }}:{{ $image.tag }}{{ end -}}
 {{- end }}
 

@@ -1,0 +1,26 @@
+# A production cluster: helm install etcd charts/etcd -f charts/etcd/values-production.yaml --set usher.image.repository=YOUR/etcd-usher
+# For backups, add snapshots.to. README.md, "Production", explains these values.
+tls:
+  generate: true   # or set tls.certManager.enabled
+  client: {enabled: true}
+  peer: {enabled: true}
+auth:
+  enabled: true
+  generatePassword: true
+  autoEnable: true
+etcdctlEnv: true
+
+autoCompaction: {mode: periodic, retention: 1h}
+usher:
+  shrinkAt: 02:00-04:00   # defragmentation, in UTC
+# Keep the volume at four times the quota: a defragmentation and a restore each need space for a second database.
+quotaBackendBytes: 2Gi
+persistence: {size: 8Gi}
+# No CPU limit: a throttled member misses heartbeats.
+resources:
+  requests: {cpu: 250m, memory: 512Mi}
+  limits: {memory: 4Gi}
+
+networkPolicy:
+  enabled: true
+  clientFrom: [{podSelector: {}}]   # the pods of this namespace
