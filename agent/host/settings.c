@@ -106,7 +106,21 @@ static void apply(const struct setting *setting, struct settings *settings, cons
                      cause != NULL ? cause : "");
 }
 
-/* A flag of this command that is one slip away from `word`, or that has this name in etcd. NULL = none. */
+/* getopt finds no completion if a flag of another command has the same beginning. */
+static const char *only_completion(enum settings_command command, const char *name)
+{
+    const char *found = NULL;
+    size_t count = 0;
+
+    for (size_t i = 0; i < SETTING_COUNT; i++)
+        if (has_row(command, &settings_table[i]) && strncmp(settings_table[i].flag, name, strlen(name)) == 0) {
+            found = settings_table[i].flag;
+            count++;
+        }
+    return count == 1 ? found : NULL;
+}
+
+/* A flag of this command that is one slip away from `word`, that has this name in etcd, or that alone begins so. NULL = none. */
 static const char *meant_flag(enum settings_command command, const char *word)
 {
     char name[64], variable[64];
@@ -120,7 +134,7 @@ static const char *meant_flag(enum settings_command command, const char *word)
                                           (setting->variables[0] != NULL && strcmp(setting->variables[0], variable) == 0)))
             return setting->flag;
     }
-    return NULL;
+    return only_completion(command, name);
 }
 
 bool settings_is_typo(const char *variable, char out_meant[64])

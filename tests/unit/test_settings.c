@@ -229,7 +229,8 @@ static void help_shows_every_flag(void **state)
 {
     static const char *const others[] = {"cert",          "key",         "user",           "password-file",        "remote-cert",
                                          "remote-key",    "remote-user", "janitor-after",  "remote-password-file", "promote-orphans",
-                                         "render-config", "with-init",   "snapshot-every", "snapshot-to",          "shrink-at"};
+                                         "render-config", "with-init",   "snapshot-every", "snapshot-to",          "shrink-at",
+                                         "enable-auth"};
     char *text = NULL, *line, *rest;
     size_t length = 0, shown = 0;
     FILE *memory = open_memstream(&text, &length);
@@ -381,6 +382,7 @@ static void each_wrong_input_is_told_exactly(void **state)
         {SETTINGS_FOR_INIT, "--tiemout=5s", "--tiemout: no such flag; did you mean --timeout?"},
         {SETTINGS_FOR_INIT, "--advertise-client-urls=http://a:1", "--advertise-client-urls: no such flag; did you mean --client-url?"},
         {SETTINGS_FOR_INIT, "--tiemuot=5s", "--tiemuot: no such flag (see --help)"},
+        {SETTINGS_FOR_SIDECAR, "--enable-auth", "--enable-auth needs --user and --password-file"},
         {SETTINGS_FOR_INIT, "--peer=http://a:1", "--peer: no such flag; did you mean --peer-url?"},
         {SETTINGS_FOR_INIT, "-data-dir=/x", "-data-dir: no such flag; flags begin with two dashes (see --help)"},
         {SETTINGS_FOR_INIT, "-x", "-x: no such flag; flags begin with two dashes (see --help)"},
