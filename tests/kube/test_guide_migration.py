@@ -1,16 +1,34 @@
 """docs/migrate-between-clusters.md, typed as it stands: on two linked clusters, from both kinds of source, while a client writes."""
+import shlex
 import shutil
 from pathlib import Path
 
 import guides
 import pytest
-from aliased import AliasedLab
+import yaml
+from aliased import AliasedLab, create_secrets
 from lab import connect
+from production import PASSWORD, VALUES, Production, enable_auth
 from release import Release, call
 
 SPACE = "db"
 HERE = Path(__file__).parent
 pytestmark = pytest.mark.slow
+
+
+class ProductionWalk(guides.Walk):
+    """Follows the guide with the changes that its paragraph "TLS and authentication" asks for."""
+    FLAGS = shlex.join(["--cacert=/etc/etcd/tls/client/ca.crt", "--cert=/etc/etcd/tls/client/tls.crt", "--key=/etc/etcd/tls/client/tls.key",
+                        f"--user=root:{PASSWORD}"])
+
+    def __init__(self, *args):
+        super().__init__(*args)
+        for name in ("east.yaml", "west.yaml"):
+            with open(self.folder / name, "a", encoding="utf-8") as values:
+                yaml.safe_dump(VALUES, values)
+
+    def filled(self, text):
+        return super().filled(text).replace("http://", "https://").replace("-- etcdctl ", f"-- etcdctl {self.FLAGS} ")
 
 
 @pytest.fixture
@@ -34,15 +52,16 @@ def leads(release):
     return call(release.addresses()[0], "/v3/maintenance/status")["leader"] in ours
 
 
-def start(sides, tmp_path, source):
+def start(sides, tmp_path, source, plain):
     """The source as somebody has it, and a person with both contexts: (walk, west, east, link)."""
     west_lab, east_lab, link = sides
     env = guides.kubeconfig(tmp_path / "kubeconfig", "default", west=west_lab, east=east_lab)
     domains = [f"{service}.{SPACE}.svc.{lab.alias}" for service, lab in ((source, west_lab), ("etcd-headless", east_lab))]
-    walk = guides.Walk("docs/migrate-between-clusters.md", tmp_path, env,
-                       {"NAMESPACE": SPACE, "WEST-DOMAIN": domains[0], "EAST-DOMAIN": domains[1], "YOUR": "ghcr.io/etcd-usher", "WEST-VERSION": "v3.6.17"})
+    kind = guides.Walk if plain else ProductionWalk
+    walk = kind("docs/migrate-between-clusters.md", tmp_path, env,
+                {"NAMESPACE": SPACE, "WEST-DOMAIN": domains[0], "EAST-DOMAIN": domains[1], "YOUR": "ghcr.io/etcd-usher", "WEST-VERSION": "v3.6.17"})
     west_lab.kubectl("create", "namespace", SPACE)
-    west, east = Release(west_lab, SPACE), Release(east_lab, SPACE)
+    west, east = Release(west_lab, SPACE, plain=plain), Release(east_lab, SPACE, plain=plain)
     walk.run("Before you begin")
     return walk, west, east, link
 
@@ -60,7 +79,7 @@ def under_usher(walk, west, before, domain):
     west.wait_ready(3)
     assert west.ids() == before
     west.lab.wait(lambda: sorted(member["peerURLs"][0] for member in west.members()) ==
-                  [f"http://etcd-{number}.{domain}:2380" for number in range(3)], "the new names", 30)
+                  [f"{west.scheme}://etcd-{number}.{domain}:2380" for number in range(3)], "the new names", 30)
 
 
 def stretch(walk, west, east):
@@ -102,10 +121,10 @@ def stand_alone(walk, west, east, link, writer):
 
 
 def test_from_a_set_of_ones_own(sides, tmp_path):
-    """The article's cluster, with the way back from every step that has one."""
+    """A StatefulSet without TLS or authentication, with the way back from every step that has one."""
     guides.with_shell(sides[0])
     shutil.copy(HERE / "own-set.yaml", tmp_path / "etcd.yaml")
-    walk, west, east, link = start(sides, tmp_path, "etcd")
+    walk, west, east, link = start(sides, tmp_path, "etcd", plain=True)
     west.selector = "app=etcd"
     west.kubectl("apply", "-f", tmp_path / "etcd.yaml")
     west.wait_ready(3)
@@ -144,9 +163,11 @@ def test_from_a_set_of_ones_own(sides, tmp_path):
 
 def test_from_a_release(sides, tmp_path):
     """A release of charts/etcd whose names mean nothing on the other side, straight on; only step 2 goes back once."""
-    walk, west, east, link = start(sides, tmp_path, "etcd-headless")
-    west.lab.helm("install", "etcd", tmp_path / "charts/etcd", "-n", SPACE)
-    west.wait_ready(3)
+    walk, west, east, link = start(sides, tmp_path, "etcd-headless", plain=False)
+    for release in (west, east):
+        create_secrets(release)
+    west.lab.helm("install", "etcd", tmp_path / "charts/etcd", "-n", SPACE, "-f", Production.get().values_file)
+    enable_auth(west.wait_ready(3).addresses()[0])
     before = west.ids()
     others = [west]
     writer = east.write(others)

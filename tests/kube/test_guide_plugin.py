@@ -10,12 +10,13 @@ from pathlib import Path
 import guides
 import pytest
 import yaml
-from aliased import AliasedLab
+from aliased import AliasedLab, create_secrets
 from bed.bed import etcd_binary
 from bed.process import wait_until
 from lab import connect
+from production import Production
 from release import ROOT, VALUES, Release
-from test_guide_migration import voters
+from test_guide_migration import ProductionWalk, voters
 
 HERE = Path(__file__).parent
 
@@ -59,11 +60,15 @@ def labs():
 
 @pytest.fixture
 def sides(labs, tmp_path, request):
-    """A namespace on each side, the person, and both releases."""
+    """A namespace on each side, the person, and both releases. These have production settings, unless the parameter is "plain"."""
     space = f"db-{len(request.node.name)}"
     for lab in labs:
         lab.kubectl("create", "namespace", space)
-    yield Person(tmp_path, space, *labs), *(Release(lab, space, plain=True) for lab in labs)
+    releases = [Release(lab, space, plain=getattr(request, "param", "") == "plain") for lab in labs]
+    for release in releases:
+        if not release.plain:
+            create_secrets(release)
+    yield Person(tmp_path, space, *labs), *releases
     for lab in labs:
         lab.kubectl("delete", "namespace", space, "--wait=false")
 
@@ -74,14 +79,16 @@ def prepare_east(person, west, east, *flags):
     aliases = yaml.safe_load(said.split("# The same for CoreDNS")[0])["hostAliases"]
     assert len(aliases) == 3 and all(re.fullmatch(r"[\d.]+", alias["ip"]) for alias in aliases), said
     first = aliases[0]["hostnames"][0].removeprefix("etcd-0")
-    values = {"hostAliases": aliases, "replicaCount": 0, "join": {"endpoints": [f"http://etcd-{i}{first}:2379" for i in range(3)]},
+    values = {"hostAliases": aliases, "replicaCount": 0, "join": {"endpoints": [f"{west.scheme}://etcd-{i}{first}:2379" for i in range(3)]},
               "advertise": {key.removeprefix("advertise."): url for key, url in advertised(east).items()}}
     (person.folder / "east.yaml").write_text(yaml.safe_dump(values))
     settings = [part for key, value in VALUES.items() for part in ("--set", f"{key}={value}")]
+    settings += [] if east.plain else ["-f", Production.get().values_file]
     east.lab.helm("upgrade", "--install", "etcd", ROOT / "charts/etcd", "-n", person.space, *settings, "-f", person.folder / "east.yaml", *flags)
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("sides", ["plain"], indirect=True)
 def test_from_a_set_without_usher(sides):
     """One command from start to end, killed again and again on the way: no acknowledged write is lost, the new side has all members."""
     person, west, east = sides
@@ -113,7 +120,7 @@ def test_from_a_set_without_usher(sides):
 def advertised(release):
     """Names that mean the same on both sides."""
     host = f"$(POD_NAME).etcd-headless.{release.namespace}.svc.{release.lab.alias}"
-    return {"advertise.peerUrl": f"http://{host}:2380", "advertise.clientUrl": f"http://{host}:2379"}
+    return {"advertise.peerUrl": f"{release.scheme}://{host}:2380", "advertise.clientUrl": f"{release.scheme}://{host}:2379"}
 
 
 @pytest.mark.slow
@@ -123,8 +130,8 @@ def test_mistakes_on_the_way(sides):
     west.install(3, **advertised(west), **{"extraArgs[0]": "--quota-backend-bytes=4294967296"})
     writer = east.write([west])
     move = ("move", "--from=west", "--to=east", "--clients=moved", "--snapshot=none")
-    nowhere = "http://$(POD_NAME).etcd-headless.nowhere.svc.east.example:2380"
-    for flags, said_so in ((("--set", "join.endpoints={http://etcd-0.nowhere.example:2379}"), "nobody answers at the given endpoints"),
+    nowhere = "https://$(POD_NAME).etcd-headless.nowhere.svc.east.example:2380"
+    for flags, said_so in ((("--set", "join.endpoints={https://etcd-0.nowhere.example:2379}"), "nobody answers at the given endpoints"),
                            (("--set", f"advertise.peerUrl={nowhere}"), "its peer URL's name does not exist")):
         prepare_east(person, west, east, *flags)
         code, said = person.types(*move)
@@ -149,6 +156,7 @@ def test_mistakes_on_the_way(sides):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("sides", ["plain"], indirect=True)
 def test_the_old_side_has_new_addresses(sides):
     """Its pods restart while both sides serve, and one pod of the new side alone has the new addresses: the others' silence takes nobody out."""
     person, west, east = sides
@@ -181,8 +189,9 @@ def test_the_guide(sides):
     """Between two releases, typed as the guide has it: to the other side, and home again."""
     person, west, east = sides
     domains = [f"etcd-headless.{person.space}.svc.{release.lab.alias}" for release in (west, east)]
-    walk = guides.Walk("docs/migrate-between-clusters.md", person.folder, person.env,
-                       {"NAMESPACE": person.space, "WEST-DOMAIN": domains[0], "EAST-DOMAIN": domains[1], "YOUR": "ghcr.io/etcd-usher", "WEST-VERSION": "v3.6.17"})
+    walk = ProductionWalk("docs/migrate-between-clusters.md", person.folder, person.env,
+                          {"NAMESPACE": person.space, "WEST-DOMAIN": domains[0], "EAST-DOMAIN": domains[1],
+                           "YOUR": "ghcr.io/etcd-usher", "WEST-VERSION": "v3.6.17"})
     west.install(3, **advertised(west))
     writer = east.write([west])
     walk.run("Names")

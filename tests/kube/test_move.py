@@ -21,8 +21,8 @@ def same_names():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("sides", [own_domains, same_names], ids=lambda sides: sides.__name__)
-def test_a_cluster_moves(sides):
+@pytest.mark.parametrize("sides, plain", [(own_domains, False), (same_names, True)], ids=["own_domains", "same_names-plain"])
+def test_a_cluster_moves(sides, plain):
     """Stretch, move the leader, shrink the old side, switch it off; then the new side loses a volume and heals alone."""
     (west_lab, west_values), (east_lab, east_values) = sides()
     with west_lab, east_lab:
@@ -31,7 +31,7 @@ def test_a_cluster_moves(sides):
             lab.load_usual_images()
             lab.kubectl("create", "namespace", SPACE)
         link = connect(west_lab, east_lab)
-        move(Release(west_lab, SPACE, plain=True), west_values, Release(east_lab, SPACE, plain=True), east_values, link)
+        move(Release(west_lab, SPACE, plain=plain), west_values, Release(east_lab, SPACE, plain=plain), east_values, link)
 
 
 def move(west, west_values, east, east_values, link):
@@ -41,8 +41,9 @@ def move(west, west_values, east, east_values, link):
     writer = east.write(sides)
     west.lab.wait(lambda: len(writer.acknowledged) > 50, "some writes")
 
-    # Stretch. A person types what he sees on the old side: the addresses of its pods.
-    endpoints = ",".join(f"http://{address}" for address in west.addresses())
+    # Stretch. The addresses of the old pods are enough without TLS; the certificates contain only names.
+    urls = [f"http://{address}" for address in west.addresses()] if west.plain else [member["clientURLs"][0] for member in west.members()]
+    endpoints = ",".join(urls)
     east.install(3, **east_values, **{"join.endpoints": f"{{{endpoints}}}"})
     west.check(3, others=[east])
     assert len(east.members()) == 6 and not east.events("Left") and not west.events("Left")
