@@ -86,6 +86,19 @@ static json_t *credentials(const char *user, const char *password) { return json
 
 static json_t *root_role_for(const char *user) { return json_pack("{s:s, s:s}", "user", user, "role", "root"); }
 
+/* For a user that was created with --no-password, etcd accepts a new password and does not store it. Only the database tells. */
+static bool set_password(struct etcd_client *client, const char *address, const char *password, struct deadline deadline,
+                         struct usher_error *err)
+{
+    const struct settings *settings = client->settings;
+    char path[PATH_BYTES + 32];
+
+    snprintf(path, sizeof path, "%s/member/snap/db", settings->data_dir);
+    return change(client, address, "/v3/auth/user/changepw", credentials(settings->tls.user, password), deadline, err) &&
+           (password_fits_snapshot(&settings->tls, path) == TRI_YES ||
+            usher_error_set(err, "etcd has not stored the user's password; if it was created with --no-password, delete that user"));
+}
+
 /* Adding a user fails if it exists. The request after each add fails if it does not. */
 bool etcd_auth_enable(struct etcd_client *client, const char *address, struct deadline deadline, struct usher_error *err)
 {
@@ -96,7 +109,7 @@ bool etcd_auth_enable(struct etcd_client *client, const char *address, struct de
     if (!password_read(&client->settings->tls, password))
         return usher_error_set(err, "the password file cannot be read, or is empty");
     is_done = (change(client, address, "/v3/auth/user/add", credentials(user, password), deadline, NULL) ||
-               change(client, address, "/v3/auth/user/changepw", credentials(user, password), deadline, err)) &&
+               set_password(client, address, password, deadline, err)) &&
               change(client, address, "/v3/auth/user/grant", root_role_for(user), deadline, err);
     if (is_done && strcmp(user, "root") != 0) {
         (void)change(client, address, "/v3/auth/user/add", credentials("root", password), deadline, NULL);

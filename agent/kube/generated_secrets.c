@@ -19,6 +19,7 @@ struct run {
     struct kube_data inventory, password, ca, leaves[LEAVES];
     struct pki_pair signer, leaf;
     char bundle[PKI_PEM_BYTES], leaf_bundle[PKI_PEM_BYTES]; /* ca.crt of the CA's Secret, and of a certificate's */
+    char listed[PKI_PEM_BYTES];                             /* a value of the inventory */
 };
 
 static bool refuse(struct usher_error *err)
@@ -39,10 +40,24 @@ static bool may_create(const struct run *run, const struct kube_data *secret, st
     return refuse(err);
 }
 
-static bool add_to_inventory(struct run *run, const struct kube_data *secret, struct usher_error *err)
+static bool add_to_inventory(struct run *run, const struct kube_data *secret, const char *text, struct usher_error *err)
 {
-    return kube_data_has(&run->inventory, secret->name) ||
-           (kube_data_put(&run->inventory, secret->name, "in use", err) && kube_data_write(run->client, &run->inventory, err));
+    kube_data_get(&run->inventory, secret->name, run->listed, sizeof run->listed);
+    return strcmp(run->listed, text) == 0 ||
+           (kube_data_put(&run->inventory, secret->name, text, err) && kube_data_write(run->client, &run->inventory, err));
+}
+
+/* `trusted` is a ca.crt that running members may have read. */
+static bool is_signer_trusted(const struct run *run, const char *trusted, struct usher_error *err)
+{
+    if (pki_bundle_contains(trusted, run->signer.certificate))
+        return true;
+    usher_error_set(err,
+                    "the Secret %s has a CA that the members do not trust yet; members would reject its certificates" TEXT_NEXT
+                    "put the previous CA back. To change the CA, first add the new one to ca.crt of that Secret, run this job, and restart "
+                    "the members",
+                    run->ca.name);
+    return refuse(err);
 }
 
 static bool create_password(struct run *run, struct usher_error *err)
@@ -73,7 +88,7 @@ static bool ensure_password(struct run *run, struct usher_error *err)
         usher_error_set(err, "the Secret %s has no key `password`" TEXT_NEXT "add that key, or use another Secret", secret->name);
         return refuse(err);
     }
-    return add_to_inventory(run, secret, err);
+    return add_to_inventory(run, secret, "in use", err);
 }
 
 static bool write_pair(struct run *run, struct kube_data *secret, const struct pki_pair *pair, struct usher_error *err)
@@ -121,7 +136,8 @@ static bool ensure_ca(struct run *run, struct usher_error *err)
                         run->ca.name);
         return refuse(err);
     }
-    return add_to_inventory(run, &run->ca, err);
+    kube_data_get(&run->inventory, run->ca.name, run->listed, sizeof run->listed);
+    return run->listed[0] == '\0' || is_signer_trusted(run, run->listed, err);
 }
 
 static bool ensure_leaf(struct run *run, struct kube_data *secret, const char *common_name, struct usher_error *err)
@@ -130,14 +146,8 @@ static bool ensure_leaf(struct run *run, struct kube_data *secret, const char *c
     const char *cause;
 
     read_pair(secret, &run->leaf, run->leaf_bundle);
-    if (secret->exists && !pki_bundle_contains(run->leaf_bundle, run->signer.certificate)) {
-        usher_error_set(
-            err,
-            "ca.crt of the Secret %s does not contain the CA of the Secret %s; members would reject a certificate of that CA" TEXT_NEXT
-            "put the previous CA back. To change the CA, first add the new one to ca.crt of %s, run this job, and restart the members",
-            secret->name, run->ca.name, run->ca.name);
-        return refuse(err);
-    }
+    if (secret->exists && !is_signer_trusted(run, run->leaf_bundle, err))
+        return false;
     cause = secret->exists ? pki_renewal_cause(&run->leaf, &run->signer, &request) : "it did not exist";
     if (cause == NULL && strcmp(run->leaf_bundle, run->bundle) == 0) {
         log_info("the Secret %s is up to date", secret->name);
@@ -167,7 +177,7 @@ static bool ensure_certificates(struct run *run, struct usher_error *err)
     for (size_t i = 0; i < LEAVES; i++)
         if (names[i][0] != '\0' && !ensure_leaf(run, &run->leaves[i], i == PEER ? "etcd-peer" : NULL, err))
             return false;
-    return true;
+    return add_to_inventory(run, &run->ca, run->bundle, err); /* it outlives certificates that are deleted for renewal */
 }
 
 /* Certificates come first, so that a problem with the password does not let them expire. */

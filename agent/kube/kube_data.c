@@ -1,6 +1,7 @@
 #include "usher/kube/kube_data.h"
 
 #include <openssl/crypto.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -58,8 +59,12 @@ void kube_data_get(const struct kube_data *data, const char *key, char *out, siz
 {
     const char *value = value_of(data, key);
     size_t length = value != NULL ? strlen(value) : 0;
-    int count = length > 0 && length / 4 * 3 < out_bytes ? base64_read(value, length, (unsigned char *)out) : 0;
+    int count = 0;
 
+    if (length > 0 && data->kind == KUBE_CONFIG_MAP && length < out_bytes)
+        count = snprintf(out, out_bytes, "%s", value);
+    else if (length > 0 && data->kind != KUBE_CONFIG_MAP && length / 4 * 3 < out_bytes)
+        count = base64_read(value, length, (unsigned char *)out);
     out[count > 0 ? count : 0] = '\0';
 }
 

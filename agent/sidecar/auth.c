@@ -15,12 +15,13 @@ struct memory {
     char warning[1024];
 };
 
-/* The members and clients of another site, such as the source of a migration, may have no credentials. */
+/* The members and clients of another site, such as the source of a migration, may have no credentials. Without a set record, any other
+ * voter may belong to one. */
 static bool has_only_our_voters(const struct usher *usher)
 {
     const struct member_list *list = &usher->view.list;
 
-    for (size_t i = 0; usher->record_store.read != NULL && i < list->count; i++)
+    for (size_t i = 0; member_list_voter_count(list) > 1 && i < list->count; i++)
         if (!list->members[i].is_learner && !set_record_has_id(&usher->record, list->members[i].id))
             return false;
     return usher->view.live == LIVE_REACHABLE;
@@ -38,7 +39,7 @@ static enum tri enable(const struct turn *turn, struct usher_error *problem)
     bool is_done;
     enum tri is_enabled;
 
-    if (!has_only_our_voters(usher) && !(turn_read_record(turn) && has_only_our_voters(usher))) {
+    if (!has_only_our_voters(usher) && !(usher->record_store.read != NULL && turn_read_record(turn) && has_only_our_voters(usher))) {
         usher_error_set(problem, "not all voters are known to belong to this StatefulSet");
         return TRI_NO;
     }

@@ -1,7 +1,7 @@
 # A production cluster: helm install etcd charts/etcd -f charts/etcd/values-production.yaml --set usher.image.repository=YOUR/etcd-usher
 # For backups, add snapshots.to. README.md, "Production", explains these values.
 tls:
-  generate: true   # or set tls.certManager.enabled
+  generate: true   # or install with tls.certManager.enabled
   client: {enabled: true}
   peer: {enabled: true}
 auth:

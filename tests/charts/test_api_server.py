@@ -162,3 +162,12 @@ def test_the_notes_commands_are_commands(api, namespace):
         assert done.returncode == 0, (line, done.stderr)
     permit = api.kubectl("get", "configmap", "etcd-usher", "-n", namespace, "-o", "jsonpath={.data.permit}")
     assert permit == "forget=CLUSTER_ID"
+
+
+def test_the_global_registry_does_not_move_a_running_release(api, namespace):
+    def etcd_image(name, verb, *words):
+        helm(api, verb, name, charts.CHART, "-n", namespace, *words)
+        return api.get("statefulset", name, "-n", namespace)["spec"]["template"]["spec"]["containers"][0]["image"]
+    assert etcd_image("etcd-a", "install") == etcd_image("etcd-a", "upgrade", "--set", "global.imageRegistry=one.example")
+    assert etcd_image("etcd-b", "install", "--set", "global.imageRegistry=one.example").startswith("one.example/")
+    assert etcd_image("etcd-b", "upgrade", "--set", "global.imageRegistry=two.example").startswith("two.example/")

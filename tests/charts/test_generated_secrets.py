@@ -6,7 +6,7 @@ import subprocess
 import pytest
 
 import charts
-from test_api_server import in_one, namespace  # noqa: F401 (namespace is a fixture)
+from test_api_server import helm, in_one, namespace  # noqa: F401 (namespace is a fixture)
 from test_production import PRODUCTION, job_arguments
 
 LEAVES = ("etcd-server-tls", "etcd-peer-tls")
@@ -107,8 +107,16 @@ def test_a_new_ca_must_be_trusted_before_it_signs(job):
     both = old["tls.crt"] + new["tls.crt"]
     job.patch("etcd-ca", {**new, "ca.crt": both})
     assert "members would reject" in job.run(code=3)
+    job.kubectl("delete", "secret", *LEAVES)
+    assert "members would reject" in job.run(code=3)
     for step in ({**old, "ca.crt": both}, new, {"ca.crt": new["tls.crt"]}):
         job.patch("etcd-ca", step)
         job.run()
         job.verify(job.secrets()["etcd-peer-tls"])
     assert job.secrets()["etcd-peer-tls"]["ca.crt"] == new["tls.crt"]
+
+
+def test_cert_manager_does_not_take_generated_secrets_over(job):
+    job.run()
+    with pytest.raises(AssertionError, match="would replace the Secret etcd-peer-tls"):
+        helm(job.api, "install", "etcd", charts.CHART, "-n", job.space, "--dry-run=server", *PRODUCTION, "--set", "tls.certManager.enabled=true")

@@ -88,6 +88,7 @@ def test_typed_values_become_flags(option, values, flag):
     ("autoCompaction.retention=1h,extraEnv[0].name=ETCD_AUTO_COMPACTION_MODE,extraEnv[0].value=revision", "remove one of the two"),
     ("autoCompaction.mode=revision,autoCompaction.retention=1h", "must be a number of revisions"),
     ("tls.generate=true,tls.peer.enabled=true,tls.caFile=ca.pem", "at their defaults"),
+    ("tls.generate=true,tls.peer.enabled=true,tls.peer.allowedCn=etcd", "must be etcd-peer"),
     ("auth.enabled=true,auth.generatePassword=true,auth.existingSecretKey=pw", "at its default"),
 ])
 def test_unusable_values_are_refused(values, expected):

@@ -55,11 +55,23 @@ def test_a_new_cluster_grows_with_it(bed, secret):  # noqa: F811
         wait_enabled(pod)
 
 
+def test_not_for_a_user_that_cannot_have_a_password(bed, secret):  # noqa: F811
+    pod, = bed.grow(bed.set(1, user="root", password_file=secret))
+    call(pod.client, "/v3/auth/user/add", {"name": "root", "options": {"no_password": True}}, 20)
+    restart_with_enable_auth(pod)
+    pod.wait_ready()
+    wait_until(lambda: "has not succeeded" in warnings_of(pod), lambda: warnings_of(pod))
+    assert check_auth(pod).returncode == 3
+    call(pod.client, "/v3/auth/user/delete", {"name": "root"}, 20)
+    wait_enabled(pod)
+
+
 @pytest.mark.one_version
-def test_not_while_another_site_has_voters(bed, secret):  # noqa: F811
+@pytest.mark.parametrize("flags", [{}, {"set_record": None}], ids=["set-record", "no-set-record"])
+def test_not_while_another_site_has_voters(bed, secret, flags):  # noqa: F811
     """The clients of a migration's source may have no credentials."""
     source, = bed.grow(bed.set(1))
-    target = bed.pod("etcd-0", "east", join=[source], bootstrap="never", user="root", password_file=secret)
+    target = bed.pod("etcd-0", "east", join=[source], bootstrap="never", user="root", password_file=secret, **flags)
     target.flags["name"] = "east-0"
     target.start_and_wait()
     restart_with_enable_auth(target)

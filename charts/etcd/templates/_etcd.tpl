@@ -114,6 +114,14 @@ quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (rege
 {{- if and (include "etcd.generatedCertificates" .) (ne (print $v.tls.certFile $v.tls.keyFile $v.tls.caFile) "tls.crttls.keyca.crt") }}
 {{- $problems = append $problems "tls.generate writes the keys tls.crt, tls.key and ca.crt: leave tls.certFile, tls.keyFile and tls.caFile at their defaults" }}
 {{- end }}
+{{- if and (include "etcd.generatedCertificates" . | fromYaml).peer (not (has $v.tls.peer.allowedCn (list "" "etcd-peer"))) }}
+{{- $problems = append $problems "tls.peer.allowedCn must be etcd-peer, the common name of the generated peer certificate" }}
+{{- end }}
+{{- range $which, $secret := ternary (dict "client" (include "etcd.clientSecret" .) "peer" (include "etcd.peerSecret" .)) dict $v.tls.certManager.enabled }}
+{{- if and (not (get $v.tls $which).existingSecret) (eq "etcd-usher" (dig "metadata" "labels" "app.kubernetes.io/managed-by" "" (lookup "v1" "Secret" $.Release.Namespace $secret))) }}
+{{- $problems = append $problems (printf "tls.certManager would replace the Secret %s of tls.generate, and running members would reject each other. Keep tls.generate; for a new cluster, delete the generated Secrets first" $secret) }}
+{{- end }}
+{{- end }}
 {{- range $flag, $_ := include "etcd.typedFlags" . | fromYaml }}
 {{- if include "etcd.setsFlag" (list $ $flag) }}
 {{- $problems = append $problems (printf "--%s is set by %s, and also in extraArgs or extraEnv: remove one of the two" $flag (ternary "quotaBackendBytes" "autoCompaction" (hasPrefix "quota" $flag))) }}

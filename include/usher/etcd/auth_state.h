@@ -7,7 +7,7 @@
 /* Sends no password or token, and writes nothing to raft's log. TRI_UNKNOWN if etcd gives no answer that decides it. */
 enum tri etcd_auth_is_enabled(struct etcd_client *client, const char *address, struct deadline deadline);
 
-/* Gives our user our password and the role root, and enables authentication. etcd also requires a user `root`: if ours is another and that
+/* `address` is our own etcd. Gives our user our password and the role root, and enables authentication. etcd also requires a user `root`: if ours is another and that
  * one is missing, it gets the same password. Safe to repeat. Sends no token, so it fails once authentication is enabled. */
 USHER_MUST_CHECK bool etcd_auth_enable(struct etcd_client *client, const char *address, struct deadline deadline, struct usher_error *err);
 

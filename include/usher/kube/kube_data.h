@@ -20,7 +20,7 @@ USHER_MUST_CHECK bool kube_data_read(struct kube_client *client, enum kube_data_
 void kube_data_done(struct kube_data *data);
 
 bool kube_data_has(const struct kube_data *data, const char *key);
-/* Of a Secret. `out` is "" if the key is missing or its value does not fit. */
+/* `out` is "" if the key is missing or its value does not fit. */
 void kube_data_get(const struct kube_data *data, const char *key, char *out, size_t out_bytes);
 /* Changes only the local copy. False: out of memory. */
 USHER_MUST_CHECK bool kube_data_put(struct kube_data *data, const char *key, const char *text, struct usher_error *err);

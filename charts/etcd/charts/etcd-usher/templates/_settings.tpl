@@ -143,11 +143,16 @@ securityContext:
 {{- if or (eq $s.mode "native") (and (eq $s.mode "auto") (semverCompare ">=1.29.0-0" .Capabilities.KubeVersion.Version)) }}true{{ end -}}
 {{- end }}
 
-{{- /* Takes (list $ IMAGE DEFAULT-REPOSITORY). global.imageRegistry applies unless the user has named a registry for this image. */}}
+{{- /* Takes (list $ IMAGE DEFAULT-REPOSITORY). global.imageRegistry applies unless the user has named a registry for this image, or
+the StatefulSet already runs it from the original one: the mirror may not have it. */}}
 {{- define "etcd-usher.repository" -}}
 {{- $image := index . 1 -}}
 {{- $global := dig "imageRegistry" "" ((first .).Values.global | default dict) | default "" | trimSuffix "/" -}}
 {{- $host := regexFind "^([^/]*[.:][^/]*|localhost)/" $image.repository -}}
+{{- if $global -}}
+{{- $live := lookup "apps/v1" "StatefulSet" (first .).Release.Namespace (tpl (include "etcd-usher.settings" (first .) | fromYaml).statefulSet (first .)) -}}
+{{- if regexMatch (printf "\"image\":\"%s[:@]" (regexQuoteMeta $image.repository)) (dig "spec" "template" dict $live | toJson) }}{{ $global = "" }}{{ end -}}
+{{- end -}}
 {{- if $image.registry }}{{ $image.registry }}/{{ $image.repository }}
 {{- else if and $global (or (not $host) (eq $image.repository (last .))) }}{{ $global }}/{{ trimPrefix $host $image.repository }}
 {{- else }}{{ $image.repository }}{{ end -}}
