@@ -23,7 +23,8 @@ class Job:
         (folder / "token").write_text(self.kubectl("create", "token", "etcd-secrets"))
         host, port = cluster["server"].removeprefix("https://").split(":")
         self.env = {"KUBERNETES_SERVICE_HOST": host, "KUBERNETES_SERVICE_PORT": port, "USHER_SERVICE_ACCOUNT_DIR": str(folder)}
-        api.wait(lambda: self.kubectl("auth", "can-i", "create", "secrets", f"--as=system:serviceaccount:{space}:etcd-secrets", check=False) == "yes", "RBAC")
+        account = f"--as=system:serviceaccount:{space}:etcd-secrets"
+        api.wait(lambda: "yes" in self.kubectl("auth", "can-i", "create", "secrets", account, check=False), "the Role is in effect", 60)
 
     def kubectl(self, *words, **how):
         return self.api.kubectl("-n", self.space, *words, **how)
