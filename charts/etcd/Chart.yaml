@@ -3,7 +3,7 @@ name: etcd
 description: etcd that scales up and down with kubectl scale, and moves between clusters without downtime
 type: application
 version: 0.1.0
-appVersion: 3.6.17
+appVersion: 3.6.18
 kubeVersion: ">=1.25.0-0"
 keywords: [etcd, key-value, statefulset, scaling, migration]
 dependencies:

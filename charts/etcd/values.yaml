@@ -27,7 +27,7 @@ image:
   # The official image. It holds etcd and etcdctl in /usr/local/bin, and no shell.
   repository: gcr.io/etcd-development/etcd
   # Version of etcd: 3.4 to 3.7
-  tag: v3.6.17
+  tag: v3.6.18
   # A digest instead of the tag
   digest: ""
   # Always, IfNotPresent or Never

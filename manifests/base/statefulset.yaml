@@ -109,7 +109,7 @@ spec:
             - {name: usher-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
       containers:
         - name: etcd
-          image: gcr.io/etcd-development/etcd:v3.6.17
+          image: gcr.io/etcd-development/etcd:v3.6.18
           imagePullPolicy: IfNotPresent
           # No --initial-cluster and no state: the launcher sets both from the start plan.
           command:

@@ -8,5 +8,5 @@ patches:
   - path: user.yaml
     target: {kind: StatefulSet, name: etcd}
 images:
-  - {name: gcr.io/etcd-development/etcd, newTag: v3.6.17}
+  - {name: gcr.io/etcd-development/etcd, newTag: v3.6.18}
   - {name: ghcr.io/etcd-usher/etcd-usher, newTag: 0.1.0}

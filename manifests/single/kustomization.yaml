@@ -4,5 +4,5 @@ kind: Kustomization
 namespace: etcd
 resources: [../base]
 images:
-  - {name: gcr.io/etcd-development/etcd, newTag: v3.6.17}
+  - {name: gcr.io/etcd-development/etcd, newTag: v3.6.18}
   - {name: ghcr.io/etcd-usher/etcd-usher, newTag: 0.1.0}

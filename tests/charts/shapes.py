@@ -25,7 +25,7 @@ spec:
       {{- end }}
       containers:
         - name: etcd
-          image: quay.io/coreos/etcd:v3.6.17
+          image: quay.io/coreos/etcd:v3.6.18
           securityContext: {runAsUser: 999, runAsGroup: 999, runAsNonRoot: true, readOnlyRootFilesystem: true, allowPrivilegeEscalation: false}
           {{- with .Values.customStartupProbe }}
           startupProbe: {{- toYaml . | nindent 12 }}
@@ -120,7 +120,7 @@ spec:
       securityContext: {fsGroup: 1000}
       containers:
         - name: etcd
-          image: gcr.io/etcd-development/etcd:v3.6.17
+          image: gcr.io/etcd-development/etcd:v3.6.18
           securityContext: {runAsUser: 1000, runAsGroup: 1000, runAsNonRoot: true, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           command: [/usr/local/bin/etcd]
           args:
@@ -183,7 +183,7 @@ spec:
       volumes: [{name: certs, secret: {secretName: db-kamaji-etcd-certs}}]
       containers:
         - name: etcd
-          image: quay.io/coreos/etcd:v3.5.36
+          image: quay.io/coreos/etcd:v3.5.37
           securityContext: {}
           command:
             - etcd
@@ -276,7 +276,7 @@ spec:
       volumes: [{name: certs, secret: {secretName: db-certs}}]
       containers:
         - name: etcd
-          image: registry.k8s.io/etcd:3.6.17-0
+          image: registry.k8s.io/etcd:3.6.18-0
           command:
             - etcd
             - '--cert-file=/run/config/pki/etcd-server.crt'

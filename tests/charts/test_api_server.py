@@ -110,7 +110,7 @@ def test_the_set_record_outlives_upgrades_and_the_release(api, namespace):
     written = ({"cluster-id": "cdf818194e3a8c32"}, "cdf818194e3a8c32")
     helm(api, "upgrade", "etcd", charts.CHART, "-n", namespace, "--set", "replicaCount=5")
     assert record() == written
-    helm(api, "upgrade", "etcd", charts.CHART, "-n", namespace, "--set", "commonLabels.a=b,image.tag=v3.5.36")
+    helm(api, "upgrade", "etcd", charts.CHART, "-n", namespace, "--set", "commonLabels.a=b,image.tag=v3.5.37")
     assert record() == written
     helm(api, "rollback", "etcd", "1", "-n", namespace)
     assert record() == written

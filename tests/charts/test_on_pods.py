@@ -7,7 +7,7 @@ import pytest
 
 import charts
 
-IMAGES = "usher.image.repository=etcd-usher,usher.image.tag=test,image.repository=quay.io/coreos/etcd,image.tag=v3.6.17"
+IMAGES = "usher.image.repository=etcd-usher,usher.image.tag=test,image.repository=quay.io/coreos/etcd,image.tag=v3.6.18"
 ALONE = "usher.api=false,usher.leave=always"
 
 

@@ -315,7 +315,7 @@ def test_server_names(values, name):
 
 @pytest.mark.parametrize("version", ["3.4", "3.6", "3.7"])
 def test_etcd_knows_every_flag(version, rendered):
-    tag = {"3.4": "v3.4.37", "3.6": "v3.6.17", "3.7": "v3.7.4"}[version]
+    tag = {"3.4": "v3.4.37", "3.6": "v3.6.18", "3.7": "v3.7.5"}[version]
     binary = charts.output_of(os.path.join(charts.ROOT, "tests", "tools", "build-etcd"), version).strip()
     done = charts.run(binary, "--help")
     known = set(re.findall(r"--([a-z][a-z0-9-]+)", done.stdout + done.stderr))

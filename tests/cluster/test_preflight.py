@@ -43,7 +43,7 @@ def newcomer(bed, west, **flags):
 
 def others_version(bed):
     """Two minor versions away from the members'."""
-    return "3.6.17" if bed.version == "3.4" else "3.7.4" if bed.version == "3.5" else "3.4.42"
+    return "3.6.18" if bed.version == "3.4" else "3.7.5" if bed.version == "3.5" else "3.4.42"
 
 
 def test_a_good_pair_and_mistakes(bed):

@@ -160,7 +160,7 @@ def load_images(lab):
 def name_images(lab):
     """The usual ones get the names that the charts have, too: what is typed names no image."""
     values = yaml.safe_load((ROOT / "charts/etcd/values.yaml").read_text(encoding="utf-8"))
-    names = {"etcd-usher:test": values["usher"]["image"], "quay.io/coreos/etcd:v3.6.17": values["image"]}
+    names = {"etcd-usher:test": values["usher"]["image"], "quay.io/coreos/etcd:v3.6.18": values["image"]}
     for node in lab.nodes.values():
         known = node.run("ctr", "-n", "k8s.io", "images", "ls", "-q").split()
         for name, wanted in names.items():

@@ -17,7 +17,7 @@ from production import Production, enable_auth  # noqa: E402
 RENEW_S = 2.0  # how old a client's list of addresses may be
 CHART = ROOT / "charts/etcd"
 VALUES = {
-    "usher.image.repository": "etcd-usher", "usher.image.tag": "test", "image.repository": "quay.io/coreos/etcd", "image.tag": "v3.6.17",
+    "usher.image.repository": "etcd-usher", "usher.image.tag": "test", "image.repository": "quay.io/coreos/etcd", "image.tag": "v3.6.18",
     "persistence.size": "64Mi", "usher.leaveTimeoutSeconds": "20", "terminationGracePeriodSeconds": "30",
 }
 

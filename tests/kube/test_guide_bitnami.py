@@ -25,7 +25,7 @@ def walk(town, tmp_path):
     (tmp_path / "bin").mkdir()
     (tmp_path / "bin/kubectl-usher").symlink_to(ROOT / "plugin/kubectl-usher")
     env["PATH"] = f"{tmp_path / 'bin'}:{env['PATH']}"
-    yield guides.Walk(GUIDE, tmp_path, env, {"NAMESPACE": space, "OLD": "db-etcd", "VERSION": "v3.6.17", "YOUR": "ghcr.io/etcd-usher"})
+    yield guides.Walk(GUIDE, tmp_path, env, {"NAMESPACE": space, "OLD": "db-etcd", "VERSION": "v3.6.18", "YOUR": "ghcr.io/etcd-usher"})
     town.kubectl("delete", "namespace", space, "--wait=false")
 
 

@@ -59,7 +59,7 @@ def start(sides, tmp_path, source, plain):
     domains = [f"{service}.{SPACE}.svc.{lab.alias}" for service, lab in ((source, west_lab), ("etcd-headless", east_lab))]
     kind = guides.Walk if plain else ProductionWalk
     walk = kind("docs/migrate-between-clusters.md", tmp_path, env,
-                {"NAMESPACE": SPACE, "WEST-DOMAIN": domains[0], "EAST-DOMAIN": domains[1], "YOUR": "ghcr.io/etcd-usher", "WEST-VERSION": "v3.6.17"})
+                {"NAMESPACE": SPACE, "WEST-DOMAIN": domains[0], "EAST-DOMAIN": domains[1], "YOUR": "ghcr.io/etcd-usher", "WEST-VERSION": "v3.6.18"})
     west_lab.kubectl("create", "namespace", SPACE)
     west, east = Release(west_lab, SPACE, plain=plain), Release(east_lab, SPACE, plain=plain)
     walk.run("Before you begin")

@@ -96,7 +96,7 @@ def test_the_way_back(town, machines, tmp_path):
 
 
 def test_the_page(town, machines, tmp_path):
-    town.load_image(etcd_image(etcd_binary("3.5"), town.bin / "etcdctl", f"{IMAGE}:v3.5.36", into=tmp_path))
+    town.load_image(etcd_image(etcd_binary("3.5"), town.bin / "etcdctl", f"{IMAGE}:v3.5.37", into=tmp_path))
     walk = read_page(town, machines, tmp_path, SPACE)
     for key, value in OLD_KEYS.items():
         put_v2(machines[0], key, value)
@@ -113,7 +113,7 @@ def test_the_page(town, machines, tmp_path):
     walk.run("Up to today's version")
     writer.stop()
     release.check(3)
-    assert {call(address, "/v3/maintenance/status")["version"] for address in release.addresses()} == {"3.6.17"}
+    assert {call(address, "/v3/maintenance/status")["version"] for address in release.addresses()} == {"3.6.18"}
     there = read_keys(release.addresses()[0])
     assert set(OLD_KEYS) <= there and set(writer.acknowledged) <= there, len(set(writer.acknowledged) - there)
     print(f"{len(writer.acknowledged)} writes acknowledged, none lost, {writer.failures} refused, longest gap {writer.longest_gap:.1f} s")

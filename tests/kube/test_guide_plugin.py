@@ -191,7 +191,7 @@ def test_the_guide(sides):
     domains = [f"etcd-headless.{person.space}.svc.{release.lab.alias}" for release in (west, east)]
     walk = ProductionWalk("docs/migrate-between-clusters.md", person.folder, person.env,
                           {"NAMESPACE": person.space, "WEST-DOMAIN": domains[0], "EAST-DOMAIN": domains[1],
-                           "YOUR": "ghcr.io/etcd-usher", "WEST-VERSION": "v3.6.17"})
+                           "YOUR": "ghcr.io/etcd-usher", "WEST-VERSION": "v3.6.18"})
     west.install(3, **advertised(west))
     writer = east.write([west])
     walk.run("Names")

@@ -357,7 +357,7 @@ def stand_in(dropin, namespace, folder):
     text = re.sub(r"\.ns(?=[.:])", f".{namespace}", text).replace("replicas: 3", "replicas: 1")
     text = re.sub(r"namespace: ns\b", f"namespace: {namespace}", text)
     text = text.replace('image: "busybox:1",', 'image: "busybox:1", securityContext: {runAsUser: 999},')
-    text = text.replace("quay.io/coreos/etcd:v3.5.36", "quay.io/coreos/etcd:v3.6.17")
+    text = text.replace("quay.io/coreos/etcd:v3.5.37", "quay.io/coreos/etcd:v3.6.18")
     text = re.sub(r"image: (docker.io/bitnami/etcd:{{.*?}}|quay.io/coreos/etcd:v3.4.37)", "image: etcd-with-shell:1", text)
     if dropin == "plain-statefulset":
         (folder / "etcd.yaml").write_text(text)

@@ -121,7 +121,7 @@ def ended(status):
 
 @pytest.mark.slow
 def test_etcd_runs_in_an_image_without_a_shell(lab, namespace):
-    image = "quay.io/coreos/etcd:v3.6.17"
+    image = "quay.io/coreos/etcd:v3.6.18"
     apply(lab, namespace, {
         "apiVersion": "v1", "kind": "Pod", "metadata": {"name": "etcd"}, "spec": {"terminationGracePeriodSeconds": 1, "containers": [{
             "name": "etcd", "image": image, "command": ["etcd", "--data-dir=/var/lib/etcd/data"],
@@ -130,7 +130,7 @@ def test_etcd_runs_in_an_image_without_a_shell(lab, namespace):
     assert "etcd" in execute(lab, namespace, "etcd", "etcdctl", "version")
     with pytest.raises(RuntimeError, match="no such file"):
         execute(lab, namespace, "etcd", "/bin/sh", "-c", "true")
-    assert run_once(lab, namespace, "other-name", "registry.k8s.io/etcd:3.6.17-0", command=["etcdctl", "version"])[0] == "Succeeded"
+    assert run_once(lab, namespace, "other-name", "registry.k8s.io/etcd:3.6.18-0", command=["etcdctl", "version"])[0] == "Succeeded"
     # As with etcd's own images, `args` alone are no command line.
     phase, _ = run_once(lab, namespace, "bad", image, "--data-dir=/var/lib/etcd/data")
     assert phase == "Failed" and 'exec: "--data-dir' in json.dumps(lab.get("pod", "bad", "-n", namespace)["status"]).replace("\\", "")

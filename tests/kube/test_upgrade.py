@@ -5,7 +5,7 @@ from lab.image import etcd_image
 from release import Release
 
 pytestmark = pytest.mark.slow
-OLD = "v3.5.36"
+OLD = "v3.5.37"
 
 
 @pytest.fixture
@@ -25,4 +25,4 @@ def test_two_join_during_an_upgrade(release):
     assert {pod: after[pod] for pod in before} == before
     assert not release.events("Left")
     images = {container["image"] for pod in release.pods().values() for container in pod["spec"]["containers"] if container["name"] == "etcd"}
-    assert images == {"quay.io/coreos/etcd:v3.6.17"}
+    assert images == {"quay.io/coreos/etcd:v3.6.18"}

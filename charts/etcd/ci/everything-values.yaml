@@ -4,7 +4,7 @@ fullnameOverride: store
 clusterDomain: example.internal
 commonLabels: {team: storage}
 commonAnnotations: {owner: "{{ .Release.Name }}"}
-image: {registry: mirror.example.com, tag: v3.5.36}
+image: {registry: mirror.example.com, tag: v3.5.37}
 imagePullSecrets: [pull]
 usher:
   image: {registry: mirror.example.com, digest: "sha256:0000000000000000000000000000000000000000000000000000000000000000"}

@@ -10,7 +10,7 @@ metadata:
     app.kubernetes.io/name: etcd
     app.kubernetes.io/instance: etcd
     app.kubernetes.io/component: etcd
-    app.kubernetes.io/version: "v3.6.17"
+    app.kubernetes.io/version: "v3.6.18"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -31,7 +31,7 @@ metadata:
     app.kubernetes.io/name: etcd
     app.kubernetes.io/instance: etcd
     app.kubernetes.io/component: etcd
-    app.kubernetes.io/version: "v3.6.17"
+    app.kubernetes.io/version: "v3.6.18"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/resource-policy: keep
@@ -117,7 +117,7 @@ metadata:
     app.kubernetes.io/name: etcd
     app.kubernetes.io/instance: etcd
     app.kubernetes.io/component: etcd
-    app.kubernetes.io/version: "v3.6.17"
+    app.kubernetes.io/version: "v3.6.18"
     app.kubernetes.io/managed-by: Helm
 spec:
   clusterIP: None
@@ -143,7 +143,7 @@ metadata:
     app.kubernetes.io/name: etcd
     app.kubernetes.io/instance: etcd
     app.kubernetes.io/component: etcd
-    app.kubernetes.io/version: "v3.6.17"
+    app.kubernetes.io/version: "v3.6.18"
     app.kubernetes.io/managed-by: Helm
 spec:
   type: ClusterIP
@@ -168,7 +168,7 @@ metadata:
     app.kubernetes.io/name: etcd
     app.kubernetes.io/instance: etcd
     app.kubernetes.io/component: etcd
-    app.kubernetes.io/version: "v3.6.17"
+    app.kubernetes.io/version: "v3.6.18"
     app.kubernetes.io/managed-by: Helm
   annotations:
     etcd-usher.io/replica-count: "3"
@@ -289,7 +289,7 @@ spec:
             - {name: USHER_INITIAL_CLUSTER_TOKEN, value: "default-etcd"}
             - {name: USHER_DATA_DIR, value: "/var/lib/etcd"}
             - {name: USHER_PLAN_DIR, value: "/run/etcd-usher"}
-            - {name: USHER_ETCD_VERSION, value: "v3.6.17"}
+            - {name: USHER_ETCD_VERSION, value: "v3.6.18"}
             - {name: USHER_LISTEN, value: ":2383"}
             - {name: USHER_BOOTSTRAP, value: "record"}
             - {name: USHER_SET_RECORD, value: "configmap:etcd-usher"}
@@ -322,7 +322,7 @@ spec:
             failureThreshold: 2592000
       containers:
         - name: etcd
-          image: "gcr.io/etcd-development/etcd:v3.6.17"
+          image: "gcr.io/etcd-development/etcd:v3.6.18"
           imagePullPolicy: IfNotPresent
           command:
             - /run/etcd-usher/etcd-usher-exec
@@ -430,7 +430,7 @@ spec:
       type: RuntimeDefault
   initContainers:
     - name: voters
-      image: "gcr.io/etcd-development/etcd:v3.6.17"
+      image: "gcr.io/etcd-development/etcd:v3.6.18"
       imagePullPolicy: IfNotPresent
       command: [/usr/local/bin/etcdctl]
       args:
@@ -452,7 +452,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
     - name: put
-      image: "gcr.io/etcd-development/etcd:v3.6.17"
+      image: "gcr.io/etcd-development/etcd:v3.6.18"
       imagePullPolicy: IfNotPresent
       command: [/usr/local/bin/etcdctl]
       args:
@@ -475,7 +475,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
     - name: get-0
-      image: "gcr.io/etcd-development/etcd:v3.6.17"
+      image: "gcr.io/etcd-development/etcd:v3.6.18"
       imagePullPolicy: IfNotPresent
       command: [/usr/local/bin/etcdctl]
       args:
@@ -498,7 +498,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
     - name: get-1
-      image: "gcr.io/etcd-development/etcd:v3.6.17"
+      image: "gcr.io/etcd-development/etcd:v3.6.18"
       imagePullPolicy: IfNotPresent
       command: [/usr/local/bin/etcdctl]
       args:
@@ -521,7 +521,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
     - name: get-2
-      image: "gcr.io/etcd-development/etcd:v3.6.17"
+      image: "gcr.io/etcd-development/etcd:v3.6.18"
       imagePullPolicy: IfNotPresent
       command: [/usr/local/bin/etcdctl]
       args:
@@ -544,7 +544,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
     - name: del
-      image: "gcr.io/etcd-development/etcd:v3.6.17"
+      image: "gcr.io/etcd-development/etcd:v3.6.18"
       imagePullPolicy: IfNotPresent
       command: [/usr/local/bin/etcdctl]
       args:
@@ -567,7 +567,7 @@ spec:
           type: RuntimeDefault
   containers:
     - name: members
-      image: "gcr.io/etcd-development/etcd:v3.6.17"
+      image: "gcr.io/etcd-development/etcd:v3.6.18"
       imagePullPolicy: IfNotPresent
       command: [/usr/local/bin/etcdctl]
       args:

@@ -36,7 +36,7 @@ dataMountPath: ""
 dataSubPath: ""
 walDir: ""
 planDir: /run/etcd-usher
-# Of etcd's image: its tag, or v3.6.17. Versions that must not meet are refused before a member is added.
+# Of etcd's image: its tag, or v3.6.18. Versions that must not meet are refused before a member is added.
 etcdVersion: ""
 port: 2383
 tls: {cacert: "", cert: "", key: "", serverName: ""}
