@@ -42,6 +42,8 @@ static bool has_row(enum settings_command command, const struct setting *setting
     return (setting->commands & commands[command].rows) != 0;
 }
 
+const char *spelling_at(size_t i) { return i < SETTING_COUNT ? settings_table[i].flag : setting_alias(&settings_table[i - SETTING_COUNT]); }
+
 static const char *find_variable(char *const environment[], const char *name)
 {
     size_t length = strlen(name);
@@ -130,6 +132,7 @@ static const char *meant_flag(enum settings_command command, const char *word)
     for (size_t i = 0; i < SETTING_COUNT; i++) {
         const struct setting *setting = &settings_table[i];
         if (has_row(command, setting) && (typo_is_of(name, strlen(name), setting->flag) ||
+                                          (setting_alias(setting) != NULL && typo_is_of(name, strlen(name), setting_alias(setting))) ||
                                           (setting->variables[1] != NULL && strcmp(setting->variables[1], variable) == 0) ||
                                           (setting->variables[0] != NULL && strcmp(setting->variables[0], variable) == 0)))
             return setting->flag;
@@ -142,9 +145,11 @@ bool settings_is_typo(const char *variable, char out_meant[64])
     size_t length = strcspn(variable, "=");
     bool is_near = false;
 
-    for (size_t i = 0; i < SETTING_COUNT && strncmp(variable, "USHER_", 6) == 0; i++) {
+    for (size_t i = 0; i < SPELLING_COUNT && strncmp(variable, "USHER_", 6) == 0; i++) {
         char name[64];
-        variable_of("USHER", settings_table[i].flag, name);
+        if (spelling_at(i) == NULL)
+            continue;
+        variable_of("USHER", spelling_at(i), name);
         if (strlen(name) == length && strncmp(variable, name, length) == 0)
             return false;
         if (!is_near && typo_is_of(variable, length, name))
@@ -168,17 +173,19 @@ static void unknown_flag(enum settings_command command, const char *word, const 
 }
 
 /* `word` is where the flag stands; optarg and optind as getopt left them. */
-static void take_flag(enum settings_command command, const struct setting *setting, const char *word, const char **out_value,
+static void take_flag(enum settings_command command, size_t spelling, const char *word, const char **out_value,
                       struct usher_error *problems)
 {
+    const struct setting *setting = &settings_table[spelling % SETTING_COUNT];
+    const char *flag = spelling_at(spelling);
     bool has_equals = strchr(word, '=') != NULL;
 
-    if (strcspn(word + 2, "=") != strlen(setting->flag)) { /* what is short for one flag today is short for two tomorrow */
+    if (strcspn(word + 2, "=") != strlen(flag)) { /* what is short for one flag today is short for two tomorrow */
         unknown_flag(command, word, setting->flag, problems);
     } else if (!has_row(command, setting)) {
-        settings_problem(problems, "--%s: not a flag of this command (see --help)", setting->flag);
+        settings_problem(problems, "--%s: not a flag of this command (see --help)", flag);
     } else if (!has_equals && optarg != NULL && strncmp(optarg, "--", 2) == 0) {
-        settings_problem(problems, "--%s needs a value", setting->flag);
+        settings_problem(problems, "--%s needs a value", flag);
         optind--; /* it is the next flag */
     } else {
         *out_value = optarg != NULL ? optarg : "true";
@@ -197,15 +204,17 @@ static void take_word(enum settings_command command, const char *word, struct se
 }
 
 /* Flags as given; the last of several counts, as is usual. */
-static void read_flags(enum settings_command command, int argc, char *const argv[], const char *values[SETTING_COUNT],
+static void read_flags(enum settings_command command, int argc, char *const argv[], const char *values[SPELLING_COUNT],
                        struct settings *settings, struct usher_error *problems)
 {
-    struct option options[SETTING_COUNT + 1] = {0};
+    struct option options[SPELLING_COUNT + 1] = {0}, *option = options;
     int index = 0, found, at, reported = 0;
 
-    for (size_t i = 0; i < SETTING_COUNT; i++)
-        options[i] = (struct option){settings_table[i].flag, settings_table[i].value_name == NULL ? optional_argument : required_argument,
-                                     NULL, (int)i + 256};
+    for (size_t i = 0; i < SPELLING_COUNT; i++) {
+        bool is_switch = settings_table[i % SETTING_COUNT].value_name == NULL;
+        if (spelling_at(i) != NULL)
+            *option++ = (struct option){spelling_at(i), is_switch ? optional_argument : required_argument, NULL, (int)i + 256};
+    }
     optind = 0; /* start anew: settings may be read more than once in a process */
     opterr = 0;
     while (at = optind > 0 ? optind : 1, (found = getopt_long(argc, argv, "-:", options, &index)) != -1) {
@@ -214,7 +223,7 @@ static void read_flags(enum settings_command command, int argc, char *const argv
         } else if (found == ':') {
             settings_problem(problems, "%s needs a value", argv[at]);
         } else if (found != '?') {
-            take_flag(command, &settings_table[found - 256], argv[at], &values[found - 256], problems);
+            take_flag(command, (size_t)(found - 256), argv[at], &values[found - 256], problems);
         } else if (at != reported) { /* -abc comes three times */
             unknown_flag(command, argv[at], NULL, problems);
             reported = at;
@@ -258,12 +267,38 @@ static void fill_defaults_of_this_machine(struct settings *settings, char *const
         settings->leave = settings->in_kubernetes ? LEAVE_PROVEN : LEAVE_ASKED;
 }
 
+/* The value of a row and its source; NULL if it is not set. A flag overrides the variables, however either is spelled. Two flags, or two
+ * variables, that spell the same setting must agree. */
+static const char *find_value(size_t row, const char *const values[SPELLING_COUNT], char *const environment[], char out_source[64],
+                              struct usher_error *problems)
+{
+    const struct setting *setting = &settings_table[row];
+    const char *alias = setting_alias(setting), *value = values[row], *alias_value = values[SETTING_COUNT + row];
+    char alias_source[64] = "";
+
+    if (value != NULL || alias_value != NULL) {
+        snprintf(out_source, 64, "--%s", setting->flag);
+        snprintf(alias_source, sizeof alias_source, "--%s", alias != NULL ? alias : "");
+    } else {
+        value = from_environment(setting, environment, out_source);
+        if (alias != NULL)
+            alias_value = from_environment(&(struct setting){.flag = alias}, environment, alias_source);
+    }
+    if (value != NULL && alias_value != NULL && strcmp(value, alias_value) != 0)
+        settings_problem(problems, "%s=%.*s conflicts with its alias %s=%.*s: set only one of them", out_source, SHOWN_BYTES, value,
+                         alias_source, SHOWN_BYTES, alias_value);
+    if (value != NULL || alias_value == NULL)
+        return value;
+    memcpy(out_source, alias_source, sizeof alias_source);
+    return alias_value;
+}
+
 static bool is(size_t i, const char *flag) { return strcmp(settings_table[i].flag, flag) == 0; }
 
 bool settings_read(enum settings_command command, int argc, char *const argv[], char *const environment[], struct settings *settings,
                    struct usher_error *err)
 {
-    const char *values[SETTING_COUNT] = {NULL};
+    const char *values[SPELLING_COUNT] = {NULL};
     struct usher_error problems = {0};
     struct settings_given given = {0};
 
@@ -272,15 +307,11 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
     settings->arguments = argv;
     read_flags(command, argc, argv, values, settings, &problems);
     for (size_t i = 0; i < SETTING_COUNT; i++) {
-        char source[80];
-        const char *value = values[i];
+        char source[64];
+        const char *value;
         if (!has_row(command, &settings_table[i]))
             continue;
-        if (value != NULL) {
-            snprintf(source, sizeof source, "--%s", settings_table[i].flag);
-        } else {
-            value = from_environment(&settings_table[i], environment, source);
-        }
+        value = find_value(i, values, environment, source, &problems);
         settings->leaves_by_grace &= value == NULL || !is(i, "leave-timeout");
         if (value == NULL)
             value = settings_table[i].fallback;

@@ -8,9 +8,11 @@ static const struct setting *find(const char *word)
 {
     size_t length = strcspn(word, "=");
 
-    for (size_t i = 0; i < SETTING_COUNT; i++)
-        if (strlen(settings_table[i].flag) == length && strncmp(settings_table[i].flag, word, length) == 0)
-            return &settings_table[i];
+    for (size_t i = 0; i < SPELLING_COUNT; i++) {
+        const char *flag = spelling_at(i);
+        if (flag != NULL && strlen(flag) == length && strncmp(flag, word, length) == 0)
+            return &settings_table[i % SETTING_COUNT];
+    }
     return NULL;
 }
 

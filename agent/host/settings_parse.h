@@ -56,6 +56,11 @@ struct setting {
 
 enum { SETTING_COUNT = 96 };
 extern const struct setting settings_table[SETTING_COUNT];
+/* The older spelling of the flag, which also has its USHER_ variable; NULL = none. */
+const char *setting_alias(const struct setting *setting);
+/* Spelling i is the flag of row i, and spelling SETTING_COUNT + i is its alias, or NULL. */
+enum { SPELLING_COUNT = 2 * SETTING_COUNT };
+const char *spelling_at(size_t i);
 
 /* "snapshot-to" of USHER is USHER_SNAPSHOT_TO. */
 void variable_of(const char *program, const char *flag, char out[64]);

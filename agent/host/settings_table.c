@@ -357,7 +357,7 @@ const struct setting settings_table[] = {
      "N",
      FOR_SIDECAR | FOR_SNAPSHOT,
      "in file:DIR, keep only the newest N snapshots of this cluster and of those that a restore replaced (0: all)"},
-    {"shrink-at",
+    {"defrag-at",
      {NULL},
      set_shrink_at,
      "off",
@@ -420,3 +420,5 @@ const struct setting settings_table[] = {
     {"reach", {NULL}, set_reach, NULL, "URLS", FOR_PREFLIGHT, "only check whether these URLs can be reached from here"},
     {"watch", {NULL}, set_watch, "false", NULL, FOR_STATUS, "repeat whenever something changes, until Ctrl-C"},
 };
+
+const char *setting_alias(const struct setting *setting) { return setting->parse == set_shrink_at ? "shrink-at" : NULL; }

@@ -224,12 +224,46 @@ static void quiet_hours(void **state)
     }
 }
 
+static void shrink_at_is_an_alias_of_defrag_at(void **state)
+{
+    static const char *const same[][2] = {
+        {"--defrag-at=02:00-05:00", ""},
+        {"--shrink-at 02:00-05:00", ""},
+        {"", "USHER_DEFRAG_AT=02:00-05:00"},
+        {"", "USHER_SHRINK_AT=02:00-05:00 USHER_DEFRAG_AT="},
+        {"--defrag-at=02:00-05:00 --shrink-at=02:00-05:00", ""},
+        {"", "USHER_DEFRAG_AT=02:00-05:00 USHER_SHRINK_AT=02:00-05:00"},
+        {"--defrag-at=02:00-05:00", "USHER_SHRINK_AT=off"}, /* a flag overrides a variable */
+        {"--shrink-at=02:00-05:00", "USHER_DEFRAG_AT=off"},
+    };
+    static const char *const refused[][4] = {
+        {NEEDED "--shrink-at=off --defrag-at=02:00-05:00", "", "--defrag-at=02:00-05:00", "--shrink-at=off"},
+        {NEEDED, "USHER_DEFRAG_AT=off USHER_SHRINK_AT=02:00-05:00", "USHER_DEFRAG_AT=off", "USHER_SHRINK_AT=02:00-05:00"},
+        {NEEDED, "USHER_SHRINK_AT=night", "USHER_SHRINK_AT", "night"},
+        {NEEDED "--shrink-a=off", "", "--shrink-a:", "--defrag-at"},
+    };
+    struct usher_error err;
+    char meant[64];
+
+    (void)state;
+    for (size_t i = 0; i < sizeof same / sizeof same[0]; i++) {
+        must_read(SETTINGS_FOR_SIDECAR, same[i][0], same[i][1]);
+        assert_int_equal(settings.shrink_at.from, 120);
+    }
+    for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++)
+        if (read_words(SETTINGS_FOR_SIDECAR, refused[i][0], refused[i][1], &err) || strstr(err.text, refused[i][2]) == NULL ||
+            strstr(err.text, refused[i][3]) == NULL)
+            fail_msg("%s [%s]: %s", refused[i][0], refused[i][1], err.text);
+    assert_false(settings_is_typo("USHER_SHRINK_AT=off", meant));
+    assert_true(settings_is_typo("USHER_SHRNK_AT=off", meant));
+}
+
 /* The table above names every flag that --help shows, save those with tests of their own. */
 static void help_shows_every_flag(void **state)
 {
     static const char *const others[] = {"cert",          "key",         "user",           "password-file",        "remote-cert",
                                          "remote-key",    "remote-user", "janitor-after",  "remote-password-file", "promote-orphans",
-                                         "render-config", "with-init",   "snapshot-every", "snapshot-to",          "shrink-at",
+                                         "render-config", "with-init",   "snapshot-every", "snapshot-to",          "defrag-at",
                                          "enable-auth"};
     char *text = NULL, *line, *rest;
     size_t length = 0, shown = 0;
@@ -584,6 +618,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_flag_has_its_variables),
         cmocka_unit_test(quiet_hours),
+        cmocka_unit_test(shrink_at_is_an_alias_of_defrag_at),
         cmocka_unit_test(help_shows_every_flag),
         cmocka_unit_test(defaults_are_as_documented),
         cmocka_unit_test(a_flag_beats_a_variable_and_the_last_flag_counts),
