@@ -5,17 +5,19 @@ approve_help() {
     cat <<TEXT
 usage: kubectl usher approve POD [-n NAMESPACE] [FLAGS]
 
-Shows the question of a pod that waits for a permit, writes that permit into the set record, and waits until the pod has used it.
-It refuses if the pod offers no permit. A permit that the pod does not use in time is withdrawn.
-
-flags:
-  -y, --yes                    do not ask for confirmation
-  --dry-run                    only show the question
-$(output_help; target_help)
+Grants a permit: a one-time approval for a step that the agent does not take on its own.
+Shows what the pod asks for, writes the permit to the set record (the state ConfigMap), and waits
+until the pod has used it. A permit that the pod does not use in time is withdrawn.
 
 examples:
   kubectl usher approve etcd-1 -n prod --dry-run
   kubectl usher approve etcd-1 -n prod
+
+flags:
+  -y, --yes                    do not ask for confirmation
+  --dry-run                    only show what the pod asks for
+
+$(shared_help)
 TEXT
 }
 

@@ -80,11 +80,13 @@ find_command() {
 
 is_command() { case $1 in *[!a-z]*) return 1 ;; esac; declare -F "${1}_command" >/dev/null && declare -F "${1}_help" >/dev/null; }
 
+resolve_alias() { if [ "$1" = move ]; then say migrate; else say "$1"; fi; } # WORD
+
 choose_command() { # WORD
     local meant=$1
-    case $1 in migrate) meant=move ;; backup) meant=snapshot ;; compact | defragment | shrink) meant=defrag ;; permit) meant=approve ;; esac
-    is_command "$1" || usage_error "unknown command \"$1\".$(commands | suggest "$meant")"
-    command=$1
+    case $1 in backup) meant=snapshot ;; compact | defragment | shrink) meant=defrag ;; permit) meant=approve ;; esac
+    is_command "$(resolve_alias "$1")" || usage_error "unknown command \"$1\".$({ commands; say move; } | suggest "$meant")"
+    command=$(resolve_alias "$1")
 }
 
 store_flag() { # FLAG VALUE

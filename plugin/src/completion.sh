@@ -6,7 +6,7 @@ complete_words() { # WORD... UNFINISHED-WORD
     [ "${1:-}" != help ] || shift
     find_command "$@"
     if [ "$command_at" -gt 0 ]; then
-        command=${!command_at}
+        command=$(resolve_alias "${!command_at}")
         is_command "$command" || { say :4; return; }
         set -- "${@:1:command_at-1}" "${@:command_at+1}"
         table=$({ "${command}_help"; kubectl_flags_help; } | flag_table)
@@ -52,7 +52,10 @@ names_in_api() { # KIND
 
 candidates() { # KIND TABLE
     case $1 in
-        COMMAND) usage | awk '/^  [a-z]+  / { name = $1; sub(/^ *[a-z]+ */, ""); print name "\t" $0 }' ;;
+        COMMAND)
+            usage | awk '/^  [a-z]+  / { name = $1; sub(/^ *[a-z]+ */, ""); print name "\t" $0 }'
+            case $current in mo*) printf 'move\talias of migrate\n' ;; esac
+            ;;
         FLAG) awk '{ name = $1; sub(/^[^ ]+ [^ ]+ [^ ]+ /, ""); print name "\t" $0 } END { print "--help\tprint the help" }' <<<"$2" ;;
         CONTEXT) kubectl config get-contexts -o name ;;
         NAMESPACE) names_in_api namespaces ;;

@@ -5,17 +5,19 @@ defrag_help() {
     cat <<TEXT
 usage: kubectl usher defrag [-n NAMESPACE] [FLAGS]
 
-Defragments the members one at a time, the leader last, and only while all others are healthy. It skips a database that is mostly in use.
-
-flags:
-  --keep N                     first compact all revisions but the last N (default: keep all)
-  -y, --yes                    do not ask for confirmation
-  --dry-run                    print the steps, and change nothing
-$(output_help; target_help 'the only one that runs etcd-usher')
+Defragments the members one at a time, the leader last, and only while all others are healthy.
+Skips members whose database has little free space to reclaim.
 
 examples:
   kubectl usher defrag -n prod --dry-run
   kubectl usher defrag -n prod --keep 10000 -y
+
+flags:
+  --keep N                     first compact all but the last N revisions (default: no compaction)
+  -y, --yes                    do not ask for confirmation
+  --dry-run                    print the steps, and change nothing
+
+$(shared_help 'the only one that runs etcd-usher')
 TEXT
 }
 

@@ -36,7 +36,7 @@ errand_pod() {
     volumes=$(errand_part volumes) labels=$(errand_part labels) mounts=$(errand_part usher.volumeMounts)
     volumes=${volumes#[} volumes=${volumes%]}
     for name in $(errand_part claims); do volumes="$volumes${volumes:+,}{\"name\":\"$name\",\"emptyDir\":{}}"; done
-    if [ "$command" = move ]; then
+    if [ "$command" = migrate ]; then
         labels="${labels%\}},\"statefulset.kubernetes.io/pod-name\":\"$to_set-0\"}" # for the load balancer of the first pod
         mounts=$(with_etcd_secrets "$mounts")
     fi

@@ -3,20 +3,23 @@ hosts_help() {
     cat <<TEXT
 usage: kubectl usher hosts --from CONTEXT --to CONTEXT [-n NAMESPACE] [FLAGS]
 
-Prints the names and addresses that each side of a migration needs of the other, as hostAliases and for CoreDNS. It changes nothing.
-
-flags:
-$(sides_help)
-  --members N                  the number of pods to list for a StatefulSet that is scaled to 0 (default: 3)
-$(output_help)
+Prints the names and addresses that the source and the target of a migration need to reach each
+other, as hostAliases and as CoreDNS entries. Changes nothing.
 
 examples:
   kubectl usher hosts --from west --to east -n prod
+
+flags:
+  --members N                  how many pods to list for a StatefulSet with 0 replicas (default: 3)
+
+$(sides_help)
+
+$(output_help)
 TEXT
 }
 # It accepts all flags of `move`, so that only the command has to be changed in a command line.
-hosts_unlisted_flags() { move_help; }
-hosts_flag() { move_flag "$@"; }
+hosts_unlisted_flags() { migrate_help; }
+hosts_flag() { migrate_flag "$@"; }
 
 # Under which names the members of a side look for this pod: what its agent advertises, else those of its headless Service.
 names_of() { # SIDE POD

@@ -57,7 +57,10 @@ json_strings() {
     printf '[%s]' "$list"
 }
 
-output_help() { say '  -o, --output table|json      json: print the result as one line of JSON, and all other text on standard error'; }
+output_help() {
+    say 'output flags:'
+    say '  -o, --output table|json      json: print one line of JSON, and all other text on standard error'
+}
 
 # With -o json, standard output carries exactly one object: `result`, or else one with "ok" and the last error.
 begin_json_output() {

@@ -9,31 +9,37 @@ usage() {
     cat <<'TEXT'
 usage: kubectl usher COMMAND [FLAGS]
 
-Operates etcd clusters that run with etcd-usher, and migrates them between StatefulSets and Kubernetes clusters.
+Operates etcd clusters that run with etcd-usher, and migrates them between StatefulSets and
+Kubernetes clusters.
 
 commands:
-  status     show all members, also across Kubernetes clusters
-  verify     compare the data of all members
+  status     show all members and their health, also across Kubernetes clusters
+  verify     check that all members hold the same data
   snapshot   save, list and verify snapshots
   defrag     defragment the members one at a time
-  replace    let a pod join again as a new member, on its volume or a new one
-  approve    show the question of a pod that waits for a permit, and give the permit
-  restore    replace the cluster with a snapshot
-  rescue     replace the cluster with its newest remaining volume, after the quorum is lost for good
-  values     read the source of a migration, and print the values of charts/etcd for the target
-  move       migrate etcd while clients keep writing
-  names      publish the members of each side in the DNS of the other; `move` does this by itself
-  hosts      print the names and addresses that each side needs of the other
+  replace    replace a pod's member with a new one, on the same volume or a new one
+  approve    show why a pod waits for a permit (a one-time approval), and grant it
+  restore    restore the cluster from a snapshot
+  rescue     recover from permanent quorum loss, using the newest remaining volume
+  values     print Helm values for the target of a migration
+  migrate    migrate etcd to another StatefulSet while clients keep writing (alias: move)
+  names      publish DNS names for a migration; `migrate` does this automatically
+  hosts      print hostAliases and CoreDNS entries for a migration
   version    print the version of the plugin, and of etcd-usher in each pod
 
+examples:
+  kubectl usher status -n prod
+  kubectl usher snapshot save etcd.db -n prod
+  kubectl usher migrate --from west --to east -n prod --dry-run
+
 `kubectl usher COMMAND --help` lists the flags of a command, with examples.
-kubectl's own flags, such as -n, --context, --kubeconfig and --as, may stand anywhere after `usher`.
+kubectl's global flags, such as -n, --context and --kubeconfig, are accepted anywhere after `usher`.
 
 exit codes:
-  0    done
+  0    success
   1    failed, or not confirmed
-  2    wrong usage
-  3    refused; the message says why
+  2    invalid usage
+  3    refused; the message gives the cause
   4    timed out
   130  interrupted; the message says how to resume
 TEXT

@@ -149,7 +149,7 @@ follow_answer() {
     done 3<<<"$(plain <<<"$answer")"
 }
 
-move_command() {
+migrate_command() {
     local words='' prepared='' moved='' last_step='' refusals=0
     state="This run has changed nothing. To start or resume the migration: $(same_command)"
     [ "$output" != json ] || at_exit set_move_result

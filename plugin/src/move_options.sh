@@ -1,33 +1,40 @@
 # The flags of `move` and `hosts`.
 members='' clients=ask snapshot='' keep='' back='' ignored_checks=''
 
-move_help() {
+migrate_help() {
     cat <<TEXT
-usage: kubectl usher move --from CONTEXT --to CONTEXT [-n NAMESPACE] [FLAGS]
-       kubectl usher move --from-set NAME --to-set NAME [-n NAMESPACE] [FLAGS]
+usage: kubectl usher migrate --from CONTEXT --to CONTEXT [-n NAMESPACE] [FLAGS]
+       kubectl usher migrate --from-set NAME --to-set NAME [-n NAMESPACE] [FLAGS]
 
-Migrates etcd to another Kubernetes cluster, or to another StatefulSet in the same one, while clients keep writing. After an interruption, the same command resumes.
+Migrates etcd to another Kubernetes cluster, or to another StatefulSet in the same one, while
+clients keep writing. Runs the preflight checks, takes a snapshot, defragments, adds the target's
+members, transfers the leadership, waits for your clients to switch, and removes the source's
+members. After an interruption, the same command resumes. \`move\` is an alias.
 
-flags:
-$(sides_help)
-  --members N                  the number of members of the target (default: as many as the source has)
-  --clients ask|moved          ask whether all clients use the target (default), or continue because they do
-  --snapshot FILE              where to save a snapshot first (default: etcd-before-the-move-TIME.db); none: take no snapshot
-  --keep N                     compact all revisions but the last N, to make the database smaller (default: keep all)
-  --ignore-checks NAMES        continue although these checks fail (comma-separated); not for quorum, versions and cluster identity
-  -y, --yes                    accepted for scripts; only --clients=moved answers the question about clients
-  --back                       migrate back: the source gets its members again, and the target leaves
-  --dry-run                    print the whole plan, and change nothing
-$(output_help)
+The checks of quorum, versions and cluster identity cannot be ignored.
 
 examples:
-  kubectl usher move --from west --to east -n prod --dry-run
-  kubectl usher move --from west --to east -n prod
-  kubectl usher move --from-set db-etcd --to-set etcd -n prod
+  kubectl usher migrate --from west --to east -n prod --dry-run
+  kubectl usher migrate --from west --to east -n prod
+  kubectl usher migrate --from-set db-etcd --to-set etcd -n prod
+
+flags:
+  --members N                  the number of target members (default: as many as the source has)
+  --clients ask|moved          moved: all clients use the target, so do not ask (default: ask)
+  --snapshot FILE              the snapshot file, or none (default: etcd-before-the-move-TIME.db)
+  --keep N                     first compact all but the last N revisions (default: no compaction)
+  --ignore-checks NAMES        continue even if these preflight checks fail (comma-separated)
+  --back                       roll back: add the source's members again, and remove the target's
+  -y, --yes                    has no effect; use --clients=moved to skip the question
+  --dry-run                    print the plan, and change nothing
+
+$(sides_help)
+
+$(output_help)
 TEXT
 }
 
-move_flag() { # FLAG VALUE
+migrate_flag() { # FLAG VALUE
     case $1 in
         --members) members=$2 ;;
         --clients) clients=$2 ;;

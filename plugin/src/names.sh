@@ -5,22 +5,26 @@ names_help() {
     cat <<TEXT
 usage: kubectl usher names --from CONTEXT --to CONTEXT [-n NAMESPACE] [FLAGS]
 
-Publishes the members of each side of a migration in the DNS of the other. \`kubectl usher move\` does this by itself.
-It needs permission to list pods, and to get, list, create, patch and delete Services, EndpointSlices and (for kube-dns) Endpoints, in the namespace of each side.
-
-flags:
-$(sides_help)
-  --keep                       keep the names current while pods restart, until you stop it
-  --while PID                  with --keep: stop when that process exits
-  --remove                     delete the names; without --from-set and --to-set, all that it has created there
-  --addresses                  only print the pods of the source and their addresses
-  --services source|target     only print manifests: an internal load balancer for each pod of that side
-  --sets                       only print the names of the two StatefulSets
-$(output_help)
+Publishes the source's members in the target's DNS, and the target's members in the source's.
+\`kubectl usher migrate\` does this automatically while it runs.
+In both namespaces, you need permission to list pods, and to get, list, create, patch and delete
+Services, EndpointSlices and (for kube-dns) Endpoints.
 
 examples:
   kubectl usher names --from west --to east -n prod --keep
   kubectl usher names --from west --to east -n prod --remove
+
+flags:
+  --keep                       keep running, and update the names when pods restart
+  --while PID                  with --keep: stop when that process exits
+  --remove                     delete the names: all, or only those of --from-set and --to-set
+  --addresses                  only print the source's pods and their addresses
+  --services source|target     only print manifests for an internal load balancer per pod
+  --sets                       only print the names of the two StatefulSets
+
+$(sides_help)
+
+$(output_help)
 TEXT
 }
 

@@ -6,20 +6,23 @@ replace_help() {
     cat <<TEXT
 usage: kubectl usher replace POD [-n NAMESPACE] [FLAGS]
 
-Removes the pod's member from the cluster, deletes the pod, and waits until it has joined as a new member. The old data is moved aside on its volume.
-It refuses without a quorum, for the only voter, and for a healthy member while another one is down, missing or joining.
-
-flags:
-  --new-volume                 also delete the pod's PersistentVolumeClaims, for example after its node or disk was lost
-  --wait                       only wait until the pod is a healthy voter, after an interruption
-  -y, --yes                    do not ask for confirmation
-  --dry-run                    run the checks, and change nothing
-$(output_help; target_help)
+Removes the pod's member from the cluster, deletes the pod, and waits until it has joined as a new
+member. The old data is archived on its volume, unless --new-volume deletes that.
+Refuses without a quorum, for the only voter, and for a healthy member while another one is down,
+missing or joining.
 
 examples:
   kubectl usher replace etcd-1 -n prod --dry-run
   kubectl usher replace etcd-1 -n prod
   kubectl usher replace etcd-2 -n prod --new-volume
+
+flags:
+  --new-volume                 also delete the pod's PersistentVolumeClaims and their data
+  --wait                       only wait until the pod is a healthy voter, after an interruption
+  -y, --yes                    do not ask for confirmation
+  --dry-run                    run the checks, and change nothing
+
+$(shared_help)
 TEXT
 }
 

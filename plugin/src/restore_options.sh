@@ -3,17 +3,17 @@ what='' gone='' action='' allow_older='' again=''
 
 restore_common_help() {
     cat <<'TEXT'
-  --gone POD,...               members that are down and whose volumes are lost for good: do not wait for them
+  --gone POD,...               do not wait for these pods: they and their volumes are lost
   --allow-older                during an outage, accept a source that is not the newest
   --again                      restore even if this cluster was restored from the same source
   --join                       stop this site, and join the cluster that another site restores
-  --wait                       follow a restore that was requested before, and verify it
-  --cancel                     withdraw a restore whose members are still stopping
+  --wait                       follow a restore that was requested earlier, and verify it
+  --cancel                     cancel a restore while its members are still stopping
   -y, --yes                    do not ask for confirmation
   --dry-run                    run all checks, and change nothing
+
 TEXT
-    output_help
-    target_help etcd
+    shared_help etcd
 }
 
 restore_help() {
@@ -21,15 +21,19 @@ restore_help() {
 usage: kubectl usher restore --from SNAPSHOT [-n NAMESPACE] [FLAGS]
        kubectl usher restore --join | --wait | --cancel [-n NAMESPACE] [FLAGS]
 
-Replaces the cluster with a snapshot. It checks everything before a member stops. After an interruption, the same command resumes or verifies.
+Replaces the cluster with a new one that is restored from a snapshot. Writes made after the snapshot
+are lost. All checks run before any member stops. After an interruption, the same command resumes
+the restore or verifies it.
 
-flags:
-  --from SNAPSHOT              a file on this machine, s3://BUCKET/PREFIX for the newest there, or file:PATH in the pods
-$(restore_common_help)
+SNAPSHOT is a local file, s3://BUCKET/PREFIX (the newest snapshot there), or file:/PATH in the pods.
 
 examples:
   kubectl usher restore --from etcd.db -n prod --dry-run
   kubectl usher restore --from s3://backups/etcd -n prod
+
+flags:
+  --from SNAPSHOT              the snapshot to restore
+$(restore_common_help)
 TEXT
 }
 
@@ -37,14 +41,15 @@ rescue_help() {
     cat <<TEXT
 usage: kubectl usher rescue [-n NAMESPACE] [FLAGS]
 
-Replaces the cluster with the data on its newest remaining volume, when the quorum is lost for good.
-
-flags:
-$(restore_common_help)
+Recovers from permanent quorum loss: replaces the cluster with a new one that is restored from the
+newest remaining volume. Writes that had not reached that volume are lost.
 
 examples:
   kubectl usher rescue -n prod --dry-run
   kubectl usher rescue -n prod --gone etcd-1,etcd-2
+
+flags:
+$(restore_common_help)
 TEXT
 }
 

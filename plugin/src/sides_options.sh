@@ -3,14 +3,15 @@ from_named='' to_named=''
 
 sides_help() {
     cat <<'TEXT'
+source and target flags:
   --from CONTEXT               the kubectl context of the source
   --to CONTEXT                 the kubectl context of the target
-  -n, --namespace NAMESPACE    the namespace on both sides (default: that of each context)
+  --context CONTEXT            one context for both, instead of --from and --to
+  -n, --namespace NAMESPACE    the namespace of both (default: that of each context)
   --from-namespace NAMESPACE   the namespace of the source, if they differ
   --to-namespace NAMESPACE     the namespace of the target, if they differ
-  --from-set STATEFULSET       the source (default: the one that the target names, else etcd)
-  --to-set STATEFULSET         the target (default: the one installed with `kubectl usher values`, else etcd)
-  --context CONTEXT            instead of --from and --to, within one Kubernetes cluster (default: the current context)
+  --from-set STATEFULSET       the source (default: the one in the target's annotation, or etcd)
+  --to-set STATEFULSET         the target (default: the one installed from `values`, or etcd)
 TEXT
 }
 

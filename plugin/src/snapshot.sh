@@ -7,22 +7,24 @@ usage: kubectl usher snapshot save [FILE|LOCATION] [-n NAMESPACE] [FLAGS]
        kubectl usher snapshot list [LOCATION] [-n NAMESPACE] [FLAGS]
        kubectl usher snapshot verify [FILE|LOCATION] [-n NAMESPACE] [FLAGS]
 
-FILE is on this machine. LOCATION is s3://BUCKET/PREFIX, or file:DIR in the pods; for list and verify it defaults to that of the scheduled snapshots.
+Saves, lists and verifies etcd snapshots. FILE is a local file. LOCATION is s3://BUCKET/PREFIX, or
+file:DIR in the pods. For list and verify, it defaults to the location of the scheduled backups.
 
 actions:
   save       take a snapshot, and verify it (default: STATEFULSET-TIME.db in the current directory)
   list       list the snapshots in a location, oldest first
-  verify     check the checksum and the database of the named or newest snapshot in a location, or the checksum of a file
-
-flags:
-  -y, --yes                    overwrite FILE without asking
-$(output_help; target_help 'the only one that runs etcd-usher')
+  verify     check a file's checksum, or the checksum and database of the named or newest snapshot
 
 examples:
   kubectl usher snapshot save etcd.db -n prod
   kubectl usher snapshot save s3://backups/etcd -n prod
   kubectl usher snapshot list -n prod
   kubectl usher snapshot verify etcd.db
+
+flags:
+  -y, --yes                    overwrite FILE without asking
+
+$(shared_help 'the only one that runs etcd-usher')
 TEXT
 }
 

@@ -5,19 +5,22 @@ status_help() {
     cat <<TEXT
 usage: kubectl usher status [--contexts CONTEXT,...] [-n NAMESPACE] [FLAGS]
 
-Shows all members of an etcd cluster, and how many may fail. It changes nothing.
-
-flags:
-  --contexts CONTEXT,...       where the members run (default: the current context)
-  --context CONTEXT            the same as --contexts
-  -n, --namespace NAMESPACE    the namespace, the same in all contexts (default: that of each context)
-  --set STATEFULSET            the StatefulSet (default: any that runs etcd-usher)
-  -w, --watch                  repeat whenever something changes, until Ctrl-C
-$(output_help)
+Shows all members of an etcd cluster, and how many can fail before it loses its quorum.
 
 examples:
   kubectl usher status -n prod
   kubectl usher status --contexts west,east,north -n prod
+
+flags:
+  -w, --watch                  print the status again whenever it changes, until Ctrl-C
+
+cluster flags:
+  --contexts CONTEXT,...       the kubectl contexts of the members (default: the current one)
+  --context CONTEXT            the same as --contexts
+  -n, --namespace NAMESPACE    the namespace in all contexts (default: that of each context)
+  --set STATEFULSET            the StatefulSet (default: any that runs etcd-usher)
+
+$(output_help)
 TEXT
 }
 

@@ -3,10 +3,17 @@ target_named=''
 
 target_help() { # [DEFAULT of --set]
     cat <<'TEXT'
+cluster flags:
   --context CONTEXT            the kubectl context (default: the current one)
   -n, --namespace NAMESPACE    the namespace (default: that of the context)
 TEXT
     [ $# -eq 0 ] || say "  --set STATEFULSET            the StatefulSet (default: $1)"
+}
+
+shared_help() { # [DEFAULT of --set]
+    target_help "$@"
+    echo
+    output_help
 }
 
 target_flag() { # FLAG VALUE

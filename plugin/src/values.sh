@@ -1,20 +1,27 @@
 # `kubectl usher values` prints the values of charts/etcd for the target of a migration.
 values_help() {
     cat <<'TEXT'
-usage: kubectl usher values --from CONTEXT [-n NAMESPACE] [FLAGS] >east.yaml
+usage: kubectl usher values --from CONTEXT [--to CONTEXT] [-n NAMESPACE] [FLAGS] >east.yaml
 
-Reads the source of a migration, and prints the values of charts/etcd for the target. It changes nothing.
-
-flags:
-  --from CONTEXT               the kubectl context of the source, where etcd runs
-  --context CONTEXT            the same as --from
-  -n, --namespace NAMESPACE    the namespace of the source (default: that of the context)
-  --from-namespace NAMESPACE   the same as --namespace
-  --from-set STATEFULSET       the source (default: the only StatefulSet there that runs etcd)
-  --to-namespace NAMESPACE     the namespace of the target (default: the same name)
+Reads the source of a migration, and prints values of charts/etcd for the target. Changes nothing,
+and reads no Secret. Comments in the output list what is left to do, with the commands that copy
+the CA and the password to the target.
 
 examples:
   kubectl usher values --from west -n prod >east.yaml
+  kubectl usher values --from west --to east -n prod --peer-cidrs 10.0.0.0/8 >east.yaml
+
+flags:
+  --peer-cidrs CIDR,...        for NetworkPolicies: the ranges that both sites' pods connect from
+
+source and target flags:
+  --from CONTEXT               the kubectl context of the source
+  --context CONTEXT            the same as --from
+  --to CONTEXT                 the kubectl context of the target, for the printed commands
+  -n, --namespace NAMESPACE    the namespace of the source (default: that of the context)
+  --from-namespace NAMESPACE   the same as --namespace
+  --to-namespace NAMESPACE     the namespace of the target (default: the same as the source's)
+  --from-set STATEFULSET       the source (default: the only StatefulSet that runs etcd)
 TEXT
 }
 

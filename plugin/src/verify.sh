@@ -3,15 +3,15 @@ verify_help() {
     cat <<TEXT
 usage: kubectl usher verify [-n NAMESPACE] [FLAGS]
 
-Compares the keys and the member lists of all voters. It changes nothing, but each voter applies no writes while it reads its keys.
-Exit code 3 means that something differs, and 4 that a voter is down or lags behind.
-
-flags:
-$(output_help; target_help 'the only one that runs etcd-usher')
+Compares the keys and the member lists of all voters. Changes nothing, but each voter stops applying
+writes while it reads its keys.
+Exits with 3 if the voters differ, and with 4 if a voter is down or lags behind.
 
 examples:
   kubectl usher verify -n prod
   kubectl usher verify -n prod -o json
+
+$(shared_help 'the only one that runs etcd-usher')
 TEXT
 }
 

@@ -5,15 +5,16 @@ version_help() {
     cat <<TEXT
 usage: kubectl usher version [-n NAMESPACE] [FLAGS]
 
-Prints the version of this plugin, and that of etcd-usher in each pod.
-
-flags:
-  --client                     only print the version of the plugin
-$(output_help; target_help 'all that run etcd-usher')
+Prints the version of this plugin, and of etcd-usher in each pod.
 
 examples:
   kubectl usher version --client
   kubectl usher version -n prod
+
+flags:
+  --client                     only print the version of the plugin
+
+$(shared_help 'all that run etcd-usher')
 TEXT
 }
 
