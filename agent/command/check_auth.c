@@ -22,7 +22,7 @@ static enum usher_exit check(struct etcd_client *client, const char *address, st
                         address, reason_remedy(REASON_AUTH_DISABLED));
         return USHER_EXIT_REFUSED;
     }
-    usher_error_set(err, "not checked: %s neither accepted nor refused a read" TEXT_NEXT "`etcd-usher status` shows what is wrong with it",
+    usher_error_set(err, "not checked: %s neither accepted nor refused a read" TEXT_NEXT "run `etcd-usher status` to check that member",
                     address);
     return USHER_EXIT_FAILED;
 }

@@ -23,7 +23,7 @@ static bool install(const char *directory, struct usher_error *err)
     if (stat(directory, &entry) == 0 && !S_ISDIR(entry.st_mode))
         return usher_error_set(err, "%s is not a directory", directory);
     if (length < 0)
-        return usher_error_errno(err, errno, "cannot tell where this program lies");
+        return usher_error_errno(err, errno, "cannot determine the path of this executable");
     own[length] = '\0';
     slash = strrchr(own, '/');
     if (slash != NULL)
@@ -47,8 +47,8 @@ static bool install(const char *directory, struct usher_error *err)
     if (!is_done || access(to, X_OK) == 0 || errno != EACCES)
         return is_done;
     return usher_error_set(err,
-                           "%s cannot be executed: %s is mounted noexec, as the node's /var/lib/kubelet may be. Give this volume "
-                           "`emptyDir: {medium: Memory}`: that is a mount of its own",
+                           "%s cannot be executed: %s is mounted noexec, possibly inherited from the node's /var/lib/kubelet. Use "
+                           "`emptyDir: {medium: Memory}` for this volume, which is a separate mount",
                            to, directory);
 }
 

@@ -272,7 +272,7 @@ static bool start_thread(struct rounds *rounds, struct usher_error *err)
     (void)pthread_sigmask(SIG_SETMASK, &all, &before);
     number = pthread_create(&rounds->thread, NULL, run, rounds);
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-    return number == 0 || usher_error_errno(err, number, "cannot start the thread that asks all members");
+    return number == 0 || usher_error_errno(err, number, "cannot start the thread that polls the members");
 }
 
 bool rounds_start(const struct settings *settings, struct snapshot_board *board, struct rounds **out_rounds, struct usher_error *err)
@@ -284,7 +284,7 @@ bool rounds_start(const struct settings *settings, struct snapshot_board *board,
     rounds->settings = settings;
     rounds->board = board;
     rounds->stop_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-    if (rounds->stop_fd < 0 ? usher_error_errno(err, errno, "cannot make an event") : start_thread(rounds, err)) {
+    if (rounds->stop_fd < 0 ? usher_error_errno(err, errno, "cannot create an eventfd") : start_thread(rounds, err)) {
         *out_rounds = rounds;
         return true;
     }

@@ -45,9 +45,9 @@ static bool make_table(const char *text, const struct screen *screen, struct bou
 
     is_made = json_is_object(status) && status_table_write(status, &screen->terminal, out);
     if (!json_is_object(status))
-        usher_error_set(err, "the sidecar's answer is no JSON: %s", problem.text);
+        usher_error_set(err, "the sidecar's response is not valid JSON: %s", problem.text);
     else if (!is_made)
-        usher_error_set(err, "the table does not fit into memory");
+        usher_error_set(err, "not enough memory for the status table");
     json_decref(status);
     return is_made;
 }

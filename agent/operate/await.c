@@ -43,7 +43,7 @@ enum usher_exit order_explain(const struct order *order, const struct order_deci
     char whom[ORDER_TEXT_BYTES] = "";
 
     if (order->world->is_stopping(order->world->self)) { /* then nothing was learnt */
-        usher_error_set(err, "somebody ended it before it was done");
+        usher_error_set(err, "the command was interrupted before it finished");
         return err->exit = USHER_EXIT_FAILED;
     }
     if (member_id_is_known(decision->target))

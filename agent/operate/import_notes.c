@@ -111,12 +111,12 @@ bool import_read_notes(struct import *import, struct usher_error *err)
     while (has_more && is_read) {
         json_t *reply = NULL;
         bounded_text_reset(&question);
-        is_read =
-            (write_question(&import->notes, &question) || usher_error_set(err, "out of memory")) &&
-            import_ask(import, "/v3/kv/range", bounded_text_c(&question), &reply, err) &&
-            (take_page(&import->notes, json_object_get(reply, "kvs")) ||
-             usher_error_set(err, "a key below " IMPORT_PLACE " is no note of an import" TEXT_NEXT "delete what is not ours there")) &&
-            import_usage_fits(&import->notes.usage, import->memory_limit_bytes, err);
+        is_read = (write_question(&import->notes, &question) || usher_error_set(err, "out of memory")) &&
+                  import_ask(import, "/v3/kv/range", bounded_text_c(&question), &reply, err) &&
+                  (take_page(&import->notes, json_object_get(reply, "kvs")) ||
+                   usher_error_set(err, "a key under the reserved prefix " IMPORT_PLACE " is not an import-v2 progress record" TEXT_NEXT
+                                        "delete the keys under that prefix that import-v2 did not write")) &&
+                  import_usage_fits(&import->notes.usage, import->memory_limit_bytes, err);
         has_more = json_is_true(json_object_get(reply, "more"));
         json_decref(reply);
     }

@@ -62,7 +62,8 @@ static bool take_revisions(const json_t *reply, struct step *steps, size_t count
     const json_t *responses = json_object_get(reply, "responses");
 
     if (json_array_size(responses) != count)
-        return usher_error_set(err, "etcd answered %zu of %zu questions", json_array_size(responses), count);
+        return usher_error_set(err, "etcd returned responses to %zu of the %zu requests in a transaction", json_array_size(responses),
+                               count);
     for (size_t i = 0; i < count; i++) {
         const json_t *found = json_object_get(json_object_get(json_array_get(responses, i), "response_range"), "kvs");
         const char *revision = json_string_value(json_object_get(json_array_get(found, 0), "mod_revision"));
@@ -342,8 +343,8 @@ static bool may_go_on(struct import *import, const char *how, struct import_coun
 
     if (begun != 0 && strcmp(import->notes.how, how) != 0) {
         usher_error_set(err,
-                        "an import with other flags is under way: nothing was written" TEXT_SEEN "etcd-usher import-v2%.1000s" TEXT_NEXT
-                        "end that one first, or go on with its flags",
+                        "an import with different flags is in progress; nothing was written" TEXT_SEEN
+                        "etcd-usher import-v2%.1000s" TEXT_NEXT "finish that import first, or resume it with the same flags",
                         import->notes.how);
         err->exit = USHER_EXIT_REFUSED;
         return false;

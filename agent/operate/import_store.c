@@ -129,9 +129,9 @@ static bool refused(const struct plain_answer *answer, struct usher_error *err)
     const char *message = json_string_value(json_object_get(reply, "message"));
 
     if (answer->status == 0)
-        usher_error_set(err, "etcd does not answer: %.200s", bounded_text_c(&answer->text));
+        usher_error_set(err, "etcd does not respond: %.200s", bounded_text_c(&answer->text));
     else
-        usher_error_set(err, "etcd refuses: %.200s", message != NULL ? message : bounded_text_c(&answer->text));
+        usher_error_set(err, "etcd rejected the request: %.200s", message != NULL ? message : bounded_text_c(&answer->text));
     json_decref(reply);
     return false;
 }
@@ -147,7 +147,7 @@ bool import_ask(const struct import *import, const char *path, const char *body,
     if (answer.status != 200)
         (void)refused(&answer, err);
     else if (!json_is_object(reply))
-        usher_error_set(err, "what etcd answers is not its JSON");
+        usher_error_set(err, "etcd's response is not a JSON object");
     bounded_text_done(&answer.text);
     if (answer.status != 200 || !json_is_object(reply)) {
         json_decref(reply);
@@ -192,5 +192,5 @@ bool import_grant(const struct import *import, int64_t ttl_s, int64_t *out_lease
         return false;
     *out_lease = strtoll(json_is_string(json_object_get(reply, "ID")) ? json_string_value(json_object_get(reply, "ID")) : "0", NULL, 10);
     json_decref(reply);
-    return *out_lease != 0 || usher_error_set(err, "etcd gave no lease");
+    return *out_lease != 0 || usher_error_set(err, "etcd did not grant a lease");
 }

@@ -109,7 +109,7 @@ static size_t sort_nodes(struct import_node *nodes, size_t count)
 
 static bool malformed_output(struct usher_error *err)
 {
-    usher_error_set(err, "what the transformer says ends in the middle of a key-value, or is none: nothing was written");
+    usher_error_set(err, "the transformer's output is truncated or is not a sequence of key-value pairs; nothing was written");
     err->exit = USHER_EXIT_REFUSED;
     return false;
 }
@@ -177,15 +177,17 @@ static bool failed(const struct order *order, const struct child *child, struct 
     size_t from = child->errors_bytes > SHOWN_BYTES ? child->errors_bytes - SHOWN_BYTES : 0;
 
     if (order->world->is_stopping(order->world->self))
-        return usher_error_set(err, "somebody ended it while the transformer ran: nothing was written");
+        return usher_error_set(err, "the import was interrupted while the transformer ran; nothing was written");
     if (deadline_is_over(order->ends_by)) {
-        usher_error_set(err, "the transformer did not end by --timeout: nothing was written");
+        usher_error_set(err, "the transformer did not finish within --timeout; nothing was written");
         err->exit = USHER_EXIT_TIMEOUT;
         return false;
     }
-    usher_error_set(
-        err, "the transformer failed: nothing was written" TEXT_SEEN "%.200s %s%s" TEXT_NEXT "mend it, and give the same order again",
-        order->settings->transformer, child->errors_bytes > 0 ? "says: " : "says nothing, or is no program", child->errors + from);
+    usher_error_set(err,
+                    "the transformer failed; nothing was written" TEXT_SEEN "%.200s %s%s" TEXT_NEXT
+                    "fix the transformer, and run the same command again",
+                    order->settings->transformer, child->errors_bytes > 0 ? "reported: " : "printed no error, or is not executable",
+                    child->errors + from);
     err->exit = USHER_EXIT_REFUSED;
     return false;
 }
@@ -215,7 +217,7 @@ static bool await_end(const struct import *import, struct child *child, struct t
 
     while (fits && !child_has_ended(child) && !world->is_stopping(world->self) && files->output.bytes < PAIRS_BYTES) {
         if (deadline_is_over(late)) {
-            order_say(order, "waiting for the transformer to end: %.200s", order->settings->transformer);
+            order_say(order, "waiting for the transformer to finish: %.200s", order->settings->transformer);
             late = deadline_never();
         }
         (void)world->wait(world->self, deadline_in_ms(LOOK_MS));
@@ -249,7 +251,8 @@ static bool has_made_keys(size_t values, const struct import_tree *tree, struct 
     if (tree->count > 0 || values == 0)
         return true;
     usher_error_set(err,
-                    "the transformer made no key-value of %zu keys: nothing was written" TEXT_NEXT "mend it, and give the same order again",
+                    "the transformer produced no key-value pairs from %zu keys; nothing was written" TEXT_NEXT
+                    "fix the transformer, and run the same command again",
                     values);
     err->exit = USHER_EXIT_REFUSED;
     return false;

@@ -19,13 +19,14 @@ static bool not_read(const struct plain_answer *answer, const json_t *reply, str
     if (answer->status == 404 && message == NULL) /* a path that nobody serves */
         return import_refuse(REASON_IMPORT_V2_OFF, NULL, 0, err);
     if (answer->status == 401 || answer->status == 403) {
-        usher_error_set(
-            err, "the v2 API does not let us read its keys: %.100s" TEXT_NEXT "`etcdctl auth disable` there, or let its role guest read /*",
-            message != NULL ? message : "");
+        usher_error_set(err,
+                        "the v2 API denies read access to its keys: %.100s" TEXT_NEXT
+                        "grant the v2 role guest read access to /*, or run `etcdctl auth disable` with the v2 API",
+                        message != NULL ? message : "");
         err->exit = USHER_EXIT_REFUSED;
         return false;
     }
-    return usher_error_set(err, "the v2 API did not tell its keys: %.100s %.100s",
+    return usher_error_set(err, "cannot read the keys from the v2 API: %.100s %.100s",
                            message != NULL ? message : bounded_text_c(&answer->text), cause != NULL ? cause : "");
 }
 
@@ -154,9 +155,9 @@ static bool check_names(const struct import_tree *tree, struct usher_error *err)
 
     for (size_t i = 1; i < tree->count; i++)
         if (import_name_compare(&tree->keys[i - 1].name, &tree->keys[i].name) == 0)
-            usher_error_set(err, "two keys would get the same name in v3: %.200s", tree->keys[i].name.text);
+            usher_error_set(err, "two v2 keys map to the same v3 key: %.200s", tree->keys[i].name.text);
     if (is_nameless)
-        usher_error_set(err, "a key would have no name in v3");
+        usher_error_set(err, "a v2 key maps to an empty v3 key");
     if (err->text[0] == '\0')
         return true;
     err->exit = USHER_EXIT_REFUSED;

@@ -50,7 +50,7 @@ static bool choose_member(struct import *import, struct usher_error *err)
                 is_members_own(view, endpoint) == (turn == 0) && try_member(import, endpoint, err))
                 return true;
         }
-    return err->text[0] != '\0' ? false : usher_error_set(err, "no member with a quorum answers");
+    return err->text[0] != '\0' ? false : usher_error_set(err, "no member responds with a quorum");
 }
 
 /* --- a pass that is tried until it is done ------------------------------------------------------------------------------------------------- */
@@ -73,7 +73,7 @@ static bool try_elsewhere(struct import *import, struct patience *patience, stru
     if (err->exit == USHER_EXIT_REFUSED || !may_go_on(order, patience))
         return false;
     if (strcmp(patience->said, err->text) != 0)
-        order_say(order, "  not yet: %s", err->text);
+        order_say(order, "  retrying: %s", err->text);
     memcpy(patience->said, err->text, sizeof patience->said);
     (void)order->world->wait(order->world->self, deadline_in_ms(PAUSE_MS));
     order_look(order);
@@ -102,7 +102,7 @@ static bool pass(struct import *import, const char *how, struct deadline by, str
         out_counts->took_ms = now.took_ms;
         out_counts->is_taken_over = now.is_taken_over;
     } while (now.is_disturbed && may_go_on(import->order, &patience));
-    return !now.is_disturbed || usher_error_set(err, "other clients wrote the same keys in v3 again and again");
+    return !now.is_disturbed || usher_error_set(err, "the import kept conflicting with other clients that write the same v3 keys");
 }
 
 /* --- following ----------------------------------------------------------------------------------------------------------------------------- */
@@ -113,7 +113,7 @@ static bool is_stopped(const struct order *order)
 
 static enum usher_exit say_taken_over(const struct order *order)
 {
-    order_say(order, "another run goes on with this import, or has ended it");
+    order_say(order, "another import-v2 process has taken over this import, or has completed it");
     return USHER_EXIT_DONE;
 }
 
@@ -128,7 +128,7 @@ static enum usher_exit say_completed(const struct import *import, const char *ho
     import_completed_key(how, key);
     usher_error_set(err,
                     "this import is already complete, but a client has written through the v2 API since; nothing was written" TEXT_NEXT
-                    "move that client to v3. To import again, which also brings back keys that v3 clients have deleted, first run "
+                    "switch that client to v3. To import again, which also brings back keys that v3 clients have deleted, first run "
                     "`ETCDCTL_API=3 etcdctl del %s`",
                     key);
     return err->exit = USHER_EXIT_REFUSED;
@@ -154,8 +154,8 @@ static enum usher_exit follow(struct import *import, const char *how, struct ush
     size_t written = 0, deleted = 0, kept = 0;
     int64_t say_at_ms = 0;
 
-    order_say(order, "following changes; when no client writes through v2 any more, give the same order with --writers-moved: it compares "
-                     "every key, and this one ends");
+    order_say(order, "following v2 changes. When no client writes through v2 any more, run the same command with --writers-moved: it "
+                     "compares every key, and this process then exits");
     while (!is_stopped(order)) {
         if (import->claim != 0 && !import_is_ours(import))
             return say_taken_over(order);
@@ -169,7 +169,7 @@ static enum usher_exit follow(struct import *import, const char *how, struct ush
             kept += counts.theirs_kept;
         }
         if (written + deleted + kept > 0 && world->now_ms(world->self) >= say_at_ms) {
-            order_say(order, "  %zu written, %zu deleted%s", written, deleted, kept > 0 ? "; what v3 had by itself stays there" : "");
+            order_say(order, "  %zu written, %zu deleted%s", written, deleted, kept > 0 ? "; keys that v3 clients wrote were kept" : "");
             written = deleted = kept = 0;
             say_at_ms = world->now_ms(world->self) + SAY_EVERY_MS;
         }
@@ -178,25 +178,25 @@ static enum usher_exit follow(struct import *import, const char *how, struct ush
     }
     if (!is_stopped(order))
         return err->exit;
-    usher_error_set(err, "stopped while it followed changes: v3 lacks what is written through v2 from now on" TEXT_NEXT
-                         "give the same order again, it goes on from there");
+    usher_error_set(err, "the import stopped while following changes: further v2 writes are not copied to v3" TEXT_NEXT
+                         "run the same command again to resume");
     return err->exit = USHER_EXIT_TIMEOUT;
 }
 
 static enum usher_exit not_ended(bool is_taken_over, struct usher_error *err)
 {
-    usher_error_set(err, "%s: nothing was ended" TEXT_NEXT "%s, and give the same order again",
-                    is_taken_over ? "other runs take this import over again and again" : "somebody still writes through the v2 API",
-                    is_taken_over ? "end them" : "move that client to v3");
+    usher_error_set(err, "%s; the import is not complete" TEXT_NEXT "%s, and run the same command again",
+                    is_taken_over ? "other import-v2 processes keep taking over this import" : "a client still writes through the v2 API",
+                    is_taken_over ? "stop those processes" : "switch that client to v3");
     return err->exit = USHER_EXIT_TIMEOUT;
 }
 
 static void say_end(const struct order *order, const struct import_counts *found, size_t kept)
 {
     if (kept > 0)
-        order_say(order, "%zu keys are gone from the v2 API, most of them at once: in v3 they stay", kept);
-    order_say(order, "all %zu keys of the v2 API were compared: %zu are the same in v3%s", found->wanted, found->same,
-              found->theirs == 0 ? "" : "; the others v3's own clients have changed or deleted since, and they stay so");
+        order_say(order, "%zu keys disappeared from the v2 API, most of them at once; they were kept in v3", kept);
+    order_say(order, "compared all %zu v2 keys: %zu are identical in v3%s", found->wanted, found->same,
+              found->theirs == 0 ? "" : "; v3 clients have changed or deleted the others since, and those changes were kept");
 }
 
 /* Until a comparison of all keys has no change behind it. A run that follows and was begun after this one has the claim: it is taken back, and that one ends. */
@@ -263,8 +263,8 @@ static enum usher_exit run_import(struct import *import, struct usher_error *err
         return err->exit;
     if (import->completed_index != 0)
         return say_completed(import, how, err);
-    order_say(order, "the v2 API has %zu keys for v3: %zu %s, %zu were there with the same value, %zu are gone since", counts.wanted,
-              counts.written, settings->is_dry_run ? "would be written" : "written", counts.adopted, counts.deleted);
+    order_say(order, "found %zu v2 keys to import: %zu %s, %zu already in v3 with the same value, %zu deleted from v2 since the last run",
+              counts.wanted, counts.written, settings->is_dry_run ? "would be written" : "written", counts.adopted, counts.deleted);
     if (settings->is_dry_run)
         return USHER_EXIT_DONE;
     if (counts.is_taken_over && !settings->writers_moved)

@@ -53,7 +53,7 @@ static bool change(const struct maintenance_lock *lock, const struct order *orde
 
 static bool is_taken(struct etcd_answer *out)
 {
-    snprintf(out->message, sizeof out->message, "another `shrink` or `replace` holds the lock; an abandoned lock expires in %d s", TTL_S);
+    snprintf(out->message, sizeof out->message, "another `defrag` or `replace` holds the lock; an abandoned lock expires in %d s", TTL_S);
     return false;
 }
 

@@ -53,7 +53,7 @@ static bool read_words(const struct settings *settings, struct move_facts *out, 
     out->source = out->target = (struct move_side){.replicas = -1};
     for (size_t i = 0; i < settings->word_count; i++)
         if (!read_word(settings->words[i], out)) {
-            usher_error_set(err, "\"%.100s\": not understood; %s", settings->words[i], MOVE_WORDS);
+            usher_error_set(err, "invalid argument \"%.100s\"; %s", settings->words[i], MOVE_WORDS);
             err->exit = USHER_EXIT_USAGE;
             return false;
         }
@@ -88,7 +88,7 @@ static void describe(const struct order *order, const struct move_facts *facts, 
     else if (names_member(order, decision->member))
         snprintf(out, bytes, "%s: %s", reason_sentence(decision->reason), order_describe(order, decision->member, member));
     else if (decision->reason == REASON_MOVE_JOINING)
-        snprintf(out, bytes, "%zu of %lld members of the new side vote, %zu copies the data", counts.target_voters,
+        snprintf(out, bytes, "the new side has %zu of %lld voters; learners catching up: %zu", counts.target_voters,
                  (long long)facts->target.whole, counts.target_learners);
     else
         snprintf(out, bytes, "%s", reason_sentence(decision->reason));

@@ -51,7 +51,7 @@ static void look_at(struct order *order, const struct look_request *request, int
     if (!order->world->look(order->world->self, request, deadline_in_ms(limit_ms), view, &err)) {
         view->live = LIVE_UNKNOWN;
         view->endpoint_count = view->list.count = 0;
-        log_warn("cannot look at the cluster: %s", err.text);
+        log_warn("cannot read the cluster state: %s", err.text);
     }
 }
 
@@ -144,10 +144,11 @@ bool order_find_whom(struct order *order, const char *word, struct usher_error *
     bounded_text_init(&text, ERROR_TEXT_BYTES / 2);
     list_members(order, count == 0 ? NULL : word, &text);
     if (count == 0)
-        usher_error_set(err, "no member \"%.100s\" in this cluster%s. It has: %s", word,
-                        strchr(word, ',') != NULL ? " (several go with blanks between them)" : "", bounded_text_c(&text));
+        usher_error_set(err, "this cluster has no member \"%.100s\"%s. Its members are: %s", word,
+                        strchr(word, ',') != NULL ? " (separate several members with spaces)" : "", bounded_text_c(&text));
     else
-        usher_error_set(err, "%zu members are \"%.100s\": name one by its ID or host. They are: %s", count, word, bounded_text_c(&text));
+        usher_error_set(err, "%zu members match \"%.100s\": specify one by its ID or host. They are: %s", count, word,
+                        bounded_text_c(&text));
     bounded_text_done(&text);
     err->exit = USHER_EXIT_USAGE;
     return false;
@@ -171,7 +172,7 @@ bool order_took(struct order *order, const struct etcd_answer *answer)
     bool was_told = strncmp(order->refusal, answer->message, sizeof order->refusal) == 0;
 
     if (answer->outcome != CALL_OK && !was_told)
-        order_say(order, "  not yet: %s", answer->message);
+        order_say(order, "  retrying: %s", answer->message);
     snprintf(order->refusal, sizeof order->refusal, "%s", answer->outcome == CALL_OK ? "" : answer->message);
     return answer->outcome == CALL_OK;
 }
@@ -231,7 +232,7 @@ static bool take_step(struct order *order, const struct order_kind *kind, const 
     if (decision->action != ORDER_MOVE_LEADER)
         return kind->take != NULL && kind->take(order, decision);
     if (!order->is_again)
-        order_say(order, "%s the leadership from %s to %s", is_dry ? "would move" : "moving",
+        order_say(order, "%s leadership from %s to %s", is_dry ? "would transfer" : "transferring",
                   order_describe(order, order->facts.leader, from), order_describe(order, decision->target, to));
     if (!is_dry)
         return move_leader(order, decision);
@@ -258,8 +259,8 @@ static enum usher_exit give_up(const struct order *order, const struct order_dec
 {
     if (!is_step(decision->action))
         return end(order, decision, USHER_EXIT_TIMEOUT, err);
-    usher_error_set(err, "not done: \"%s\" was the next step%s%s. Next: give the same order again, it goes on from there",
-                    reason_sentence(decision->reason), order->refusal[0] != '\0' ? ", and was not taken: " : "", order->refusal);
+    usher_error_set(err, "the command did not finish. Its next step was \"%s\"%s%s. Next: run the same command again to resume",
+                    reason_sentence(decision->reason), order->refusal[0] != '\0' ? ", which failed: " : "", order->refusal);
     return err->exit = USHER_EXIT_TIMEOUT;
 }
 
@@ -278,7 +279,7 @@ static void say_waiting(const struct order *order, const struct order_decision *
         order_say(order, "  %s", text);
     for (size_t i = 0; i < list->count && order->usher.view.live == LIVE_REACHABLE; i++)
         if (!order->facts.health.is_healthy[i])
-            order_say(order, "  %s does not answer", order_describe(order, list->members[i].id, text));
+            order_say(order, "  %s does not respond", order_describe(order, list->members[i].id, text));
 }
 
 static void wait_a_moment(struct order *order, const struct order_decision *decision, enum reason *said, struct deadline by)
@@ -297,7 +298,8 @@ static void say_done(const struct order *order, enum reason reason, bool has_pre
     const char *remedy = reason_remedy(reason);
     bool is_all = strcmp(remedy, "nothing") == 0;
 
-    order_say(order, "%s%s%s%s", has_pretended ? "then " : "", reason_sentence(reason), is_all ? "" : ". Next: ", is_all ? "" : remedy);
+    order_say(order, "%s%s%s%s", has_pretended ? "expected result: " : "", reason_sentence(reason),
+              is_all ? "" : ". Next: ", is_all ? "" : remedy);
 }
 
 static void poll_members(struct order *order, const struct order_kind *kind)

@@ -127,7 +127,7 @@ static void hold_port(struct preflight *preflight)
                                 : answer.word == PORT_PREFLIGHT && strcmp(answer.text, preflight->greeting) == 0 ? OWN_PORT_LEADS_HERE
                                                                                                                  : OWN_PORT_ELSEWHERE;
     snprintf(preflight->own_port_text, PROBLEM_BYTES, "%.60s: %.180s", url,
-             answer.text[0] != '\0' ? answer.text : "something else answers");
+             answer.text[0] != '\0' ? answer.text : "another server responds");
     (void)world->callers(world->self, preflight->callers, CALLERS_MAX); /* it was us */
 }
 
@@ -152,7 +152,7 @@ static void announce_port(const struct preflight *preflight)
         order_say(&preflight->order, "%s", line);
     else
         order_say(&preflight->order,
-                  "Our peer port is open for %lld s. On the other side, in each member's pod: etcd-usher preflight --reach=%s",
+                  "Our peer port is open for %lld s. To test it, run this in each pod of the source: etcd-usher preflight --reach=%s",
                   (long long)(settings->listen_for_ms / 1000), settings->join.peer_urls.url[0]);
     free(line);
     json_decref(event);
@@ -428,11 +428,11 @@ enum usher_exit preflight_run(struct preflight *preflight, struct usher_error *e
     } else {
         look(preflight);
         if (world->is_stopping(world->self) || deadline_is_over(end)) {
-            usher_error_set(err, "it was to end before all was looked at");
+            usher_error_set(err, "preflight timed out or was interrupted before all checks had run");
             return err->exit = USHER_EXIT_TIMEOUT;
         }
         if (preflight->order.usher.view.live == LIVE_UNKNOWN) {
-            usher_error_set(err, "cannot look at the cluster: this machine lacks memory or sockets");
+            usher_error_set(err, "cannot read the cluster state: this machine is out of memory or sockets");
             return err->exit;
         }
         wait_for_callers(preflight, end);

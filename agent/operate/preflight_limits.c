@@ -19,7 +19,7 @@ static void say_quota(struct writer *to)
 {
     preflight_add_size(to, preflight_quota(&to->preflight->facts));
     if (to->preflight->facts.flags.value[FLAG_QUOTA][0] == '\0')
-        preflight_add(to, " (etcd's default: no other was told)");
+        preflight_add(to, " (etcd's default, because no quota was specified)");
 }
 
 static void say_their_quota(struct writer *to)
@@ -42,7 +42,7 @@ static void say_quotas(struct writer *to)
     for (size_t at = 0; (member = preflight_next(to, &at)) != NULL;) {
         const struct endpoint_view *answer = cluster_view_who_answers_as(view_of(to), view_of(to)->cluster, member->id);
         preflight_add_one(to, member->name);
-        preflight_add(to, " has ");
+        preflight_add(to, " uses ");
         preflight_add_size(to, answer != NULL ? answer->db_size_bytes : -1);
         preflight_add(to, " of ");
         preflight_add_size(to, told_of(to, at)->how.quota_bytes);
@@ -58,7 +58,7 @@ static void say_round_trips(struct writer *to)
         if (to->preflight->facts.members[i].round_trip_ms > 0 &&
             !member_id_equals(view_of(to)->list.members[i].id, to->preflight->facts.ours)) {
             preflight_add_one(to, view_of(to)->list.members[i].name);
-            (void)bounded_text_printf(to->out, " is %lld ms away, there and back",
+            (void)bounded_text_printf(to->out, " has a round-trip time of %lld ms",
                                       (long long)to->preflight->facts.members[i].round_trip_ms);
         }
     if (from == other)
@@ -66,14 +66,15 @@ static void say_round_trips(struct writer *to)
     preflight_add_one(to, view_of(to)->list.members[from].name);
     preflight_add(to, " and ");
     preflight_add(to, view_of(to)->list.members[other].name);
-    (void)bounded_text_printf(to->out, " are %lld ms apart", (long long)longest_ms);
+    (void)bounded_text_printf(to->out, " have a round-trip time of %lld ms between them", (long long)longest_ms);
 }
 
 static void say_timing(struct writer *to)
 {
     struct preflight_timing timing = preflight_timing(&to->preflight->facts);
 
-    (void)bounded_text_printf(to->out, "%lld ms, the heartbeat %lld ms", (long long)timing.election_ms, (long long)timing.heartbeat_ms);
+    (void)bounded_text_printf(to->out, "%lld ms, and the heartbeat interval is %lld ms", (long long)timing.election_ms,
+                              (long long)timing.heartbeat_ms);
 }
 
 static void say_better_timing(struct writer *to)
@@ -92,7 +93,7 @@ static void say_clocks(struct writer *to)
     for (size_t at = 0; (member = preflight_next(to, &at)) != NULL;) {
         int64_t off_ms = told_of(to, at)->clock_off_ms;
         preflight_add_one(to, member->name);
-        (void)bounded_text_printf(to->out, "'s clock is %.1f s %s ours", (double)(off_ms > 0 ? off_ms : -off_ms) / 1000,
+        (void)bounded_text_printf(to->out, "'s clock is %.1f s %s the local clock", (double)(off_ms > 0 ? off_ms : -off_ms) / 1000,
                                   off_ms > 0 ? "ahead of" : "behind");
     }
 }
@@ -108,7 +109,7 @@ static void say_other_flags(struct writer *to)
             if (!preflight_flag_differs(facts, at - 1, flag))
                 continue;
             preflight_add_one(to, member->name);
-            (void)bounded_text_printf(to->out, " has --%s=%s, here it is %s", etcd_flag_name(flag),
+            (void)bounded_text_printf(to->out, " has --%s=%s, but this pod has %s", etcd_flag_name(flag),
                                       etcd_flags_value(&told_of(to, at)->how.flags, flag), etcd_flags_value(&facts->flags, flag));
         }
 }

@@ -67,10 +67,10 @@ void preflight_report(const struct preflight *preflight, struct bounded_text *ou
         done(&texts);
     }
     if (counts[SEVERITY_STOP] > 0)
-        (void)bounded_text_printf(out, "To mend before the move: %zu", counts[SEVERITY_STOP]);
+        (void)bounded_text_printf(out, "To mend before the move: %zu (checks that block the migration)", counts[SEVERITY_STOP]);
     else
-        (void)bounded_text_add_c(out, "Nothing stops the move");
-    (void)bounded_text_printf(out, "; to look at: %zu; notes: %zu. Nothing was changed.\n", counts[SEVERITY_WARN], counts[SEVERITY_NOTE]);
+        (void)bounded_text_add_c(out, "Nothing stops the move; no check blocks the migration");
+    (void)bounded_text_printf(out, "; warnings: %zu; notes: %zu. Nothing was changed.\n", counts[SEVERITY_WARN], counts[SEVERITY_NOTE]);
 }
 
 static json_t *members_of(const struct preflight *preflight, const struct finding *finding)

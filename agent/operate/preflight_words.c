@@ -90,9 +90,9 @@ static void add_endpoint(struct writer *to, const struct endpoint_view *endpoint
     id_to_hex(endpoint->cluster.value, hex);
     preflight_add_one(to, endpoint->address);
     if (endpoint->problem[0] != '\0' || !cluster_id_is_known(endpoint->cluster))
-        (void)bounded_text_printf(to->out, ": %s", endpoint->problem[0] != '\0' ? endpoint->problem : "no answer");
+        (void)bounded_text_printf(to->out, ": %s", endpoint->problem[0] != '\0' ? endpoint->problem : "no response");
     else
-        (void)bounded_text_printf(to->out, " is of cluster %s", hex);
+        (void)bounded_text_printf(to->out, " belongs to cluster %s", hex);
 }
 
 static void say_endpoints(struct writer *to)
@@ -181,13 +181,13 @@ static void say_alarms(struct writer *to)
     for (size_t i = 0; i < view->endpoint_count && to->count == 0; i++) {
         const struct endpoint_view *told = &view->endpoints[i];
         for (size_t k = 0; k < told->no_space.count; k++) {
-            preflight_add_one(to, "NOSPACE of ");
+            preflight_add_one(to, "NOSPACE alarm on ");
             preflight_add(to, order_describe(&to->preflight->order, told->no_space.members[k], text));
         }
         if (told->is_corrupt) {
-            preflight_add_one(to, "CORRUPT");
+            preflight_add_one(to, "CORRUPT alarm");
             if (member_id_is_known(told->corrupt_member)) {
-                preflight_add(to, " of ");
+                preflight_add(to, " on ");
                 preflight_add(to, order_describe(&to->preflight->order, told->corrupt_member, text));
             }
         }
@@ -228,8 +228,8 @@ static void say_holder(struct writer *to)
     const struct url_holder *found = &to->preflight->facts.join->ways.holder;
     char text[ORDER_TEXT_BYTES];
 
-    (void)bounded_text_printf(to->out, "%s leads to %s, where %s lives", found->url,
-                              found->address[0] != '\0' ? found->address : "this machine alone",
+    (void)bounded_text_printf(to->out, "%s resolves to %s, the address of %s", found->url,
+                              found->address[0] != '\0' ? found->address : "the local host",
                               order_describe(&to->preflight->order, found->member, text));
 }
 
@@ -240,7 +240,8 @@ static void say_callers(struct writer *to)
     for (size_t i = 0; i < to->preflight->facts.caller_count; i++)
         preflight_add_one(to, to->preflight->callers[i]);
     if (to->count == 0)
-        preflight_add(to, settings_of(to)->listen_for_ms > 0 ? "Nobody came while the port was open" : "That can only be tried from there");
+        preflight_add(to, settings_of(to)->listen_for_ms > 0 ? "No connection arrived while the port was open"
+                                                             : "This can only be tested from the source");
 }
 
 static void say_certificates(struct writer *to)
@@ -256,7 +257,7 @@ static void say_certificates(struct writer *to)
         if (one->state == CERTIFICATE_UNREADABLE)
             (void)bounded_text_printf(to->out, ": %s", one->problem);
         else if (certificate_is_in_time(&one->times, "it", dates))
-            (void)bounded_text_printf(to->out, " (for %lld more days)", (long long)(one->left_s / (24 * 3600)));
+            (void)bounded_text_printf(to->out, " (expires in %lld days)", (long long)(one->left_s / (24 * 3600)));
         else
             (void)bounded_text_printf(to->out, " (%s)", dates);
     }

@@ -78,7 +78,7 @@ static bool remove_member(struct order *order, const struct order_decision *deci
     char text[ORDER_TEXT_BYTES];
 
     if (!order->is_again)
-        order_say(order, "%s %s. Voters until the pod has joined again: %zu, of which %zu may fail", is_dry ? "would remove" : "removing",
+        order_say(order, "%s %s. Voters until the pod has rejoined: %zu; failures tolerated: %zu", is_dry ? "would remove" : "removing",
                   order_describe(order, decision->target, text), rest.voters, rest.may_fail);
     if (!is_dry)
         return order_remove(order, decision->target);

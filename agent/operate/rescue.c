@@ -32,7 +32,7 @@ static bool give_up(struct rescue *rescue, const char *word)
     }
     if (rescue->facts.listed_count == 0) /* nobody has told yet whom the cluster has, and where */
         return true;
-    usher_error_set(rescue->err, "--gone: \"%.100s\" is no member of this cluster, or more than one. Take an ID of the table", word);
+    usher_error_set(rescue->err, "--gone: \"%.100s\" matches no member of this cluster, or more than one. Use an ID from the table", word);
     rescue->err->exit = USHER_EXIT_USAGE;
     return false;
 }
@@ -74,7 +74,7 @@ static struct order_decision await(struct order *order, struct rescue *rescue)
             deadline_is_over(by) || world->is_stopping(world->self))
             return decision;
         if (!was_told)
-            order_say(order, "no quorum answers; asking for some seconds what each volume holds");
+            order_say(order, "the cluster has no quorum, or is unreachable; waiting for the agents to report what their volumes hold");
         was_told = true;
         (void)world->wait(world->self, deadline_earlier(by, deadline_in_ms(AGAIN_MS)));
     }
@@ -91,7 +91,7 @@ static void tell_member(const struct order *order, const struct rescue_facts *fa
 {
     static const struct terminal plain = {0};
     static const char *const fates[] = {
-        [VOLUME_SILENT] = "not heard of", [VOLUME_UNREAD] = "not told", [VOLUME_HERE] = "here", [VOLUME_LOST] = "lost"};
+        [VOLUME_SILENT] = "no response", [VOLUME_UNREAD] = "not reported", [VOLUME_HERE] = "present", [VOLUME_LOST] = "lost"};
     const struct member *member = &facts->list.members[index];
     const char *role = index >= facts->listed_count ? "-" : member->is_learner ? "learner" : "voter";
     bool is_given_up = facts->is_given_up[index] && facts->fates[index] != VOLUME_HERE;
@@ -99,7 +99,7 @@ static void tell_member(const struct order *order, const struct rescue_facts *fa
 
     terminal_text_clean(&plain, member->name[0] != '\0' ? member->name : member->peer_urls.url[0], name, sizeof name);
     id_to_hex(member->id.value, id);
-    order_say(order, "%-20s  %-16s  %-7s  %-12s  %12s  %12s", name, id, role, is_given_up ? "given up" : fates[facts->fates[index]],
+    order_say(order, "%-20s  %-16s  %-7s  %-12s  %12s  %12s", name, id, role, is_given_up ? "marked gone" : fates[facts->fates[index]],
               number_text(facts->applied[index], applied), number_text(facts->revisions[index], revision));
 }
 
@@ -126,7 +126,7 @@ static void tell_last_snapshot(const struct order *order)
     const struct taken_snapshot *last = &order->usher.record.snapshot;
 
     if (last->at_s > 0)
-        order_say(order, "The last snapshot by the schedule has revision %llu: %s", (unsigned long long)last->revision, last->place);
+        order_say(order, "The last scheduled snapshot has revision %llu: %s", (unsigned long long)last->revision, last->place);
 }
 
 static enum usher_exit run(struct order *order, struct usher_error *err)

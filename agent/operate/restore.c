@@ -104,7 +104,7 @@ static bool is_as_expected(const struct restore_run *run, struct usher_error *er
         return true;
     return usher_error_set(err,
                            "the snapshot, the cluster or its quorum has changed since the restore was confirmed" TEXT_SEEN
-                           "confirmed was %.100s, and now it would be %s" TEXT_NEXT "run the command again",
+                           "the confirmed plan was %.100s, and the current plan is %s" TEXT_NEXT "run the command again",
                            expected, actual);
 }
 
@@ -187,7 +187,7 @@ static bool check_and_request(struct restore_run *run, struct usher_error *err)
     }
     /* A write that failed may have been applied, so this must not end as a refusal, which promises that nothing has changed. */
     usher_error_set(err,
-                    "the request for the restore was not confirmed, and may have been written all the same" TEXT_SEEN "%.1000s" TEXT_NEXT
+                    "the restore request was not confirmed, but may have been written" TEXT_SEEN "%.1000s" TEXT_NEXT
                     "`etcd-usher restore` without arguments shows whether it is in progress",
                     write_problem.text);
     (void)restore_finish(run, &(struct restore_decision){STEP_FAIL, REASON_RECORD_NOT_READABLE, NULL}, err->text, USHER_EXIT_FAILED, err);

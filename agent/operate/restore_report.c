@@ -66,16 +66,16 @@ static void report_warnings(const struct restore_run *run)
         order_say(run->order, "warning: %s is newer than the chosen source", source);
     }
     if (cluster_id_differs(run->facts.chosen.cluster, restore_target_cluster(local->record)))
-        order_say(run->order, "warning: this snapshot is of cluster %" PRIx64 ", %s", run->facts.chosen.cluster.value,
+        order_say(run->order, "warning: this snapshot is from cluster %" PRIx64 ", %s", run->facts.chosen.cluster.value,
                   set_record_forgot(local->record, run->facts.chosen.cluster) ? "which ran here before" : "which never ran here");
     if (local->snapshot.has_auth == TRI_YES && local->has_credentials == TRI_UNKNOWN)
-        order_say(run->order, "warning: not checked whether the users in this snapshot include etcd-usher's");
+        order_say(run->order, "warning: not checked whether the agent's etcd user exists in this snapshot");
     if (local->snapshot.has_auth == TRI_NO && settings->tls.user[0] != '\0')
         order_say(run->order, "warning: authentication is disabled in this snapshot: the restored cluster accepts anonymous clients until "
                               "you run `etcdctl auth enable`");
     if (settings->restore_bump == 0 || (version_is_known(version) && !etcd_has(version, ETCD_RAISES_REVISIONS)))
-        order_say(run->order, "warning: revisions will go back (%s): restart all clients that watch keys afterwards",
-                  settings->restore_bump == 0 ? "--restore-bump is 0" : "raising them needs etcd 3.5.10 or later");
+        order_say(run->order, "warning: the revision will decrease (%s): restart all clients that watch keys after the restore",
+                  settings->restore_bump == 0 ? "--restore-bump is 0" : "a revision bump needs etcd 3.5.10 or later");
     if (local->quota_bytes == 0 || local->restore_tool == RESTORE_TOOL_UNKNOWN)
         order_say(run->order, "warning: not checked, because etcd's container has not reported it: %s",
                   local->quota_bytes == 0 ? "etcd's quota" : "whether etcd's image has etcdutl");
@@ -88,12 +88,13 @@ void restore_report_plan(const struct restore_run *run)
 
     id_to_hex(restore_target_cluster(run->facts.local->record).value, cluster);
     if (run->facts.mode == RESTORE_BY_JOINING) {
-        order_say(run->order, "All members of this site stop, leave cluster %s, and join the cluster that another site restores.", cluster);
+        order_say(run->order, "All members of this site will stop, leave cluster %s, and join the cluster that another site restores.",
+                  cluster);
     } else {
         report_warnings(run);
         order_say(run->order,
-                  "All members stop, and %s replaces cluster %s with the data at revision %" PRIu64
-                  ". All later writes are given up. Clients are not served until the new cluster is up.",
+                  "All members will stop, and %s will replace cluster %s with the data at revision %" PRIu64
+                  ". All later writes will be lost. Clients are not served until the new cluster is up.",
                   settings->join.slot_name, cluster, run->facts.chosen.revision);
     }
     order_say(run->order, "The old data stays on each volume, in usher-archive-*-replaced-*.");
@@ -140,7 +141,7 @@ static void explain_unreachable(struct bounded_text *text, const struct restore_
 {
     size_t before;
 
-    bounded_text_add_c(text, TEXT_SEEN "no answer from ");
+    bounded_text_add_c(text, TEXT_SEEN "no response from ");
     add_members(text, facts, restore_member_is_unknown, ", ");
     bounded_text_add_c(text, TEXT_NEXT);
     before = text->length_bytes;
@@ -183,7 +184,7 @@ static void add_result(struct bounded_text *text, const struct restore_run *run)
     if (!restore_request_joins(request))
         bounded_text_printf(text, ", from %s (revision %" PRIu64 ")", request->location, request->revision);
     if (request->state == REQUEST_VERIFIED)
-        bounded_text_add_c(text, ". Nothing was changed now; --again restores a second time");
+        bounded_text_add_c(text, ". This run changed nothing; to restore a second time, use --again");
     for (size_t i = 0; i < request->member_count; i++)
         if (request->members[i].is_lost && !member_id_is_known(set_record_slot(&usher->record, request->members[i].slot)))
             bounded_text_printf(text, ". %s was declared lost: it joins when it starts again, with its old volume or a new one",
@@ -226,11 +227,11 @@ static void add_evidence(struct bounded_text *text, const struct restore_run *ru
         add_members(text, &run->facts, restore_member_runs_elsewhere, ", ");
         break;
     case REASON_RESTORE_NO_SPACE:
-        bounded_text_printf(text, TEXT_SEEN "%s needs %" PRId64 " MB beside its old data", decision->slot,
+        bounded_text_printf(text, TEXT_SEEN "%s needs %" PRId64 " MB in addition to its old data", decision->slot,
                             restore_needed_bytes(&usher->facts) / MB);
         break;
     case REASON_CLUSTERS_DISAGREE:
-        bounded_text_printf(text, TEXT_SEEN "%s answers as another cluster, so no member could join the restored one", decision->slot);
+        bounded_text_printf(text, TEXT_SEEN "%s belongs to another cluster, so no member could join the restored one", decision->slot);
         break;
     case REASON_RESTORE_OLDER:
     case REASON_RESCUE_NOTHING_LEFT:
@@ -249,7 +250,7 @@ static void add_evidence(struct bounded_text *text, const struct restore_run *ru
             bounded_text_printf(text, "; %s bootstraps it. If its volume is lost, add --gone=%s", decision->slot, decision->slot);
         break;
     case REASON_RESTORE_REVISION_LOW:
-        bounded_text_printf(text, TEXT_SEEN "it is %" PRIu64 ", and %" PRIu64 " was expected",
+        bounded_text_printf(text, TEXT_SEEN "the revision is %" PRIu64 ", but at least %" PRIu64 " was expected",
                             cluster_view_revision(&usher->view, usher->record.cluster), request->min_revision);
         break;
     case REASON_RESTORE_WITHDRAWN:
@@ -298,9 +299,8 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
     if (decision->step == STEP_ELSEWHERE)
         bounded_text_printf(&text, TEXT_NEXT "run the same command on %s", decision->slot);
     else if (reason == REASON_RESCUE_UNREAD) /* not --gone: it may be the only pod left to run the command in */
-        bounded_text_add_c(
-            &text, TEXT_NEXT
-            "`etcd-usher status` there says what is wrong with it. To give up whatever it holds, run the same command with --allow-older");
+        bounded_text_add_c(&text, TEXT_NEXT "run `etcd-usher status` in that pod to see the cause. To restore without the data that it may "
+                                            "hold, run the same command with --allow-older");
     else if (reason == REASON_RESTORE_AWAITED && !is_ordinary_wait(run, decision))
         bounded_text_printf(
             &text,

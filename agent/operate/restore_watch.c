@@ -65,7 +65,7 @@ static enum tri probe_write(struct restore_run *run)
         world->recount(world->self, address, deadline_in_ms(WRITE_MS), &answer);
     if (answer.outcome == CALL_OK && cluster_id_equals(answer.cluster, run->order->usher.record.cluster))
         return TRI_YES;
-    snprintf(run->write_problem, sizeof run->write_problem, "%.200s", answer.message[0] != '\0' ? answer.message : "no answer");
+    snprintf(run->write_problem, sizeof run->write_problem, "%.200s", answer.message[0] != '\0' ? answer.message : "no response");
     return TRI_NO;
 }
 

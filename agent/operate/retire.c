@@ -56,7 +56,8 @@ static void tell_who_is_gone(const struct order *order)
 
     for (size_t i = 0; i < order->whom_count; i++)
         if (member_list_find(&order->usher.view.list, order->whom[i]) == NULL)
-            order_say(order, "%s is not in this cluster (any more)", order_describe(order, order->whom[i], text));
+            order_say(order, "%s is not a member of this cluster: it was already removed, or the ID is wrong",
+                      order_describe(order, order->whom[i], text));
 }
 
 static void say_side(const struct order *order, const char *does, const bool is_meant[MEMBERS_MAX], bool which)
@@ -78,11 +79,12 @@ static bool is_confirmed(const struct order *order, const bool is_meant[MEMBERS_
         count += is_meant[i] ? 1 : 0;
     if (count == 0 || order->ask == NULL || order->settings->is_dry_run)
         return true;
-    say_side(order, "stays", is_meant, false);
-    say_side(order, "goes ", is_meant, true);
-    if (order->ask(order->say_self, "Take these members out of the cluster? Type yes: "))
+    say_side(order, "keep  ", is_meant, false);
+    say_side(order, "remove", is_meant, true);
+    if (order->ask(order->say_self, "Remove these members from the cluster? Type yes: "))
         return true;
-    usher_error_set(err, "nobody said yes, and nothing was changed. Next: give the command in a pod of the side that stays");
+    usher_error_set(err,
+                    "the removal was not confirmed; nothing was changed. Next: run the command in a pod of the site that you want to keep");
     err->exit = USHER_EXIT_REFUSED;
     return false;
 }
@@ -132,8 +134,8 @@ static bool take(struct order *order, const struct order_decision *decision)
     char text[ORDER_TEXT_BYTES];
 
     if (!order->is_again)
-        order_say(order, "%s %s%s: voters after that: %zu, of whom %zu may fail", is_dry ? "would remove" : "removing",
-                  order_describe(order, decision->target, text), answers ? "" : ", which does not answer", rest.voters, rest.may_fail);
+        order_say(order, "%s %s%s. Remaining voters: %zu; failures tolerated: %zu", is_dry ? "would remove" : "removing",
+                  order_describe(order, decision->target, text), answers ? "" : ", which does not respond", rest.voters, rest.may_fail);
     if (!is_dry)
         return order_remove(order, decision->target);
     order_pretend_gone(order, decision->target);

@@ -64,7 +64,7 @@ static size_t say_who_does_not_reach(const struct order *order, const struct mem
     for (size_t i = 0; i < asked->count; i++) {
         if (!asked->readings[i].was_read || asked->readings[i].shows_connected)
             continue;
-        order_say(order, "%s does not reach %s", order_describe(order, asked->voters[i], whom),
+        order_say(order, "%s has no peer connection to %s", order_describe(order, asked->voters[i], whom),
                   to->peer_urls.count > 0 ? to->peer_urls.url[0] : "a member without a URL");
         said++;
     }
@@ -83,7 +83,8 @@ bool order_say_network(const struct order *order)
         said += say_who_does_not_reach(order, to, asked);
         if (to->is_learner || cluster_view_who_answers_as(view, view->cluster, to->id) != NULL)
             continue;
-        order_say(order, "this pod gets no answer from %s", order_describe(order, to->id, whom)); /* the leader may hear it all the same */
+        order_say(order, "this pod gets no response from %s",
+                  order_describe(order, to->id, whom)); /* the leader may hear it all the same */
         said++;
     }
     free(asked);
@@ -103,6 +104,6 @@ void order_linger(struct order *order, enum reason reason)
         return;
     order->was_told_network = true;
     if (order_say_network(order))
-        order_say(order, "Make these URLs known and open there; between two Kubernetes clusters `kubectl usher hosts` says which names and "
-                         "addresses each side needs");
+        order_say(order, "Check that these URLs resolve and are reachable from there. Between two Kubernetes clusters, `kubectl usher "
+                         "hosts` lists the names and addresses that each one needs");
 }

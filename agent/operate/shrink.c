@@ -103,7 +103,7 @@ static bool compact(struct order *order)
     uint64_t revision = shrink_compacts_to(&facts);
 
     if (!order->is_again)
-        order_say(order, "%s the history of keys before revision %" PRIu64, order->settings->is_dry_run ? "would drop" : "dropping",
+        order_say(order, "%s the key history up to revision %" PRIu64, order->settings->is_dry_run ? "would compact" : "compacting",
                   revision);
     if (order->settings->is_dry_run)
         pretend_compaction(order);
@@ -157,7 +157,7 @@ static void warn_if_unchecked(const struct order *order, const struct endpoint_v
         return;
     (void)json_array_append_new(run->unchecked, result_line_id(endpoint->member.value));
     order_say(order, "  warning: its free space was not checked (%s); it needs up to %.1f MB",
-              run->free_bytes[index] < 0 ? "no agent beside it reports that" : "the size of its data in use is not known",
+              run->free_bytes[index] < 0 ? "no agent reports it for this member" : "the size of its data in use is unknown",
               (double)shrink_needs_bytes(endpoint) / 1e6);
 }
 
@@ -165,8 +165,8 @@ static void tell_step(const struct order *order, const struct order_decision *de
 {
     char whom[ORDER_TEXT_BYTES], sizes[SIZES_BYTES];
 
-    order_say(order, "%s %s: %s", order->settings->is_dry_run ? "would shrink" : "shrinking", order_describe(order, decision->target, whom),
-              sizes_text(endpoint->db_size_bytes, endpoint->db_in_use_bytes, sizes));
+    order_say(order, "%s %s: %s", order->settings->is_dry_run ? "would defragment" : "defragmenting",
+              order_describe(order, decision->target, whom), sizes_text(endpoint->db_size_bytes, endpoint->db_in_use_bytes, sizes));
     warn_if_unchecked(order, endpoint);
     if (decision->reason == REASON_SHRINK_ALONE)
         order_say(order, "  %s", reason_sentence(decision->reason));
@@ -180,7 +180,8 @@ static void tell_result(const struct order *order, const char *address, int64_t 
 
     order->world->statuses(order->world->self, &address, 1, deadline_in_ms(STATUS_MS), &status, &is_known);
     if (is_known)
-        order_say(order, "  %s now; its clients waited for %.1f s", sizes_text(status.db_size_bytes, 0, sizes), (double)took_ms / 1000);
+        order_say(order, "  now %s; the member served no requests for %.1f s", sizes_text(status.db_size_bytes, 0, sizes),
+                  (double)took_ms / 1000);
 }
 
 /* Whatever came back but a yes: it may go on by itself, so the next look is for its answer. */

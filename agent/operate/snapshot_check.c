@@ -56,7 +56,8 @@ static void tell(const struct order *order, const char *place, const struct stor
 {
     char sum[STORE_SUM_TEXT_BYTES], size[32];
 
-    order_say(order, "%s is whole: %s, SHA-256 %s", place, snapshot_size_text(result->bytes, size), store_sum_text(result->sum, sum));
+    order_say(order, "%s is whole: %s, intact, SHA-256 %s", place, snapshot_size_text(result->bytes, size),
+              store_sum_text(result->sum, sum));
     if (result->is_bare)
         order_say(order,
                   "warning: this is a bare database: it has no checksum of its own, and lacks writes that were only in the member's WAL");

@@ -26,7 +26,7 @@ static bool open_standard_output(struct usher_error *err)
     sigset_t ends;
 
     if (isatty(STDOUT_FILENO) == 1)
-        return usage(err, "standard output is a terminal, and a snapshot is no text: name a file, or write `> FILE` behind the command");
+        return usage(err, "cannot write a binary snapshot to a terminal: give a file name, or redirect standard output with `> FILE`");
     /* Nothing has to be tidied up, and who waits for a reader that does not read must hear them. */
     sigemptyset(&ends);
     sigaddset(&ends, SIGTERM);
@@ -45,7 +45,7 @@ static bool is_directory(const char *path, struct usher_error *err)
     if (stat(path, &entry) != 0 || !S_ISDIR(entry.st_mode))
         return false;
     whole = realpath(path, NULL);
-    snprintf(text, sizeof text, "%.200s is a directory" TEXT_NEXT "for one more snapshot there write file:%.800s", path,
+    snprintf(text, sizeof text, "%.200s is a directory" TEXT_NEXT "to add a snapshot to that directory, use file:%.800s", path,
              whole != NULL ? whole : "/DIR");
     free(whole);
     return !usage(err, text);
@@ -121,7 +121,7 @@ bool snapshot_target_take(void *self, const void *piece, size_t bytes, uint64_t 
         if (!write_bytes(target, piece, bytes, err))
             return false;
     } else {
-        return usher_error_set(err, "etcd sends more than the %llu bytes that it announced", (unsigned long long)target->database_bytes);
+        return usher_error_set(err, "etcd sent more than the %llu bytes that it announced", (unsigned long long)target->database_bytes);
     }
     target->bytes += bytes;
     show_progress(target, left_bytes);

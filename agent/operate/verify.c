@@ -111,19 +111,19 @@ static const char *keys_text(const struct verify_facts *facts, size_t index, cha
     const struct key_hash *keys = &facts->keys[index];
 
     if (facts->view->list.members[index].is_learner)
-        return "not asked";
+        return "not checked";
     switch (keys->answer) {
     case KEYS_HASHED:
         snprintf(out, CELL_BYTES, "%08x%s", keys->hash, verify_is_odd(facts, index) ? " differs" : "");
         return out;
     case KEYS_NOT_OFFERED:
-        return "cannot be asked";
+        return "not supported";
     case KEYS_NO_REVISION:
-        return "not of this revision";
+        return "revision unavailable";
     case KEYS_UNKNOWN:
         break;
     }
-    return "no answer";
+    return "no response";
 }
 
 static void tell_member(const struct order *order, const struct check *check, size_t index, int width)
@@ -156,8 +156,8 @@ static void tell(const struct order *order, const struct check *check)
         size_t length = strlen(usher_name_of(&order->usher, &list->members[i]));
         width = length > width ? length : width;
     }
-    order_say(order, "%-*s  %-16s  %-7s  %-8s  %10s  %-7s  KEYS AT %llu", (int)width, "MEMBER", "ID", "ROLE", "VERSION", "REVISION", "LIST",
-              (unsigned long long)check->facts.revision);
+    order_say(order, "%-*s  %-16s  %-7s  %-8s  %10s  %-7s  HASH AT REVISION %llu", (int)width, "MEMBER", "ID", "ROLE", "VERSION",
+              "REVISION", "LIST", (unsigned long long)check->facts.revision);
     for (size_t i = 0; i < list->count; i++)
         tell_member(order, check, i, (int)width);
 }

@@ -69,8 +69,9 @@ static bool verify_checksum(struct arrival *arrival, struct usher_error *err)
         return true;
     }
     usher_error_set(err,
-                    "%s is no whole snapshot" TEXT_SEEN "the last 32 of its %llu bytes are not the checksum of the others, and it is not a "
-                    "complete copy of member/snap/db" TEXT_NEXT "transfer it again, or use another snapshot",
+                    "%s is no whole snapshot (it is truncated or corrupt)" TEXT_SEEN
+                    "the last 32 of its %llu bytes are not a matching checksum, and it is not a complete copy of member/snap/db" TEXT_NEXT
+                    "transfer it again, or use another snapshot",
                     arrival->name, (unsigned long long)arrival->sum.bytes);
     return fail(arrival, REASON_STORE_INCOMPLETE);
 }

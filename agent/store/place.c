@@ -6,7 +6,7 @@
 
 #include "usher/host/text_parts.h"
 
-#define FORMS "s3://BUCKET/PREFIX or file:DIR, or one snapshot there by its name, NAME.db"
+#define FORMS "s3://BUCKET/PREFIX or file:DIR; append /NAME.db for a single snapshot"
 
 static bool begins(const char *text, const char *with) { return strncasecmp(text, with, strlen(with)) == 0; }
 
@@ -19,7 +19,7 @@ bool store_place_is_meant(const char *text)
 
 static bool refuse(const char *text, const char *cause, struct usher_error *err)
 {
-    usher_error_set(err, "\"%.200s\" is no place for snapshots" TEXT_SEEN "%s" TEXT_NEXT "write %s", text, cause, FORMS);
+    usher_error_set(err, "\"%.200s\" is not a valid backup location" TEXT_SEEN "%s" TEXT_NEXT "use %s", text, cause, FORMS);
     if (err != NULL)
         err->exit = USHER_EXIT_USAGE;
     return false;
@@ -32,13 +32,13 @@ static const char *what_is_odd(const char *path)
 
     for (const char *at = path; *at != '\0'; at++)
         if ((unsigned char)*at < ' ' || *at == '\x7f')
-            return "a control character, such as a line end, stands in it";
+            return "it contains a control character, such as a line break";
     if (strstr(path, "//") != NULL)
-        return "two slashes stand behind one another in it";
+        return "it contains two consecutive slashes";
     for (const char *at = path; *at != '\0'; at += length + (at[length] == '/' ? 1 : 0)) {
         length = strcspn(at, "/");
         if ((length == 1 && at[0] == '.') || (length == 2 && at[0] == '.' && at[1] == '.'))
-            return "\".\" and \"..\" have no meaning there";
+            return "\".\" and \"..\" are not allowed in the path";
     }
     return NULL;
 }
@@ -64,9 +64,9 @@ static bool take_path(const char *text, const char *path, struct store_place *ou
     if (length > 1 && path[length - 1] == '/') {
         out->path[length - 1] = '\0';
         if (names_one(out->path))
-            return refuse(text, "a name that ends in .db is one snapshot, and has no slash behind it", err);
+            return refuse(text, "a name that ends in .db is a single snapshot, and must not have a trailing slash", err);
         if (path[length - 2] == ' ')
-            return refuse(text, "a blank stands before its last slash", err);
+            return refuse(text, "it has a space before the trailing slash", err);
     }
     out->is_one = names_one(out->path);
     return true;
@@ -79,16 +79,17 @@ static bool parse_s3(const char *text, struct store_place *out, struct usher_err
     size_t length;
 
     if (!begins(text, "s3://"))
-        return refuse(text, "two slashes belong behind \"s3:\"", err);
+        return refuse(text, "\"s3:\" must be followed by two slashes", err);
     length = strcspn(bucket, "/");
     path = bucket + length + (bucket[length] == '/' ? 1 : 0);
     if (length == 0)
-        return refuse(text, "the bucket's name is missing", err);
+        return refuse(text, "the bucket name is missing", err);
     if (strspn(bucket, letters) < length || length >= sizeof out->bucket || bucket[0] == '.')
-        return refuse(text, "a bucket's name has letters, digits, dots and hyphens; the server's address goes into --s3-endpoint", err);
+        return refuse(text, "a bucket name consists of letters, digits, dots and hyphens; the server's address belongs in --s3-endpoint",
+                      err);
     memcpy(out->bucket, bucket, length);
     out->kind = STORE_S3;
-    return path[0] == '/' ? refuse(text, "two slashes stand behind the bucket's name", err) : take_path(text, path, out, err);
+    return path[0] == '/' ? refuse(text, "the bucket name is followed by two slashes", err) : take_path(text, path, out, err);
 }
 
 static bool parse_file(const char *text, struct store_place *out, struct usher_error *err)
@@ -98,7 +99,7 @@ static bool parse_file(const char *text, struct store_place *out, struct usher_e
     if (strncmp(path, "///", 3) == 0) /* as a URL */
         path += 2;
     if (path[0] != '/' || path[1] == '/')
-        return refuse(text, "an absolute path belongs behind \"file:\", with one slash at its beginning", err);
+        return refuse(text, "\"file:\" must be followed by an absolute path that starts with a single slash", err);
     out->kind = STORE_FILE;
     return take_path(text, path, out, err);
 }
@@ -111,11 +112,11 @@ bool store_place_parse(const char *text, struct store_place *out, struct usher_e
     if (length == 0)
         return refuse(text, "it is empty", err);
     if (strchr(" \t\r\n", text[0]) != NULL || strchr(" \t\r\n", text[length - 1]) != NULL)
-        return refuse(text, "a blank or a line end stands around it", err);
+        return refuse(text, "it starts or ends with a space or a line break", err);
     if (text[0] == '"' || text[0] == '\'')
-        return refuse(text, "the quotes are taken as a part of it", err);
+        return refuse(text, "it includes literal quotes", err);
     if (begins(text, "http"))
-        return refuse(text, "this is a server's address: that goes into --s3-endpoint, and is not needed for AWS", err);
+        return refuse(text, "this is a server's address, which belongs in --s3-endpoint and is not needed for AWS", err);
     if (!begins(text, "s3:") && !begins(text, "file:"))
         return refuse(text, "it begins with neither \"s3://\" nor \"file:\"", err);
     if (!(begins(text, "s3:") ? parse_s3(text, &place, err) : parse_file(text, &place, err)))

@@ -12,7 +12,7 @@ static bool read_region(const char *text, char out[S3_REGION_BYTES], struct ushe
     size_t length = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_");
 
     if (text[length] != '\0' || length >= S3_REGION_BYTES)
-        return store_refuse(err, "the region of S3 is mistyped",
+        return store_refuse(err, "the S3 region is invalid",
                             "set --s3-region, or AWS_REGION, to a name such as eu-central-1, without quotes");
     snprintf(out, S3_REGION_BYTES, "%.*s", S3_REGION_BYTES - 1, length > 0 ? text : "us-east-1");
     return true;
@@ -78,7 +78,7 @@ static bool address_of_endpoint(const char *bucket, struct endpoint *endpoint, e
         endpoint->host_bytes -= strlen(usual_port);
     if ((starts_with_bucket && addressing != S3_ADDRESSING_PATH && strncmp(endpoint->host + name, ".s3.", 4) == 0) ||
         (ends_with(endpoint->path, endpoint->path_bytes, bucket) && endpoint->path[endpoint->path_bytes - name - 1] == '/'))
-        return store_refuse(err, "the bucket's name stands in the address of the S3 server, too",
+        return store_refuse(err, "the S3 endpoint also contains the bucket name",
                             "remove it from --s3-endpoint; if the server's own host name starts with it, set --s3-addressing=path");
     if (addressing == S3_ADDRESSING_VIRTUAL && is_ip_address(endpoint))
         return store_refuse(err, "--s3-addressing=virtual needs a host name, and --s3-endpoint has an IP address",
@@ -96,15 +96,15 @@ static bool read_endpoint(const char *bucket, const char *text, enum s3_addressi
     struct endpoint endpoint;
 
     if (host == NULL || (strncasecmp(text, "http://", 7) != 0 && strncasecmp(text, "https://", 8) != 0))
-        return store_refuse(err, "the address of the S3 server does not begin with http:// or https://",
-                            "set --s3-endpoint, or AWS_ENDPOINT_URL_S3, to one such as https://minio.example:9000, without quotes");
+        return store_refuse(err, "the S3 endpoint does not begin with http:// or https://",
+                            "set --s3-endpoint or AWS_ENDPOINT_URL_S3 to a URL such as https://minio.example:9000, without quotes");
     host += 3;
     while (length > 0 && text[length - 1] == '/')
         length--;
     path = host + strcspn(host, "/");
     if (path == host || strpbrk(host, "@?#\\\"' \t\r\n") != NULL)
-        return store_refuse(err, "the address of the S3 server is mistyped",
-                            "set --s3-endpoint to http(s)://HOST:PORT; keys and buckets have no place in it");
+        return store_refuse(err, "the S3 endpoint is not a valid URL",
+                            "set --s3-endpoint to http(s)://HOST:PORT, without credentials or a bucket name");
     endpoint = (struct endpoint){.scheme = strncasecmp(text, "https", 5) == 0 ? "https://" : "http://",
                                  .host = host,
                                  .host_bytes = (size_t)(path - host),
@@ -146,7 +146,7 @@ static bool select_identity(const struct s3_settings *settings, char *const envi
     if (!s3_identity_select(settings->identity, sts_url, environment, &out->identity, err))
         return false;
     if (out->identity.kind == S3_IDENTITY_UNKNOWN)
-        return store_refuse(err, "there are no keys for S3",
+        return store_refuse(err, "no S3 credentials are configured",
                             "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or --s3-credentials=FILE; or give the pod an IAM role and "
                             "restart it; or set --s3-identity to ec2 or gke");
     return out->identity.kind != S3_IDENTITY_GKE || check_bearer(out, err);

@@ -207,7 +207,7 @@ bool s3_call_begin(struct s3_call *call, const struct s3_access *access, const s
     call->easy = curl_easy_init();
     call->has_told = call->multi == NULL || call->easy == NULL || !set_way(call) || !set_url_and_headers(call) || !set_method(call) ||
                      curl_multi_add_handle(call->multi, call->easy) != CURLM_OK;
-    return !call->has_told || usher_error_set(err, "the request to S3 cannot be made: out of memory");
+    return !call->has_told || usher_error_set(err, "cannot create the S3 request: out of memory");
 }
 
 void s3_call_end(struct s3_call *call)
@@ -250,7 +250,7 @@ static void add_seen(struct usher_error *err, const char *host, double megabytes
     size_t length = err != NULL ? strlen(err->text) : 0;
 
     if (err != NULL)
-        snprintf(err->text + length, sizeof err->text - length, TEXT_SEEN "it waited for %s, after %.1f MB", host, megabytes);
+        snprintf(err->text + length, sizeof err->text - length, TEXT_SEEN "it was waiting for %s, after %.1f MB", host, megabytes);
 }
 
 /* False: it has to end, and err says why. What libcurl and the kernel hold has still to go out when all was given, and a server puts large parts together then. */
@@ -266,9 +266,9 @@ static bool may_go_on(struct s3_call *call)
         call->has_told = true;
     } else if (monotonic_ms() - call->moved_at_ms >= silence_ms) {
         usher_error_set(call->err,
-                        "%s has stopped %s" TEXT_SEEN "nothing for %lld s, after %.1f MB" TEXT_NEXT
-                        "try again; look at that server, and at the network",
-                        call->access->host, call->piece_bytes > 0 ? "reading" : "answering", (long long)silence_ms / 1000, megabytes);
+                        "%s has stopped %s" TEXT_SEEN "no progress for %lld s, after %.1f MB" TEXT_NEXT
+                        "try again; if it recurs, check that server and the network",
+                        call->access->host, call->piece_bytes > 0 ? "reading" : "responding", (long long)silence_ms / 1000, megabytes);
         call->has_told = call->has_stalled = true;
     }
     return !call->has_told;
@@ -282,7 +282,7 @@ static bool turn(struct s3_call *call)
 
     if (curl_multi_perform(call->multi, &running) != CURLM_OK) {
         call->has_told = true;
-        return usher_error_set(call->err, "libcurl fails");
+        return usher_error_set(call->err, "the S3 request failed with an internal libcurl error");
     }
     note_end(call);
     if (call->is_over || (before > 0 && call->piece_bytes == 0))

@@ -25,12 +25,12 @@ static bool take_secret(const char *name, const char *text, size_t length, char 
         length--;
     for (size_t i = 0; i < length; i++)
         if ((unsigned char)text[i] <= ' ' || text[i] == '"' || text[i] == '\'') {
-            snprintf(what, sizeof what, "%s has a quote, a blank or a line end in it", name);
-            return store_refuse(err, what, "leave it out: the key alone belongs there");
+            snprintf(what, sizeof what, "%s contains a quote, a space or a line break", name);
+            return store_refuse(err, what, "remove that character: the value must be only the credential itself");
         }
     if (length >= out_bytes) {
-        snprintf(what, sizeof what, "%s is longer than any key", name);
-        return store_refuse(err, what, "look at what it is set to");
+        snprintf(what, sizeof what, "%s is too long for an S3 credential", name);
+        return store_refuse(err, what, "check its value");
     }
     memcpy(out, text, length);
     out[length] = '\0';
@@ -85,11 +85,10 @@ static bool lacks_keys(const char *path, const char *profile, struct usher_error
 {
     char what[S3_PROBLEM_BYTES];
 
-    snprintf(what, sizeof what, "%.1000s has no keys for the profile %.100s", path, profile);
-    return store_refuse(
-        err, what,
-        "write aws_access_key_id = KEY and aws_secret_access_key = SECRET there, below a line with the profile in brackets; "
-        "AWS_PROFILE names another one");
+    snprintf(what, sizeof what, "%.1000s has no credentials for the profile %.100s", path, profile);
+    return store_refuse(err, what,
+                        "add aws_access_key_id = KEY and aws_secret_access_key = SECRET under [PROFILE] in that file, or select another "
+                        "profile with AWS_PROFILE");
 }
 
 static bool take_file(const char *path, const char *profile, struct s3_access *out, struct usher_error *err)
@@ -104,7 +103,7 @@ static bool take_file(const char *path, const char *profile, struct s3_access *o
                    (out->key[0] != '\0' || out->secret[0] != '\0' || lacks_keys(path, profile, err));
         break;
     case TEXT_FILE_ABSENT:
-        is_taken = usher_error_set(err, "there is no file %s with the keys for S3", path);
+        is_taken = usher_error_set(err, "cannot read the access keys for S3: the credentials file %s does not exist", path);
         break;
     case TEXT_FILE_UNKNOWN:
     case TEXT_FILE_UNREADABLE:
@@ -201,5 +200,5 @@ bool s3_credentials_read(const struct s3_settings *settings, char *const environ
     if (!(strcmp(settings->credentials_file, "-") == 0 ? take_sent(out, err) : take_usual(settings, environment, out, err)))
         return false;
     return (out->key[0] == '\0') == (out->secret[0] == '\0') ||
-           store_refuse(err, "half of the keys for S3 is missing", "set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+           store_refuse(err, "the S3 credentials are incomplete", "set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
 }

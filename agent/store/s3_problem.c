@@ -16,29 +16,34 @@ struct advice {
 };
 
 static const struct advice by_code[] = {
-    {"InvalidAccessKeyId", "%h does not know the access key", "look at AWS_ACCESS_KEY_ID, and whether it is meant for this server"},
-    {"SignatureDoesNotMatch", "the secret key does not fit the access key", "look at AWS_SECRET_ACCESS_KEY"},
-    {"ExpiredToken", "the session token for S3 has expired", "give it new keys"},
-    {"InvalidToken", "the session token does not fit the keys for S3", "look at AWS_SESSION_TOKEN: only temporary keys have one"},
+    {"InvalidAccessKeyId", "%h does not recognize the access key ID", "check AWS_ACCESS_KEY_ID, and that it belongs to this server"},
+    {"SignatureDoesNotMatch", "the secret access key does not match the access key ID", "check AWS_SECRET_ACCESS_KEY"},
+    {"ExpiredToken", "the session token for S3 has expired", "provide new credentials"},
+    {"InvalidToken", "the session token does not match the S3 credentials", "check AWS_SESSION_TOKEN: only temporary credentials have one"},
     {"PathStyleDomainForbidden", "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
     {"SecondLevelDomainForbidden", "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
     {"InvalidPathAccess", "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
     {"VirtualHostDomainRequired", "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
-    {"AllAccessDisabled", "all access to the bucket %b is disabled", "ask the provider, or the bucket's owner"},
-    {"AccountProblem", "the provider has blocked the account of the bucket %b", "ask the provider"},
-    {"XMinioAdminBucketQuotaExceeded", "the bucket %b is full", "have a lifecycle rule delete old snapshots, or raise its quota"},
-    {"NoSuchBucket", "there is no bucket %b at %h", "make it, or correct s3://BUCKET/PREFIX"},
-    {"NoSuchKey", "there is no %p", "look at its name"},
-    {"PreconditionFailed", "%p is there already, and stays as it is", "give the new snapshot another name"},
-    {"ConditionalRequestConflict", "somebody else writes %p at this moment", "look at what came of that"},
-    {"InvalidObjectState", "%p lies in an archive, from which nothing is read at once", "have S3 restore it there first"},
-    {"EntityTooLarge", "%h takes no object of this size", "raise its limit, or make the database small: `etcd-usher shrink`"},
-    {"QuotaExceeded", "the bucket %b is full", "have a lifecycle rule delete old snapshots, or raise its quota"},
-    {"XMinioStorageFull", "%h is full", "make room there; a lifecycle rule deletes old snapshots"},
-    {"RequestTimeout", "%h waited for the next bytes, and gave up", "try again; when that happens often, etcd or this machine is too slow"},
+    {"AllAccessDisabled", "all access to the bucket %b is disabled", "contact the provider or the bucket's owner"},
+    {"AccountProblem", "the provider has blocked the account of the bucket %b", "contact the provider"},
+    {"XMinioAdminBucketQuotaExceeded", "the bucket %b is full",
+     "add a lifecycle rule that deletes old snapshots, or raise the bucket's quota"},
+    {"NoSuchBucket", "the bucket %b does not exist at %h", "create the bucket, or correct s3://BUCKET/PREFIX"},
+    {"NoSuchKey", "%p does not exist", "check its name"},
+    {"PreconditionFailed", "%p already exists, and was not overwritten", "give the new snapshot another name"},
+    {"ConditionalRequestConflict", "another client is writing %p at the same time",
+     "check whether that upload succeeded, or use another name"},
+    {"InvalidObjectState", "%p is in an archive storage class, and cannot be read directly",
+     "restore the object in S3 first (RestoreObject)"},
+    {"EntityTooLarge", "the snapshot exceeds the object size limit of %h",
+     "raise that limit, or reduce the database size with `etcd-usher defrag`"},
+    {"QuotaExceeded", "the bucket %b is full", "add a lifecycle rule that deletes old snapshots, or raise the bucket's quota"},
+    {"XMinioStorageFull", "%h is out of storage space",
+     "free up space there, for example with a lifecycle rule that deletes old snapshots"},
+    {"RequestTimeout", "%h timed out waiting for data", "try again; if it recurs, etcd or this machine is too slow"},
     {"SlowDown", "%h is busy", "try again"},
     {"ServiceUnavailable", "%h is busy", "try again"},
-    {"InternalError", "%h has an error of its own", "try again, and look at its log"},
+    {"InternalError", "%h reported an internal error", "try again, and check the server's log"},
 };
 
 /* Where no code came, or one that is not known. */
@@ -46,29 +51,30 @@ static const struct {
     long status;
     struct advice advice;
 } by_status[] = {
-    {404, {NULL, "there is no %p", "look at its name, and at the server's address"}},
-    {412, {NULL, "%p is there already, and stays as it is", "give the new snapshot another name"}},
+    {404, {NULL, "%p does not exist", "check its name and the S3 endpoint"}},
+    {412, {NULL, "%p already exists, and was not overwritten", "give the new snapshot another name"}},
     {407, {NULL, "the proxy for %h requires authentication", "add the credentials to the proxy variable, or add the server to NO_PROXY"}},
     {413, {NULL, "%h, or a proxy in front of it, limits the size of a request", "allow at least 9 MB (in nginx: client_max_body_size)"}},
     {429, {NULL, "%h is busy", "try again"}},
-    {507, {NULL, "%h is full", "make room there; a lifecycle rule deletes old snapshots"}},
-    {500, {NULL, "%h has an error of its own", "try again, and look at its log"}},
-    {502, {NULL, "%h is out of reach for what stands before it", "try again"}},
+    {507, {NULL, "%h is out of storage space", "free up space there, for example with a lifecycle rule that deletes old snapshots"}},
+    {500, {NULL, "%h reported an internal error", "try again, and check the server's log"}},
+    {502, {NULL, "a gateway or proxy cannot reach %h", "try again"}},
     {503, {NULL, "%h is busy", "try again"}},
-    {504, {NULL, "%h is out of reach for what stands before it", "try again"}},
+    {504, {NULL, "a gateway or proxy cannot reach %h", "try again"}},
 };
 
 static const struct {
     CURLcode result;
     struct advice advice;
 } by_result[] = {
-    {CURLE_COULDNT_RESOLVE_HOST, {NULL, "the name %h was not found", "look at the server's address, and at the names of this machine"}},
-    {CURLE_COULDNT_CONNECT, {NULL, "%h cannot be reached", "look at the server's address, and at firewalls and network policies"}},
-    {CURLE_OPERATION_TIMEDOUT, {NULL, "%h cannot be reached", "look at the server's address, and at firewalls and network policies"}},
-    {CURLE_PEER_FAILED_VERIFICATION, {NULL, "the certificate of %h is not trusted", "name its authority: --s3-cacert, or AWS_CA_BUNDLE"}},
+    {CURLE_COULDNT_RESOLVE_HOST, {NULL, "cannot resolve %h", "check the S3 endpoint and this machine's DNS"}},
+    {CURLE_COULDNT_CONNECT, {NULL, "cannot connect to %h", "check the S3 endpoint, firewalls and network policies"}},
+    {CURLE_OPERATION_TIMEDOUT, {NULL, "cannot connect to %h", "check the S3 endpoint, firewalls and network policies"}},
+    {CURLE_PEER_FAILED_VERIFICATION, {NULL, "the certificate of %h is not trusted", "specify its CA with --s3-cacert or AWS_CA_BUNDLE"}},
     {CURLE_SSL_CACERT_BADFILE,
-     {NULL, "the authority for %h cannot be read", "look at --s3-cacert, or AWS_CA_BUNDLE: a file in PEM format"}},
-    {CURLE_SSL_CONNECT_ERROR, {NULL, "%h does not speak TLS with us", "look at the server's address: does it begin with http://?"}},
+     {NULL, "cannot read the CA file for %h", "check that --s3-cacert or AWS_CA_BUNDLE names a readable PEM file"}},
+    {CURLE_SSL_CONNECT_ERROR,
+     {NULL, "the TLS handshake with %h failed", "check the S3 endpoint: if the server does not use TLS, it must begin with http://"}},
 };
 
 struct answer {
@@ -123,12 +129,12 @@ static bool tell_clock(const struct answer *answer, const char *seen, struct ush
 {
     time_t theirs = curl_getdate(s3_call_header(answer->call, "Date"), NULL);
     long long ahead_s = theirs > 0 ? (long long)(time(NULL) - theirs) : 0;
-    char headline[LINE_BYTES] = "this machine's clock is not that of %h";
+    char headline[LINE_BYTES] = "this machine's clock differs from that of %h";
 
     if (ahead_s != 0)
         snprintf(headline, sizeof headline, "this machine's clock is %lld s %s that of %%h", llabs(ahead_s),
                  ahead_s > 0 ? "ahead of" : "behind");
-    return tell(answer, headline, seen, "set the right one, and keep it by NTP", err);
+    return tell(answer, headline, seen, "correct the clock that is wrong, and synchronize it with NTP", err);
 }
 
 /* With what says so comes the right region, of AWS itself. */
@@ -163,8 +169,8 @@ static const struct advice *advice_by_message(const struct answer *answer, bool 
                                                "match; it may also require HTTPS or a certain network"};
     static const struct advice denied_read = {NULL, "a policy explicitly denies reading %p",
                                               "check its conditions, such as the principal, HTTPS or the network"};
-    static const struct advice condition = {NULL, "%h cannot keep an old snapshot from being overwritten",
-                                            "name a folder in place of one snapshot: each gets a new name there"};
+    static const struct advice condition = {NULL, "%h does not support conditional writes, so an existing snapshot could be overwritten",
+                                            "give a prefix instead of a single object name: each snapshot then gets a unique name"};
 
     if (s3_call_rejects_condition(answer->call))
         return &condition;
@@ -192,12 +198,13 @@ static bool tell_denied(const struct answer *answer, bool reads, const char *see
     if (answer->code[0] == '\0')
         return tell(answer, "%h denies access to %p", seen, "the response is not from S3: check proxies, firewalls and --s3-endpoint", err);
     if (answer->call->access->identity.kind != S3_IDENTITY_UNKNOWN)
-        return tell(answer, reads ? "%i may not read %p" : "%i may not write %p", seen,
+        return tell(answer, reads ? "%i is not allowed to read %p" : "%i is not allowed to write %p", seen,
                     permissions_for(answer->call->access->identity.kind, reads), err);
     if (reads)
-        return tell(answer, "the keys may not read %p", seen, "allow them s3:GetObject and s3:ListBucket on the bucket %b", err);
-    return tell(answer, "the keys may not write %p", seen,
-                "allow them s3:PutObject on the bucket %b; if they have it, check whether the bucket policy requires encryption (--s3-sse)",
+        return tell(answer, "the access keys are not allowed to read %p", seen,
+                    "grant them s3:GetObject and s3:ListBucket on the bucket %b", err);
+    return tell(answer, "the access keys are not allowed to write %p", seen,
+                "grant them s3:PutObject on the bucket %b; if they have it, check whether the bucket policy requires encryption (--s3-sse)",
                 err);
 }
 
@@ -210,8 +217,9 @@ static bool tell_unconfirmed(const struct answer *answer, struct usher_error *er
              request->result != NULL ? "the response lacks " : "not the empty response with an ETag that follows a complete upload",
              request->result != NULL ? request->result : "");
     return tell(answer,
-                strcmp(request->method, "GET") == 0 ? "%h does not list its objects as S3 does" : "%h did not confirm that it stored %p",
-                seen, "check --s3-endpoint: is that S3? It must be the API, not a console or a web server", err);
+                strcmp(request->method, "GET") == 0 ? "%h did not return a valid S3 object listing"
+                                                    : "%h did not confirm that it stored %p",
+                seen, "check that --s3-endpoint is the S3 API, not a console or a web server", err);
 }
 
 static bool explain_answer(const struct answer *answer, struct usher_error *err)
@@ -237,7 +245,7 @@ static bool explain_answer(const struct answer *answer, struct usher_error *err)
     if (advice != NULL)
         return tell(answer, advice->headline, seen, advice->next, err);
     if (status == 404 && answer->call->access->host_may_be_bucket)
-        return tell(answer, "there is no %p", seen,
+        return tell(answer, "%p does not exist", seen,
                     "check its name; if %h is the bucket's own host name, remove \"%b.\" from --s3-endpoint", err);
     for (size_t i = 0; i < sizeof by_code / sizeof by_code[0]; i++)
         if (strcmp(answer->code, by_code[i].code) == 0)
@@ -247,8 +255,9 @@ static bool explain_answer(const struct answer *answer, struct usher_error *err)
     for (size_t i = 0; i < sizeof by_status / sizeof by_status[0]; i++)
         if (status == by_status[i].status && (reads || status != 404)) /* who writes asks for nothing that is there */
             return tell(answer, by_status[i].advice.headline, seen, by_status[i].advice.next, err);
-    return tell(answer, "%h refuses", seen,
-                answer->code[0] != '\0' ? "look at its documentation" : "look at the server's address: is that S3?", err);
+    return tell(
+        answer, "%h rejected the request", seen,
+        answer->code[0] != '\0' ? "look up this error code in the server's documentation" : "check that --s3-endpoint is the S3 API", err);
 }
 
 /* The variable that gives libcurl its proxy for this server, or NULL. Its value may contain a password, and is never shown. */
@@ -308,13 +317,13 @@ static bool explain_silence(const struct answer *answer, struct usher_error *err
         return false;
     if (call->result == CURLE_COULDNT_RESOLVE_HOST &&
         strncmp(call->access->host, answer->place->bucket, strlen(answer->place->bucket)) == 0)
-        return tell(answer, "the name %h was not found", words,
+        return tell(answer, "cannot resolve %h", words,
                     "check DNS, the region and --s3-endpoint; a server without wildcard DNS needs --s3-addressing=path", err);
     for (size_t i = 0; i < sizeof by_result / sizeof by_result[0]; i++)
         if (call->result == by_result[i].result)
             return tell(answer, by_result[i].advice.headline, words, by_result[i].advice.next, err);
     snprintf(seen, sizeof seen, "after %.1f MB: %s", (double)(call->sent_bytes + call->taken_bytes) / 1e6, words);
-    return tell(answer, "the connection to %h broke", seen, "try again", err);
+    return tell(answer, "the connection to %h was lost", seen, "try again", err);
 }
 
 bool s3_call_explain(const struct s3_call *call, const struct store_place *place, struct usher_error *err)
@@ -324,7 +333,7 @@ bool s3_call_explain(const struct s3_call *call, const struct store_place *place
     if (call->has_told)
         return false;
     if (!call->is_over)
-        return usher_error_set(err, "libcurl fails");
+        return usher_error_set(err, "the S3 request failed with an internal libcurl error");
     if (s3_call_has_response(call)) {
         read_answer(&answer);
         (void)explain_answer(&answer, err);

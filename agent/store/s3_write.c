@@ -46,7 +46,7 @@ static bool exists_already(const struct s3 *s3, struct usher_error *err)
                                "an attempt got no response, and now an object with this name exists" TEXT_NEXT
                                "verify it with `etcd-usher snapshot %s --check`, or take a snapshot under another name",
                                place, place);
-    return usher_error_set(err, "%s is there already, and stays as it is" TEXT_NEXT "give the new snapshot another name", place);
+    return usher_error_set(err, "%s already exists, and was not overwritten" TEXT_NEXT "give the new snapshot another name", place);
 }
 
 /* Records what a restart can do about a call that failed for good. err has its explanation already. */
@@ -90,7 +90,7 @@ static bool confirm_key(const struct s3 *s3, const char *reply, struct usher_err
     snprintf(misplaced, sizeof misplaced, "%s/%s", s3->write.target->bucket, s3->write.target->path);
     return !s3_element(&reply, "Key", key, sizeof key) || strcmp(key, misplaced) != 0 ||
            usher_error_set(err,
-                           "the bucket's name stands in the address of the S3 server, too" TEXT_SEEN "%s would store the key %s" TEXT_NEXT
+                           "the S3 endpoint also contains the bucket name" TEXT_SEEN "%s would store the key %s" TEXT_NEXT
                            "remove \"%s.\" from --s3-endpoint, and set --s3-addressing=virtual",
                            s3->access.host, key, s3->write.target->bucket);
 }

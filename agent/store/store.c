@@ -74,7 +74,7 @@ bool store_write_begin(struct store *store, const struct snapshot_name *name, ui
 bool store_write_add(struct store *store, const void *data, size_t bytes, struct usher_error *err)
 {
     if (bytes > store->announced_bytes - store->given_bytes)
-        return usher_error_set(err, "etcd sends more than the %" PRIu64 " bytes that it announced", store->announced_bytes);
+        return usher_error_set(err, "etcd sent more than the %" PRIu64 " bytes that it announced", store->announced_bytes);
     store->given_bytes += bytes;
     return store->s3 != NULL ? s3_write_add(store->s3, data, bytes, err)
                              : !store_limits_are_over(&store->limits, err) && whole_file_add(&store->file, data, bytes, err);

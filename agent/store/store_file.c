@@ -23,7 +23,8 @@ static void directory_of(const char *path, char out[STORE_PATH_BYTES])
 static bool no_directory(const char *directory, int number, struct usher_error *err)
 {
     return usher_error_set(err, "%s cannot be used as a directory" TEXT_SEEN "%s" TEXT_NEXT "%s", directory, strerror(number),
-                           number == ENOENT || number == ENOTDIR ? "mount it, or make it" : "let this user read and write there");
+                           number == ENOENT || number == ENOTDIR ? "mount or create the directory"
+                                                                 : "give this user read and write permission on it");
 }
 
 /* A directory that is missing is not made: mostly it is a volume that is not mounted, and the disk below it is the wrong place. */
@@ -37,7 +38,7 @@ bool store_file_begin(struct store *store, uint64_t bytes, struct usher_error *e
     if (access(directory, W_OK | X_OK) != 0)
         return no_directory(directory, errno, err);
     if (lstat(path, &entry) == 0)
-        return usher_error_set(err, "%s is there already, and stays as it is" TEXT_NEXT "give the new snapshot another name", path);
+        return usher_error_set(err, "%s already exists, and was not overwritten" TEXT_NEXT "give the new snapshot another name", path);
     return whole_file_begin(&store->file, path, err) && whole_file_has_room(&store->file, bytes, err);
 }
 

@@ -18,7 +18,7 @@ bool store_place_in(const struct store_place *folder, const char *name, struct s
     out->is_one = true;
     length = snprintf(out->path, sizeof out->path, "%s%s%s", folder->path, slash, name);
     return (length > 0 && (size_t)length < sizeof out->path) ||
-           usher_error_set(err, "the place's name is too long for a snapshot's behind it");
+           usher_error_set(err, "the backup location is too long to append a snapshot name");
 }
 
 bool store_walk(const struct store *store, const struct folder_visitor *visitor, struct usher_error *err)
@@ -100,7 +100,7 @@ static bool explain_no_snapshot(struct store *store, struct usher_error *err)
     for (size_t i = 0; i < sample.shown_count; i++)
         snprintf(names + strlen(names), sizeof names - strlen(names), "%s%s", i > 0 ? ", " : "", sample.items[i].name);
     return usher_error_set(err,
-                           "cannot choose a snapshot in %s: etcd-usher named none of its files" TEXT_SEEN
+                           "cannot choose a snapshot in %s: none of its files has a name that etcd-usher generates" TEXT_SEEN
                            "newest first (%zu of %zu): %s" TEXT_NEXT
                            "append the name of the one to use, as in %s/%s; `etcd-usher snapshot %s --list` shows all files",
                            place, sample.shown_count, sample.count, names, place, sample.items[0].name, place);
@@ -129,16 +129,16 @@ static bool ask_for_one(struct store *store, const struct snapshot_name *at, con
     store->result.reason = REASON_STORE_AMBIGUOUS;
     if (are_two_clusters)
         usher_error_set(err,
-                        "two clusters write their snapshots to the same place" TEXT_SEEN "the newest of each are %s and %s" TEXT_NEXT
-                        "name the one that you want, and give each cluster a place of its own",
+                        "two clusters write their snapshots to the same backup location" TEXT_SEEN
+                        "the newest of each are %s and %s" TEXT_NEXT
+                        "specify the snapshot to use, and give each cluster its own backup location",
                         place, other_place);
     else
-        usher_error_set(
-            err,
-            "the latest snapshot has fewer writes than an earlier one" TEXT_SEEN
-            "%s has a higher revision than the latest, %s: a new cluster began without the old data, or a clock was wrong" TEXT_NEXT
-            "name the one that you want",
-            other_place, place);
+        usher_error_set(err,
+                        "the latest snapshot has a lower revision than an earlier one" TEXT_SEEN
+                        "%s has a higher revision than the latest, %s: a new cluster was bootstrapped without the old data, or a clock was "
+                        "wrong" TEXT_NEXT "specify the snapshot to use",
+                        other_place, place);
     if (err != NULL)
         err->exit = USHER_EXIT_REFUSED;
     return false;

@@ -7,10 +7,10 @@
 bool store_limits_are_over(const struct store_limits *limits, struct usher_error *err)
 {
     if (limits->is_over != NULL && limits->is_over(limits->self))
-        return !usher_error_set(err, "somebody ended it");
+        return !usher_error_set(err, "the operation was interrupted");
     if (!deadline_is_over(limits->deadline))
         return false;
-    usher_error_set(err, "the time for it is over");
+    usher_error_set(err, "the operation timed out");
     if (err != NULL)
         err->exit = USHER_EXIT_TIMEOUT;
     return true;
@@ -40,7 +40,7 @@ static bool has_room(struct name_list *list, struct usher_error *err)
         return true;
     names = room <= NAME_LIST_MAX ? reallocarray(list->names, room, sizeof *names) : NULL;
     if (names == NULL)
-        return usher_error_set(err, "there are more than %zu snapshots: too many to look through", list->count);
+        return usher_error_set(err, "the backup location has more than %zu snapshots, too many to list", list->count);
     list->names = names;
     list->room = room;
     return true;

@@ -10,7 +10,9 @@
 bool unpack_corrupt(struct unpack *unpack, const char *seen, struct usher_error *err)
 {
     unpack->failure = REASON_STORE_INCOMPLETE;
-    return usher_error_set(err, "%s is no whole snapshot" TEXT_SEEN "%s data: %s" TEXT_NEXT "transfer it again, or use another snapshot",
+    return usher_error_set(err,
+                           "%s is no whole snapshot (it is truncated or corrupt)" TEXT_SEEN "%s data: %s" TEXT_NEXT
+                           "transfer it again, or use another snapshot",
                            unpack->label, unpack->format->name, seen);
 }
 

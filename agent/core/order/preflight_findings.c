@@ -39,18 +39,18 @@ static const struct {
     enum port_word word; /* UNKNOWN = whatever it says */
     const char *sentence, *fix;
 } reach_rows[] = {
-    {SEVERITY_STOP, "name-unknown", REACH_NO_NAME, PORT_UNKNOWN, "no name server here knows the name",
-     "Make it known in the DNS that both sides ask"},
-    {SEVERITY_STOP, "refused", REACH_REFUSED, PORT_UNKNOWN, "the machine answers, and nothing listens there",
-     "Run this on the other side meanwhile, with its settings:\netcd-usher preflight --listen-for=60s"},
-    {SEVERITY_STOP, "silent", REACH_SILENT, PORT_UNKNOWN, "no connection comes about",
-     "Open the way from here to that address and port (a firewall, a missing route), or start that machine"},
-    {SEVERITY_NOTE, "reached", REACH_ACCEPTS, PORT_PREFLIGHT, "reached: the preflight of the other side answers", "Nothing"},
-    {SEVERITY_NOTE, "reached", REACH_ACCEPTS, PORT_ETCD, "reached: an etcd answers", "Nothing"},
+    {SEVERITY_STOP, "name-unknown", REACH_NO_NAME, PORT_UNKNOWN, "the host name does not resolve here",
+     "Add the name to the DNS of both the source and the target"},
+    {SEVERITY_STOP, "refused", REACH_REFUSED, PORT_UNKNOWN, "connection refused: the host responds, but nothing listens on that port",
+     "Run this on that host, with its settings, and try again while it listens:\netcd-usher preflight --listen-for=60s"},
+    {SEVERITY_STOP, "silent", REACH_SILENT, PORT_UNKNOWN, "cannot connect: the address does not respond",
+     "Allow connections from here to that address and port (check firewalls and routes), or start that host"},
+    {SEVERITY_NOTE, "reached", REACH_ACCEPTS, PORT_PREFLIGHT, "reachable: `etcd-usher preflight` responds at that URL", "Nothing"},
+    {SEVERITY_NOTE, "reached", REACH_ACCEPTS, PORT_ETCD, "reachable: etcd responds at that URL", "Nothing"},
     {SEVERITY_WARN, "something-answers", REACH_ACCEPTS, PORT_UNKNOWN,
-     "something answers, and it may not be the other side: a TLS port, a balancer, a mesh",
-     "Run this on the other side meanwhile, with its settings, and ask again:\netcd-usher preflight --listen-for=60s"},
-    {SEVERITY_NOTE, "not-known", REACH_UNKNOWN, PORT_UNKNOWN, "not checked: no name server said where it leads", "Ask again"},
+     "an unidentified server responds: it may be a TLS port, a load balancer or a mesh proxy",
+     "Run this on that host, with its settings, and try again while it listens:\netcd-usher preflight --listen-for=60s"},
+    {SEVERITY_NOTE, "not-known", REACH_UNKNOWN, PORT_UNKNOWN, "not checked: the DNS lookup got no response", "Try again"},
 };
 
 size_t preflight_judge_reach(const struct reach_facts *facts, struct finding out_findings[FINDINGS_MAX])

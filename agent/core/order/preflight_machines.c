@@ -6,16 +6,16 @@
 static const struct {
     const char *name, *fix; /* as in the row of that name */
 } fixes[] = {
-    {"version-too-new", "Install etcd {their-version} here, and upgrade all together when the move is over"},
+    {"version-too-new", "Install etcd {their-version} here, and upgrade all members after the migration"},
     {"version-too-old", "Install etcd {their-version} here"},
-    {"version-one-way", "To keep the way back open, install etcd {their-version} here"},
+    {"version-one-way", "To keep a rollback possible, install etcd {their-version} here"},
     {"other-changers",
-     "Look for timers, scripts and playbooks over there, and switch them off until the move is over:\nsystemctl list-timers"},
-    {"peer-url-taken", "Give this machine a peer URL of its own: ETCD_INITIAL_ADVERTISE_PEER_URLS, or --peer-url"},
-    {"client-url-taken", "Give this machine a client URL of its own: ETCD_ADVERTISE_CLIENT_URLS, or --client-url"},
-    {"peer-port-taken", "See what it is, and stop it:\nss -ltnp"},
-    {"certificate-lacks-host", "Make one with the host of the URL that it advertises: {own-hosts}"},
-    {"volume-too-small", "Give the data directory a file system of {volume} or more, or make room on it"},
+     "Look for timers, scripts and playbooks on the source, and disable them until the migration is complete:\nsystemctl list-timers"},
+    {"peer-url-taken", "Give this machine its own peer URL: ETCD_INITIAL_ADVERTISE_PEER_URLS, or --peer-url"},
+    {"client-url-taken", "Give this machine its own client URL: ETCD_ADVERTISE_CLIENT_URLS, or --client-url"},
+    {"peer-port-taken", "Find the process that listens on the port, and stop it:\nss -ltnp"},
+    {"certificate-lacks-host", "Issue a certificate that includes the host of the advertised URL: {own-hosts}"},
+    {"volume-too-small", "Put the data directory on a file system of {volume} or more, or free up space"},
 };
 
 const char *preflight_fix_on_machines(const struct preflight_row *row)

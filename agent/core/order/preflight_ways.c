@@ -30,7 +30,7 @@ bool preflight_was_given(const struct preflight_facts *facts, const char *addres
 void preflight_doubt_names(const struct preflight_facts *facts, struct finding *finding)
 {
     if (cluster_view_lacks_name(facts->join->view))
-        finding->fix = "Are the names right (a typo in their domain?), and does the DNS of this side know them?";
+        finding->fix = "Check the host names for typos, also in their domain, and check that they resolve in this site's DNS";
 }
 
 /* --- theirs ------------------------------------------------------------------------------------------------------------------------------- */
@@ -235,60 +235,64 @@ static bool a_certificate_is_unreadable(const struct preflight_facts *facts, str
 }
 
 #define ASK_FROM_THERE                                                                                                                     \
-    "Ask from the other side (where it has no etcd-usher, with curl), while `etcd-usher preflight --listen-for=60s` runs here:\n"          \
+    "Run `etcd-usher preflight --listen-for=60s` here, and meanwhile connect from the source (with curl if it has no etcd-usher):\n"       \
     "etcd-usher preflight --reach={own-peer-urls}"
 
 static const struct preflight_row rows[] = {
-    {SEVERITY_STOP, "own-url-unknown", our_name_is_unknown, "no member could find this pod: its peer URL's name does not exist",
-     "{own-names}", "Correct --peer-url (a typo in its domain?), or make the name known in the DNS that both sides ask"},
-    {SEVERITY_STOP, "own-url-held", our_url_leads_to_another, "this pod's peer URL leads to another member", "{holder}",
-     "Correct --peer-url, or its name in DNS or /etc/hosts"},
-    {SEVERITY_STOP, "peer-url-taken", our_peer_url_is_taken, "this pod would pass for a member: they have the same peer URL", "{whom}",
-     "Give each side URLs of its own; in charts/etcd:\n--set 'advertise.peerUrl=http://$(POD_NAME).NEW-DOMAIN:2380'"},
-    {SEVERITY_STOP, "client-url-taken", our_client_url_is_taken, "clients would take this pod for a member: they have the same client URL",
-     "{whom}", "Give each side URLs of its own; in charts/etcd:\n--set 'advertise.clientUrl=http://$(POD_NAME).NEW-DOMAIN:2379'"},
-    {SEVERITY_STOP, "peer-port-taken", our_port_is_taken, "the new etcd could not start: something else has its peer port", "{own-port}",
-     "Give etcd a port of its own: another container of this pod has it or, with hostNetwork, a process of the node"},
-    {SEVERITY_STOP, "name-unknown", a_name_is_unknown, "the new etcd could not join: members' names are unknown here", "{peer-urls}",
-     "Make these names known on this side, too; then:\netcd-usher preflight --reach={peer-urls}"},
-    {SEVERITY_STOP, "member-elsewhere", a_member_is_out_of_reach, "the new etcd could not join: it does not reach each member",
-     "These answer clients, and take no connection from here at {peer-urls}",
-     "Open the way from here to them; then:\netcd-usher preflight --reach={peer-urls}"},
-    {SEVERITY_STOP, "peer-not-trusted", some_are_distrusted, "the new etcd would not trust these members",
-     "{whom}: their certificates are not of its authority",
-     "Let the file of --peer-trusted-ca-file hold both sides' authorities, here and there, before the move"},
-    {SEVERITY_STOP, "peer-distrusts-us", some_distrust_us, "these members would not trust the new etcd",
-     "{whom} do not take its certificate",
-     "Let the file of --peer-trusted-ca-file hold both sides' authorities, over there, too; etcd reads it when it starts"},
-    {SEVERITY_STOP, "certificate-ended", a_certificate_has_ended, "nobody would trust the new etcd: its certificate is out of date",
-     "{certificates}", "Renew it"},
+    {SEVERITY_STOP, "own-url-unknown", our_name_is_unknown,
+     "members could not connect to this pod: the host of its peer URL does not resolve", "{own-names}",
+     "Check --peer-url for typos, also in its domain, or add the name to the DNS of both the source and the target"},
+    {SEVERITY_STOP, "own-url-held", our_url_leads_to_another, "this pod's peer URL resolves to another member", "{holder}",
+     "Correct --peer-url, or its entry in DNS or /etc/hosts"},
+    {SEVERITY_STOP, "peer-url-taken", our_peer_url_is_taken, "an existing member already uses this pod's peer URL", "{whom}",
+     "Give the source and the target different URLs; in charts/etcd:\n--set 'advertise.peerUrl=http://$(POD_NAME).NEW-DOMAIN:2380'"},
+    {SEVERITY_STOP, "client-url-taken", our_client_url_is_taken, "an existing member already advertises this pod's client URL", "{whom}",
+     "Give the source and the target different URLs; in charts/etcd:\n--set 'advertise.clientUrl=http://$(POD_NAME).NEW-DOMAIN:2379'"},
+    {SEVERITY_STOP, "peer-port-taken", our_port_is_taken, "this pod's etcd could not start: its peer port is already in use", "{own-port}",
+     "Give etcd a free port. This one is used by another container of the pod or, with hostNetwork, by a process on the node"},
+    {SEVERITY_STOP, "name-unknown", a_name_is_unknown, "this pod's etcd could not join: the members' host names do not resolve here",
+     "{peer-urls}", "Add these names to this site's DNS, then check with:\netcd-usher preflight --reach={peer-urls}"},
+    {SEVERITY_STOP, "member-elsewhere", a_member_is_out_of_reach,
+     "this pod's etcd could not join: the peer URLs of some members are unreachable",
+     "These members serve clients, but accept no connection from here at {peer-urls}",
+     "Allow connections from here to these URLs, then check with:\netcd-usher preflight --reach={peer-urls}"},
+    {SEVERITY_STOP, "peer-not-trusted", some_are_distrusted, "this pod's etcd would not trust the peer certificates of these members",
+     "{whom}: their certificates are not signed by a CA that it trusts",
+     "Before the migration, put the CAs of both the source and the target into --peer-trusted-ca-file on all members"},
+    {SEVERITY_STOP, "peer-distrusts-us", some_distrust_us, "these members would not trust the peer certificate of this pod's etcd",
+     "Its certificate is rejected by {whom}",
+     "Put the CAs of both the source and the target into --peer-trusted-ca-file on these members too, and restart them one at a time: etcd "
+     "reads the file at startup"},
+    {SEVERITY_STOP, "certificate-ended", a_certificate_has_ended, "the certificate of this pod's etcd has expired or is not yet valid",
+     "{certificates}", "Renew the certificate"},
     {SEVERITY_STOP, "certificate-for-clients", a_certificate_is_for_clients,
-     "nobody would trust the new etcd: its certificate is for clients alone", "{certificates}",
-     "Take one whose extended key usage has both serverAuth and clientAuth"},
+     "the certificate of this pod's etcd is valid only for client authentication", "{certificates}",
+     "Use a certificate whose extended key usage has both serverAuth and clientAuth"},
     {SEVERITY_STOP, "certificate-lacks-host", a_certificate_lacks_our_host,
-     "nobody would trust the new etcd: its certificate lacks its host", "{certificates}",
-     "Make one with the host of the URL that it advertises; with cert-manager in charts/etcd:\n"
-     "--set 'tls.certManager.extraDnsNames={{own-hosts}}'"},
-    {SEVERITY_WARN, "certificate-ends-soon", a_certificate_ends_soon, "the new etcd is shut out when its certificate ends",
-     "{certificates}", "Renew it before the move"},
-    {SEVERITY_WARN, "schemes-differ", schemes_differ, "one side speaks TLS between members, the other does not", "Unlike this pod: {whom}",
-     "Put https into the peer URLs of both sides, or http into both"},
-    {SEVERITY_WARN, "peer-port-silent", a_proxy_is_between, "something takes connections in the place of these members",
-     "No etcd answers at {peer-urls}",
+     "the certificate of this pod's etcd does not include its advertised host", "{certificates}",
+     "Issue a certificate that includes the host of the advertised URL; with cert-manager in charts/etcd:\n--set "
+     "'tls.certManager.extraDnsNames={{own-hosts}}'"},
+    {SEVERITY_WARN, "certificate-ends-soon", a_certificate_ends_soon,
+     "the certificate of this pod's etcd expires soon; connections to it will then fail", "{certificates}",
+     "Renew the certificate before the migration"},
+    {SEVERITY_WARN, "schemes-differ", schemes_differ, "only one of the source and the target uses peer TLS",
+     "The peer URL scheme differs from this pod's on {whom}", "Use the same scheme, https or http, in the peer URLs of all members"},
+    {SEVERITY_WARN, "peer-port-silent", a_proxy_is_between, "connections to these members' peer URLs are accepted, but do not reach etcd",
+     "etcd does not respond at {peer-urls}",
      "Look for a load balancer without a backend, or a mesh proxy. With peer TLS, etcd also closes connections whose source address "
      "does not resolve to a name in the certificate (--peer-skip-client-san-verification)"},
-    {SEVERITY_WARN, "own-url-elsewhere", our_url_leads_elsewhere, "members may not find this pod: its peer URL does not lead here",
-     "{own-port}", ASK_FROM_THERE},
+    {SEVERITY_WARN, "own-url-elsewhere", our_url_leads_elsewhere,
+     "members may be unable to connect to this pod: its peer URL does not reach it from here", "{own-port}", ASK_FROM_THERE},
     {SEVERITY_NOTE, "way-back-not-checked", nobody_called, "not checked: whether members reach this pod's peer URL", "{callers}",
      ASK_FROM_THERE},
-    {SEVERITY_NOTE, "way-back", somebody_called, "the other side reaches this pod's peer URL", "{callers}",
-     "Nothing, if all of its members are among them"},
-    {SEVERITY_NOTE, "names-unclear", names_are_unclear, "not checked: some peer URLs, because no name server answered", "{unclear-urls}",
-     "Ask again:\netcd-usher preflight --reach={unclear-urls}"},
+    {SEVERITY_NOTE, "way-back", somebody_called, "this pod's peer URL is reachable from other hosts", "{callers}",
+     "No action is needed if these addresses include all members of the source"},
+    {SEVERITY_NOTE, "names-unclear", names_are_unclear, "not checked: some peer URLs, because their DNS lookup got no response",
+     "{unclear-urls}", "Try again:\netcd-usher preflight --reach={unclear-urls}"},
     {SEVERITY_NOTE, "certificates-not-told", peer_certificates_are_unseen, "not checked: whether members trust each other's certificates",
-     "{whom} want TLS, and this pod's own certificate is not known",
-     "Give the files that etcd gets:\n--etcd-flags='--peer-cert-file=FILE --peer-key-file=FILE --peer-trusted-ca-file=FILE'"},
+     "Peer TLS is used by {whom}, and this pod's certificate was not specified",
+     "Pass the files that etcd will use:\n--etcd-flags='--peer-cert-file=FILE --peer-key-file=FILE --peer-trusted-ca-file=FILE'"},
     {SEVERITY_NOTE, "certificate-unreadable", a_certificate_is_unreadable, "not checked: a certificate that cannot be read here",
-     "{certificates}", "Mount it here, too, or run this where etcd runs"},
+     "{certificates}", "Mount the file in this container too, or run this command where etcd runs"},
 };
 const struct preflight_table preflight_way_rows = PREFLIGHT_TABLE(rows);

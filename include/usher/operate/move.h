@@ -12,8 +12,8 @@
 #include "usher/operate/order.h"
 
 #define MOVE_WORDS                                                                                                                         \
-    "words are source=REPLICAS:WHOLE:agent (or :plain, for pods without etcd-usher), target= likewise, "                                   \
-    "ready=POD/ADDRESS,... of the source, those that its set wants among them, prepared, clients-moved, back; or network alone"
+    "expected source=REPLICAS:FULL_SIZE:agent (or :plain, for pods without etcd-usher), target= in the same form, "                        \
+    "ready=POD/ADDRESS,... (source pods that are ready or will return), prepared, clients-moved or back; or only the word network"
 
 enum usher_exit move_next(struct order *order, struct usher_error *err);
 
