@@ -349,6 +349,8 @@ tls:
     enabled: false
     # Secret with tls.crt, tls.key and ca.crt. README.md has the names that the certificate must contain. Empty: created by `tls.generate` or `tls.certManager`
     existingSecret: ""
+    # Also accept plaintext, and advertise it. A step of enabling TLS on a running cluster (docs/tls.md)
+    keepPlaintext: false
     # Ask clients for certificates
     clientCertAuth: false
   peer:
@@ -356,6 +358,8 @@ tls:
     enabled: false
     # Secret with tls.crt, tls.key and ca.crt. Empty: created by `tls.generate` or `tls.certManager`
     existingSecret: ""
+    # Load the certificates, but still listen for plaintext. A step of enabling TLS on a running cluster (docs/tls.md)
+    keepPlaintext: false
     # Ask members for certificates
     clientCertAuth: true
     # Do not compare a member's address with its certificate. Behind NAT or load balancers the two never match

@@ -4,9 +4,11 @@
 {{- $client := .Values.tls.client -}}
 - --name=$(POD_NAME)
 - --data-dir=/var/lib/etcd
-- --listen-peer-urls={{ include "etcd.peerScheme" . }}://{{ .Values.listenAddress }}:{{ int .Values.ports.peer }}
+- --listen-peer-urls={{ include "etcd.advertisedScheme" $peer }}://{{ .Values.listenAddress }}:{{ int .Values.ports.peer }}
 - --initial-advertise-peer-urls={{ tpl (include "etcd.peerUrl" .) . }}
-- --listen-client-urls={{ include "etcd.clientScheme" . }}://{{ .Values.listenAddress }}:{{ int .Values.ports.client }}
+{{- /* etcd can serve both schemes on one client port, but not on one peer port. */}}
+{{- $listen := printf "%s:%d" .Values.listenAddress (int .Values.ports.client) }}
+- --listen-client-urls={{ include "etcd.advertisedScheme" $client }}://{{ $listen }}{{ if and $client.enabled $client.keepPlaintext }},https://{{ $listen }}{{ end }}
 - --advertise-client-urls={{ tpl (include "etcd.clientUrl" .) . }}
 {{- if .Values.metrics.enabled }}
 - --listen-metrics-urls=http://{{ .Values.listenAddress }}:{{ int .Values.metrics.port }}
@@ -107,6 +109,9 @@ quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (rege
 {{- if and $tls.enabled (not $tls.existingSecret) (not $v.tls.certManager.enabled) (not $v.tls.generate) }}
 {{- $problems = append $problems (printf "tls.%s is enabled and has no certificate: name a secret in tls.%s.existingSecret, or set tls.generate or tls.certManager.enabled" $which $which) }}
 {{- end }}
+{{- if and (not $tls.enabled) $tls.keepPlaintext }}
+{{- $problems = append $problems (printf "tls.%s.keepPlaintext needs tls.%s.enabled" $which $which) }}
+{{- end }}
 {{- if and (not $tls.enabled) $tls.existingSecret }}
 {{- $problems = append $problems (printf "tls.%s.existingSecret is named, and tls.%s.enabled is false: without it etcd speaks plain HTTP" $which $which) }}
 {{- end }}
@@ -142,7 +147,7 @@ quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (rege
 {{- $problems = append $problems "auth.generatePassword writes the key `password`: leave auth.existingSecretKey at its default" }}
 {{- end }}
 {{- if and $v.auth.enabled (include "etcd.enablesAuthTooEarly" .) }}
-{{- $problems = append $problems "auth.autoEnable would enable authentication before every running pod has the password. First upgrade with auth.autoEnable=false, and wait for the rollout (README.md, \"Users and passwords\")" }}
+{{- $problems = append $problems "auth.autoEnable would enable authentication before every running pod has the password. First upgrade with auth.autoEnable=false, and wait for the rollout (docs/tls.md, \"Enable authentication\")" }}
 {{- end }}
 {{- if and (include "etcd.joinIsRemote" .) (not $v.join.endpoints) }}
 {{- $problems = append $problems "join has credentials and no join.endpoints: name client URLs of the cluster to join" }}
@@ -158,7 +163,7 @@ quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (rege
 {{- if and $url (not (or (contains "$(POD_NAME)" $url) (contains "$(POD_INDEX)" $url) (contains "$(POD_IP)" $url))) }}
 {{- $problems = append $problems (printf "advertise.%s is %q: it must hold $(POD_NAME), $(POD_INDEX) or $(POD_IP), or all pods would advertise the same address" $which $url) }}
 {{- end }}
-{{- $scheme := ternary (include "etcd.peerScheme" $) (include "etcd.clientScheme" $) (eq $which "peerUrl") }}
+{{- $scheme := include "etcd.advertisedScheme" (get $v.tls (trimSuffix "Url" $which)) }}
 {{- range splitList "," $url }}
 {{- if and (trim .) (not (hasPrefix (printf "%s://" $scheme) (trim .))) }}
 {{- $problems = append $problems (printf "advertise.%s: %q does not begin with %s://, as tls.%s.enabled says" $which (trim .) $scheme (trimSuffix "Url" $which)) }}

@@ -188,14 +188,15 @@ peer: {{ include "etcd.peerSecret" . }}
 {{- end }}
 
 {{- define "etcd.clientScheme" -}}{{ ternary "https" "http" .Values.tls.client.enabled }}{{- end }}
-{{- define "etcd.peerScheme" -}}{{ ternary "https" "http" .Values.tls.peer.enabled }}{{- end }}
+{{- /* The scheme of the URLs that a member advertises; takes .Values.tls.client or .Values.tls.peer. */}}
+{{- define "etcd.advertisedScheme" -}}{{ if and .enabled (not .keepPlaintext) }}https{{ else }}http{{ end }}{{- end }}
 {{- define "etcd.clientSecret" -}}{{ .Values.tls.client.existingSecret | default (printf "%s-server-tls" (include "etcd.fullname" .)) }}{{- end }}
 {{- define "etcd.peerSecret" -}}{{ .Values.tls.peer.existingSecret | default (printf "%s-peer-tls" (include "etcd.fullname" .)) }}{{- end }}
 {{- define "etcd.clientUrl" -}}
-{{- .Values.advertise.clientUrl | default (printf "%s://$(POD_NAME).%s:%d" (include "etcd.clientScheme" .) (include "etcd.headlessDomain" .) (int .Values.ports.client)) -}}
+{{- .Values.advertise.clientUrl | default (printf "%s://$(POD_NAME).%s:%d" (include "etcd.advertisedScheme" .Values.tls.client) (include "etcd.headlessDomain" .) (int .Values.ports.client)) -}}
 {{- end }}
 {{- define "etcd.peerUrl" -}}
-{{- .Values.advertise.peerUrl | default (printf "%s://$(POD_NAME).%s:%d" (include "etcd.peerScheme" .) (include "etcd.headlessDomain" .) (int .Values.ports.peer)) -}}
+{{- .Values.advertise.peerUrl | default (printf "%s://$(POD_NAME).%s:%d" (include "etcd.advertisedScheme" .Values.tls.peer) (include "etcd.headlessDomain" .) (int .Values.ports.peer)) -}}
 {{- end }}
 
 {{- /* What etcd shows or believes: mounts of the usher and of the test. */}}

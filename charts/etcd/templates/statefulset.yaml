@@ -1,4 +1,5 @@
 {{- include "etcd.check" . }}
+{{- include "etcd.checkUpgrade" . }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -1,0 +1,113 @@
+{{- /* Refuses an upgrade that would stall or that Kubernetes forbids, and names the procedure. It compares the values with the running release, so
+it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check takes (list $ STATEFULSET) and prints one line for each problem. */}}
+{{- define "etcd.checkUpgrade" -}}
+{{- with $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "etcd.fullname" .) }}
+{{- $problems := list }}
+{{- range list "etcd.tlsProblems" "etcd.versionProblems" "etcd.volumeProblems" }}
+{{- $problems = concat $problems (include . (list $ $live) | splitList "\n" | compact) }}
+{{- end }}
+{{- with $problems }}
+{{- fail (printf "\n\nThe running cluster cannot take this upgrade in one step. Nothing was changed.\n  - %s\n" (join "\n  - " .)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* Pod name -> spec, as JSON. A pod that is not ready must not block the upgrade that repairs it. */}}
+{{- define "etcd.readyPods" -}}
+{{- $live := last . }}
+{{- $found := dict }}
+{{- range until (int $live.spec.replicas) }}
+{{- $name := printf "%s-%d" $live.metadata.name (add . (dig "spec" "ordinals" "start" 0 $live)) }}
+{{- $pod := lookup "v1" "Pod" $live.metadata.namespace $name | default dict }}
+{{- range dig "status" "conditions" list $pod }}
+{{- if and (eq .type "Ready") (eq .status "True") }}{{ $_ := set $found $name $pod.spec }}{{ end }}
+{{- end }}
+{{- end }}
+{{- toJson $found }}
+{{- end }}
+
+{{- /* Takes (list POD-SPEC client|peer). 0: no TLS; 1: certificates, with keepPlaintext; 2: TLS only. Members can be one stage apart. */}}
+{{- define "etcd.tlsStage" -}}
+{{- $pod := toJson (first .) }}
+{{- if contains (printf "\"--listen-%s-urls=https:" (last .)) $pod }}2
+{{- else if contains (printf "\"name\":\"%s-tls\"" (last .)) $pod }}1
+{{- else }}0{{ end }}
+{{- end }}
+
+{{- define "etcd.tlsProblems" -}}
+{{- $root := first . }}
+{{- $live := last . }}
+{{- $isAlone := and (eq (int $live.spec.replicas) 1) (eq (include "etcd.replicas" $root) "1") (not $root.Values.join.endpoints) }}
+{{- range $which := list "peer" "client" }}
+{{- $tls := get $root.Values.tls $which }}
+{{- $wanted := ternary (ternary 1 2 ($tls.keepPlaintext | default false)) 0 $tls.enabled }}
+{{- $current := include "etcd.tlsStage" (list $live.spec.template.spec $which) | atoi }}
+{{- if and (ne $wanted $current) (not $isAlone) }}
+{{- $apart := list }}
+{{- range $name, $pod := include "etcd.readyPods" (list $root $live) | fromJson }}
+{{- if eq (include "etcd.tlsStage" (list $pod $which) | atoi) (sub 2 $wanted | int) }}{{ $apart = append $apart $name }}{{ end }}
+{{- end }}
+{{- if and $apart (ne $wanted 1) }}
+{{ printf "%s %s TLS would cut the restarted pods off from %s. First upgrade with tls.%s.enabled=true and tls.%s.keepPlaintext=true, and wait for the rollout (docs/tls.md, \"Enable %s TLS\")" (ternary "enabling" "disabling" $tls.enabled) $which (join ", " $apart) $which $which $which }}
+{{- else if and (eq $which "peer") (ne (eq $wanted 2) (eq $current 2)) (include "etcd.isPaused" (list $root $live)) }}
+{{ "the cluster is scaled to 0, and its members would not find each other at new peer URLs. Scale it up first (docs/tls.md, \"Enable peer TLS\")" }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* True for a StatefulSet without replicas that has had a cluster of its own. */}}
+{{- define "etcd.isPaused" -}}
+{{- $root := first . }}
+{{- if and (not (int (last .).spec.replicas)) (not $root.Values.join.endpoints) }}
+{{- if dig "data" "cluster-id" "" (lookup "v1" "ConfigMap" $root.Release.Namespace (include "etcd-usher.setRecordName" $root) | default dict) }}true{{ end }}
+{{- end }}
+{{- end }}
+
+{{- /* The version that a pod spec gives the agent, such as 3.5.37; empty if it names no patch release. */}}
+{{- define "etcd.versionOfPod" -}}
+{{- toJson . | regexFind "\"USHER_ETCD_VERSION\",\"value\":\"v?3[.][0-9]+[.][0-9]+" | regexFind "3[.].*" }}
+{{- end }}
+
+{{- /* The same two rules as the launcher's, which would hold the first restarted pod back. */}}
+{{- define "etcd.versionProblems" -}}
+{{- $root := first . }}
+{{- $wanted := tpl (include "etcd-usher.settings" $root | fromYaml).etcdVersion $root | regexFind "^v?3[.][0-9]+[.][0-9]+" | trimPrefix "v" }}
+{{- if and $wanted (ne $wanted (include "etcd.versionOfPod" (last .).spec.template.spec)) }}
+{{- $minor := int (semver $wanted).Minor }}
+{{- $behind := list }}
+{{- range $name, $pod := include "etcd.readyPods" . | fromJson }}
+{{- with include "etcd.versionOfPod" $pod }}
+{{- if or (gt $minor (add1 (semver .).Minor | int)) (and (ge $minor 6) (semverCompare "<3.5.26" .)) }}
+{{- $behind = append $behind (printf "%s (%s)" $name .) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- with $behind }}
+{{ printf "etcd %s cannot run beside %s. Upgrade one minor version at a time, from its newest patch release, and wait for each rollout (docs/upgrades.md, \"Upgrade etcd\")" $wanted (join ", " .) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* A quantity in bytes, because the API server rewrites 1024Mi as 1Gi. */}}
+{{- define "etcd.bytes" -}}
+{{- $units := dict "" 1 "m" 0.001 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "Pi" 1125899906842624 }}
+{{- mulf (regexFind "^[0-9.]+" .) (get $units (regexFind "[A-Za-z]*$" .)) | int64 }}
+{{- end }}
+
+{{- define "etcd.volumeProblems" -}}
+{{- $wanted := (first .).Values.persistence }}
+{{- range (last .).spec.volumeClaimTemplates }}
+{{- if and $wanted.enabled (eq .metadata.name "data") }}
+{{- $size := toString .spec.resources.requests.storage }}
+{{- $growth := sub (include "etcd.bytes" $wanted.size) (include "etcd.bytes" $size) }}
+{{- if $growth }}
+{{ printf "persistence.size is %s, the StatefulSet has %s, and Kubernetes cannot change that in place (docs/storage.md, %q)" $wanted.size $size (ternary "Grow the volumes" "Change the storage class" (gt $growth 0)) }}
+{{- end }}
+{{- $class := ternary (.spec.storageClassName | default "-") "" (hasKey .spec "storageClassName") }}
+{{- if ne $class ($wanted.storageClass | default "") }}
+{{ printf "persistence.storageClass is %q, the StatefulSet has %q, and Kubernetes cannot change that in place (docs/storage.md, \"Change the storage class\")" ($wanted.storageClass | default "") $class }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
