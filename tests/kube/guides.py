@@ -18,8 +18,9 @@ from lab.image import people
 from release import ROOT
 
 READ_ME = ("README.md", "charts/etcd/README.md", "manifests/README.md")
-ALL = (*READ_ME, "docs/across-clusters.md", "docs/drop-in.md", "docs/from-bitnami.md", "docs/from-old-etcd.md", "docs/kubernetes.md", "docs/migrate-between-clusters.md", "docs/operations.md",
-       "docs/plugin.md")
+ALL = (*READ_ME, "docs/across-clusters.md", "docs/backup-restore.md", "docs/disaster-recovery.md", "docs/drop-in.md", "docs/from-bitnami.md",
+       "docs/from-old-etcd.md", "docs/kubernetes.md", "docs/maintenance.md", "docs/migrate-between-clusters.md", "docs/monitoring.md",
+       "docs/plugin.md", "docs/scaling.md", "docs/security.md", "docs/troubleshooting.md")
 BY_MACHINES = ("docs/from-kubeadm.md", "docs/without-kubernetes.md")  # typed on machines, by tests/cluster/test_guide*.py
 NOT_RUN = {  # blocks that no test runs as they stand, and why
     ("docs/without-kubernetes.md", "Install / By Debian's package"): "tests/packages/install-purge has its lines, in a system of their own",

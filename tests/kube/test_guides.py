@@ -1,4 +1,4 @@
-"""The guides for one cluster, typed as they stand: docs/operations.md, docs/kubernetes.md, docs/drop-in.md and the READMEs."""
+"""The guides for one cluster, typed as they stand: the pages on operations, docs/kubernetes.md, docs/drop-in.md and the READMEs."""
 import json
 import re
 import sys
@@ -15,7 +15,8 @@ from restores import volume_of
 sys.path.append(str(ROOT / "tests/charts"))
 import shapes  # noqa: E402
 
-OPERATIONS, DROP_IN = "docs/operations.md", "docs/drop-in.md"
+TROUBLESHOOTING, MONITORING, DROP_IN = "docs/troubleshooting.md", "docs/monitoring.md", "docs/drop-in.md"
+BACKUP, RECOVERY = "docs/backup-restore.md", "docs/disaster-recovery.md"
 
 
 @pytest.fixture
@@ -64,7 +65,7 @@ def last_line(walk):
     deadline = time.monotonic() + 60
     while True:
         try:
-            return walk.run("A pod refuses, or waits for a person")
+            return walk.run("A pod refuses to start etcd")
         except AssertionError:
             if time.monotonic() > deadline:
                 raise
@@ -93,18 +94,22 @@ def remove_member(release, pod):
     return member
 
 
-# -- docs/operations.md --
+# -- the pages on operations --
 
 
 def test_looking_and_alerts(follow):
-    walk, release = follow(OPERATIONS, POD="etcd-1")
+    walk, release = follow(TROUBLESHOOTING, POD="etcd-1")
     install(walk, release)
-    said = walk.run("What is going on?")
+    said = walk.run("First steps")
     assert "readyz check passed" in said and '"membership":"voter"' in said.replace(" ", "")
-    assert "decision: " in walk.run("What is going on? / Each decision has a reason")
-    walk.run("What is going on? / What etcd itself says")
-    walk.run("Alerts / What etcd says")
-    walk.run("Do all members hold the same?")
+    assert "decision: " in walk.run("First steps / Replay the start decision")
+    assert release.record()["data"]["cluster-id"] in walk.run("First steps / Read the set record")
+    follow(RECOVERY, release.namespace)[0].run("Verify data consistency")
+    follow("docs/scaling.md", release.namespace)[0].run("When a member is removed")
+    follow("docs/security.md", release.namespace)[0].run("RBAC")
+    walk, _ = follow(MONITORING, release.namespace, POD="etcd-1")
+    walk.run("Cluster status / From etcd itself")
+    walk.run("Metrics and dashboard")
 
     release.lab.kubectl("apply", "-f", "-", input=json.dumps(prometheus_rules()))
     release.lab.wait(lambda: "prometheusrules" in release.lab.kubectl("api-resources", "-o", "name"), "the kind PrometheusRule", 60)
@@ -115,12 +120,12 @@ def test_looking_and_alerts(follow):
     assert release.ids() == before
     rule = release.lab.get("prometheusrule", "etcd", "-n", release.namespace)
     alerts = [rule["alert"] for group in rule["spec"]["groups"] for rule in group["rules"]]
-    assert alerts == re.findall(r"^\| (Etcd\w+) \|", walk.guide.text, re.M)
+    assert alerts == re.findall(r"^### (Etcd\w+)$", walk.guide.text, re.M)
 
-    walk.run("Alerts / EtcdDatabaseNearQuota")
+    follow("docs/maintenance.md", release.namespace)[0].run("Database space exceeded (NOSPACE alarm)")
     old = remove_member(release, "etcd-1")
     wait_for_reason(release, "etcd-1", "pod-was-removed")
-    walk.run("Alerts / EtcdUsherRemoved")
+    walk.run("EtcdUsherRemoved")
     release.check(3)
     assert f"{release.member_id('etcd-1'):x}" != old and archives(release, "etcd-1")
 
@@ -141,24 +146,10 @@ def lose_unproven(release):
 
 
 def test_permit_replace(follow):
-    walk, release = follow(OPERATIONS, POD="etcd-2")
+    walk, release = follow(TROUBLESHOOTING, POD="etcd-2")
     before = install(walk, release, usher__lostData="refuse").ids()
     lose_unproven(release)
-    walk.run("A pod refuses, or waits for a person / replace", MEMBER_ID=named(walk, "replace"))
-    release.check(3)
-    assert release.ids()["etcd-2"] != before["etcd-2"]
-    no_permit(release)
-
-
-@pytest.mark.slow
-def test_kubernetes(follow):
-    walk, release = follow("docs/kubernetes.md")
-    before = install(walk, release, usher__lostData="refuse").ids()
-    walk.run("When does a member leave?")
-    walk.run("Rights")
-    lose_unproven(release)
-    walk.run("The set record")
-    walk.run("The set record / Allow an unsafe step", MEMBER_ID=f"{before['etcd-2']:x}")
+    walk.run("Permits / replace", MEMBER_ID=named(walk, "replace"))
     release.check(3)
     assert release.ids()["etcd-2"] != before["etcd-2"]
     no_permit(release)
@@ -180,14 +171,14 @@ def test_ordered_ready(follow):
 @pytest.mark.slow
 def test_permit_archive(follow):
     """Somebody removed the member, and the chart was told to ask before its data is moved aside."""
-    walk, release = follow(OPERATIONS, POD="etcd-2")
+    walk, release = follow(TROUBLESHOOTING, POD="etcd-2")
     install(walk, release, usher__staleData="refuse")
     old = remove_member(release, "etcd-2")
     wait_for_reason(release, "etcd-2", "pod-was-removed")
     end_pod(release, "etcd-2")
     wait_for_reason(release, "etcd-2", "stale-refused")
     assert named(walk, "archive") == old
-    walk.run("A pod refuses, or waits for a person / archive", MEMBER_ID=old)
+    walk.run("Permits / archive", MEMBER_ID=old)
     release.check(3)
     assert archives(release, "etcd-2")
     no_permit(release)
@@ -196,7 +187,7 @@ def test_permit_archive(follow):
 @pytest.mark.slow
 def test_permit_archive_unreadable(follow):
     """The head of the WAL is overwritten."""
-    walk, release = follow(OPERATIONS, POD="etcd-2")
+    walk, release = follow(TROUBLESHOOTING, POD="etcd-2")
     install(walk, release)
     for wal in volume_of(release, "etcd-2").rglob("*.wal"):
         with open(wal, "r+b") as file:
@@ -204,7 +195,7 @@ def test_permit_archive_unreadable(follow):
     end_pod(release, "etcd-2")
     wait_for_reason(release, "etcd-2", "data-torn")
     assert named(walk, "archive") == "etcd-2"
-    walk.run("A pod refuses, or waits for a person / archive, unreadable")
+    walk.run("Permits / archive, unreadable")
     release.check(3)
     no_permit(release)
 
@@ -212,7 +203,7 @@ def test_permit_archive_unreadable(follow):
 @pytest.mark.slow
 def test_permit_drop(follow):
     """A removed member's data, and no room beside it: the volume is a small file system of its own, and something else fills it."""
-    walk, release = follow(OPERATIONS, POD="etcd-2")
+    walk, release = follow(TROUBLESHOOTING, POD="etcd-2")
     install(walk, release)
     release.scale(2)
     node, folder = release.lab.nodes[1], volume_of(release, "etcd-2")
@@ -226,7 +217,7 @@ def test_permit_drop(follow):
     end_pod(release, "etcd-2")
     wait_for_reason(release, "etcd-2", "no-space-to-archive")
     assert named(walk, "drop") == old
-    walk.run("A pod refuses, or waits for a person / drop", MEMBER_ID=old)
+    walk.run("Permits / drop", MEMBER_ID=old)
     release.check(3)
     assert "ballast" in node.run("ls", folder) and "usher-archive" not in node.run("ls", folder)
     no_permit(release)
@@ -235,7 +226,7 @@ def test_permit_drop(follow):
 @pytest.mark.slow
 def test_permit_start(follow):
     """The notes beside the data say that the volume was another pod's: a person knows better."""
-    walk, release = follow(OPERATIONS, POD="etcd-2")
+    walk, release = follow(TROUBLESHOOTING, POD="etcd-2")
     install(walk, release)
     before = release.ids()
     release.scale(0)
@@ -243,7 +234,7 @@ def test_permit_start(follow):
     notes.write_text(notes.read_text().replace('"slot": "etcd-2"', '"slot": "etcd-7"'))
     release.scale(3, wait=False)
     wait_for_reason(release, "etcd-2", "foreign-slot")
-    walk.run("A pod refuses, or waits for a person / start", MEMBER_ID=f"{before['etcd-2']:x}")
+    walk.run("Permits / start", MEMBER_ID=f"{before['etcd-2']:x}")
     release.check(3)
     assert release.ids() == before
     no_permit(release)
@@ -252,14 +243,14 @@ def test_permit_start(follow):
 @pytest.mark.slow
 def test_permit_forget_a_cluster(follow):
     """All volumes are gone; the set record still knows the cluster, so nobody founds another one until a person says so."""
-    walk, release = follow(OPERATIONS, POD="etcd-0")
+    walk, release = follow(TROUBLESHOOTING, POD="etcd-0")
     install(walk, release)
     old = release.record()["data"]["cluster-id"]
     release.scale(0)
     release.kubectl("delete", "pvc", "--all")
     release.scale(3, wait=False)
     release.lab.wait(lambda: "permit: forget=" in release.log("etcd-0"), "the permit is offered, now that all came up empty", 120)
-    said = walk.run("A pod refuses, or waits for a person / forget", CLUSTER_ID=named(walk, "forget"))
+    said = walk.run("Permits / forget", CLUSTER_ID=named(walk, "forget"))
     assert said.startswith(old)
     release.check(3)
     assert release.record()["data"]["cluster-id"] != old
@@ -269,13 +260,13 @@ def test_permit_forget_a_cluster(follow):
 @pytest.mark.slow
 def test_permit_forget_a_claim(follow):
     """A founder claimed the record, and its volume was lost before it founded."""
-    walk, release = follow(OPERATIONS, POD="etcd-0")
+    walk, release = follow(TROUBLESHOOTING, POD="etcd-0")
     release.lab.helm("install", "etcd", walk.folder / "charts/etcd", "-n", release.namespace, "--set", "replicaCount=0")
     claim = json.dumps({"slot": "etcd-0", "nonce": "0123456789abcdef0123456789abcdef", "time": "2026-01-01T00:00:00Z"})
     release.kubectl("patch", "configmap", "etcd-usher", "--type=merge", "-p", json.dumps({"data": {"claim": claim}}))
     release.scale(3, wait=False)
-    wait_for_reason(release, "etcd-0", "claim-without-nonce")
-    said = walk.run("A pod refuses, or waits for a person / forget, a claim", NONCE=named(walk, "forget"))
+    wait_for_reason(release, "etcd-0", "claimed-by-other")
+    said = walk.run("Permits / forget, a claim", NONCE=named(walk, "forget"))
     assert "0123456789abcdef" in said
     release.check(3)
     no_permit(release)
@@ -285,7 +276,7 @@ def test_permit_forget_a_claim(follow):
 @pytest.mark.parametrize("rest", ["a snapshot", "one volume"])
 def test_restore(follow, tmp_path, rest):
     """Two of three volumes are lost at once: no quorum, ever again."""
-    walk, release = follow(OPERATIONS)
+    walk, release = follow(BACKUP if rest == "a snapshot" else RECOVERY)
     (tmp_path / "bin").mkdir()
     (tmp_path / "bin/kubectl-usher").symlink_to(ROOT / "plugin/kubectl-usher")
     walk.env["PATH"] = f"{tmp_path / 'bin'}:{walk.env['PATH']}"
@@ -293,12 +284,12 @@ def test_restore(follow, tmp_path, rest):
     old, kept = release.record()["data"]["cluster-id"], volume_of(release, "etcd-0")
     call(release.address("etcd-0"), "/v3/kv/put", {"key": encode("before"), "value": encode("x")})
     if rest == "a snapshot":
-        walk.run("Backups")
+        walk.run("Take a snapshot")
     release.kubectl("delete", "pvc", "data-etcd-1", "data-etcd-2", "--wait=false")
     release.end_pods("etcd-1", "etcd-2")
     release.lab.wait(lambda: "claim" not in release.log("etcd-1") and "no quorum" in release.log("etcd-1"), "etcd-1 waits for a quorum", 120)
     if rest == "a snapshot":
-        walk.run("Restore")
+        walk.run("Restore a snapshot")
     else:
         walk.run("Rescue the newest volume")
     release.check(3)
