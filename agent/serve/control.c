@@ -88,8 +88,7 @@ static void answer_line(struct control *control, struct client *client)
     }
     bool is_order = strcmp(client->line, CONTROL_LEAVE_ORDER) == 0;
     if (!is_order && strcmp(client->line, CONTROL_LEAVE_HOOK) != 0) {
-        finish(client, USHER_EXIT_USAGE, "unknown",
-               "this request is not understood; understood: leave asked, leave evaluate exec-hook, status");
+        finish(client, USHER_EXIT_USAGE, "unknown", "unknown control request; supported: leave asked, leave evaluate exec-hook, status");
         return;
     }
     client->state = CLIENT_WAITS;
@@ -129,7 +128,7 @@ static void tell_waiting(struct control *control, struct client *client)
     }
     if (deadline_is_over(client->deadline))
         finish(client, USHER_EXIT_TIMEOUT, "unknown",
-               "the evaluation did not end in time; the member keeps its seat unless the list says otherwise");
+               "the leave request timed out; check the member list to see whether the member was removed");
 }
 
 /* One that waits has nothing more to say: what it still sends is thrown away, so that the end of its stream can be seen behind it. */
@@ -227,7 +226,7 @@ bool control_new(const struct control_parts *parts, const char *plan_dir, struct
 {
     struct control *control = calloc(1, sizeof *control);
     if (!control)
-        return usher_error_errno(err, ENOMEM, "no memory for the control socket");
+        return usher_error_errno(err, ENOMEM, "cannot allocate the control socket");
     control->parts = *parts;
     if (!control_address_of(plan_dir, &control->address, err)) {
         free(control);
@@ -235,8 +234,7 @@ bool control_new(const struct control_parts *parts, const char *plan_dir, struct
     }
     const char *path = control->address.sun_path;
     if (somebody_listens(&control->address)) {
-        usher_error_set(err, "another etcd-usher runs with this --plan-dir and answers at %s: give each member a directory of its own",
-                        path);
+        usher_error_set(err, "another etcd-usher is using this --plan-dir and listens on %s: give each member its own directory", path);
         free(control);
         return false;
     }
@@ -266,7 +264,8 @@ void control_free(struct control *control)
         if (client->state == CLIENT_FREE)
             continue;
         if (client->state == CLIENT_WAITS)
-            finish(client, USHER_EXIT_FAILED, "unknown", "the sidecar ends without a verdict; look at the member list");
+            finish(client, USHER_EXIT_FAILED, "unknown",
+                   "the sidecar is exiting before the leave request finished; check the member list to see whether the member was removed");
         (void)flush(client);
         client_end(client);
     }

@@ -40,7 +40,7 @@ static bool wait_for(struct asking *asking, short events, struct usher_error *er
     struct pollfd one = {.fd = asking->fd, .events = events};
     for (;;) {
         if (deadline_is_over(asking->deadline)) {
-            usher_error_set(err, "the sidecar gave no verdict in time; whether it acts later is not known: look at the member list");
+            usher_error_set(err, "timed out waiting for the sidecar; it may still carry out the request, so check the member list");
             if (err)
                 err->exit = USHER_EXIT_TIMEOUT;
             return false;
@@ -56,9 +56,13 @@ static bool wait_for(struct asking *asking, short events, struct usher_error *er
 static bool explain_silence(const char *path, int reason, struct usher_error *err)
 {
     if (reason == EACCES || reason == EPERM)
-        return usher_error_set(
-            err, "the sidecar's socket at %s is not open to this user" TEXT_NEXT "try again as root, or as the user of the sidecar", path);
-    return usher_error_set(err, "no sidecar answers at %s" TEXT_SEEN "%s" TEXT_NEXT "start it here, or give the --plan-dir that it has",
+        return usher_error_set(err,
+                               "permission denied on the sidecar's control socket %s" TEXT_NEXT
+                               "run the command as root, or as the user that runs the sidecar",
+                               path);
+    return usher_error_set(err,
+                           "cannot connect to the sidecar at %s" TEXT_SEEN "%s" TEXT_NEXT
+                           "start the sidecar on this host, or pass the --plan-dir that it uses",
                            path, strerror(reason));
 }
 
@@ -66,7 +70,7 @@ static bool ask(struct asking *asking, const struct sockaddr_un *address, const 
 {
     asking->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (asking->fd < 0)
-        return usher_error_errno(err, errno, "cannot make a socket");
+        return usher_error_errno(err, errno, "cannot create a socket");
     if (connect(asking->fd, (const struct sockaddr *)address, sizeof *address) != 0)
         return explain_silence(address->sun_path, errno, err);
     char request[CONTROL_REQUEST_BYTES];
@@ -75,7 +79,7 @@ static bool ask(struct asking *asking, const struct sockaddr_un *address, const 
         return usher_error_set(err, "the request is too long");
     /* A fresh socket's buffer takes one short line whole. */
     if (send(asking->fd, request, (size_t)length, MSG_NOSIGNAL) != length)
-        return usher_error_errno(err, errno, "the sidecar at %s takes no request", address->sun_path);
+        return usher_error_errno(err, errno, "cannot send the request to the sidecar at %s", address->sun_path);
     return true;
 }
 
@@ -84,16 +88,16 @@ static bool read_done(char *rest, struct control_verdict *out_verdict, struct bo
 {
     struct control_verdict verdict = {.exit = USHER_EXIT_FAILED};
     if (rest[0] < '0' || rest[0] > '4' || rest[1] != ' ')
-        return usher_error_set(err, "the sidecar's answer has no exit code: '%.100s'", rest);
+        return usher_error_set(err, "the sidecar's response has no exit code: '%.100s'", rest);
     verdict.exit = (enum usher_exit)(rest[0] - '0');
     char *reason = rest + 2;
     size_t reason_length = strcspn(reason, " ");
     if (reason_length == 0 || reason_length >= sizeof verdict.reason)
-        return usher_error_set(err, "the sidecar's answer has no reason: '%.100s'", rest);
+        return usher_error_set(err, "the sidecar's response has no reason: '%.100s'", rest);
     memcpy(verdict.reason, reason, reason_length);
     const char *words = reason + reason_length + (reason[reason_length] == ' ');
     if (text_or_null && !bounded_text_add_c(text_or_null, words))
-        return usher_error_set(err, "no memory for the sidecar's answer");
+        return usher_error_set(err, "out of memory while reading the sidecar's response");
     *out_verdict = verdict;
     return true;
 }
@@ -106,9 +110,10 @@ static bool read_line(struct asking *asking, struct usher_error *err)
         char block[4096];
         ssize_t got = recv(asking->fd, block, sizeof block, MSG_PEEK);
         if (got == 0)
-            return usher_error_set(err, "the sidecar went away without a verdict; what it did is not known: look at the member list");
+            return usher_error_set(
+                err, "the sidecar closed the connection without a result; check the member list to see whether it carried out the request");
         if (got < 0 && errno != EAGAIN && errno != EINTR)
-            return usher_error_errno(err, errno, "the sidecar's answer cannot be read");
+            return usher_error_errno(err, errno, "cannot read the sidecar's response");
         if (got < 0) {
             if (!wait_for(asking, POLLIN, err))
                 return false;
@@ -117,9 +122,9 @@ static bool read_line(struct asking *asking, struct usher_error *err)
         const char *end = memchr(block, '\n', (size_t)got);
         size_t taken = end ? (size_t)(end - block) : (size_t)got;
         if (!bounded_text_add(&asking->line, block, taken))
-            return usher_error_set(err, "the sidecar's answer is longer than %d bytes", CONTROL_ANSWER_BYTES);
+            return usher_error_set(err, "the sidecar's response is longer than %d bytes", CONTROL_ANSWER_BYTES);
         if (recv(asking->fd, block, taken + (end ? 1 : 0), 0) < 0)
-            return usher_error_errno(err, errno, "the sidecar's answer cannot be read");
+            return usher_error_errno(err, errno, "cannot read the sidecar's response");
         if (end)
             return true;
     }

@@ -132,16 +132,16 @@ static enum MHD_Result answer_version(struct http_server *server, struct MHD_Con
 }
 
 #define PATHS_TEXT                                                                                                                         \
-    "/livez       the agent's loop turns\n"                                                                                                \
-    "/readyz      our member is a voter and a quorum read is fresh (?verbose lists the checks)\n"                                          \
-    "/startupz    this life's start plan is written\n"                                                                                     \
+    "/livez       liveness: the agent's main loop is running\n"                                                                            \
+    "/readyz      readiness: the member is a voter and serves linearizable reads (?verbose lists the checks)\n"                            \
+    "/startupz    startup: the agent has written the start plan\n"                                                                         \
     "/healthz     the same as /readyz\n"                                                                                                   \
-    "/etcd/livez  etcd's port accepts, or etcd is held back (for etcd's own livenessProbe)\n"                                              \
-    "/            a page for people, in a browser\n"                                                                                       \
-    "/status      everything that the sidecar knows, as JSON\n"                                                                            \
-    "/metrics     Prometheus text\n"                                                                                                       \
-    "/version     the version, as JSON\n"                                                                                                  \
-    "/prestop     asks for the evaluation of leaving and blocks until it is done\n"
+    "/etcd/livez  liveness of etcd: its client port accepts connections, or its start is on hold\n"                                        \
+    "/            status page, in a browser\n"                                                                                             \
+    "/status      status of the member and the cluster, as JSON\n"                                                                         \
+    "/metrics     Prometheus metrics\n"                                                                                                    \
+    "/version     version of etcd-usher, as JSON\n"                                                                                        \
+    "/prestop     preStop hook: decides whether the member leaves the cluster, and blocks until that is done\n"
 
 static bool wants_html(struct MHD_Connection *connection)
 {
@@ -172,7 +172,7 @@ static enum MHD_Result answer_index(struct http_server *server, struct MHD_Conne
         server->counters.not_found++;
     (void)bounded_text_printf(
         &text, "%s\n\n%s",
-        is_found ? "etcd-usher: shows etcd members to their seats, and out again" : "there is no such path; these exist:", PATHS_TEXT);
+        is_found ? "etcd-usher: manages the membership of this etcd member" : "path not found; available paths:", PATHS_TEXT);
     enum MHD_Result result = send_text(connection, is_found ? MHD_HTTP_OK : MHD_HTTP_NOT_FOUND, &text, CONTENT_TEXT);
     bounded_text_done(&text);
     return result;
@@ -180,7 +180,7 @@ static enum MHD_Result answer_index(struct http_server *server, struct MHD_Conne
 
 enum MHD_Result http_answer_bad_method(struct http_server *server, struct MHD_Connection *connection, const char *allowed)
 {
-    static const char words[] = "only GET and HEAD are answered here (HEAD not for /prestop)\n";
+    static const char words[] = "method not allowed: use GET or HEAD (only GET for /prestop)\n";
     server->counters.bad_methods++;
     struct MHD_Response *response = response_of(words, sizeof words - 1, CONTENT_TEXT);
     if (response)
@@ -209,7 +209,7 @@ static enum MHD_Result send_no_verdict(struct MHD_Connection *connection, const 
 {
     struct bounded_text text;
     bounded_text_init(&text, ANSWER_MAX_BYTES);
-    (void)bounded_text_printf(&text, "no verdict: %s\nthe member keeps its seat unless /status says otherwise\n", why);
+    (void)bounded_text_printf(&text, "the leave request has no result: %s\ncheck /status to see whether the member was removed\n", why);
     enum MHD_Result result = send_text(connection, MHD_HTTP_SERVICE_UNAVAILABLE, &text, CONTENT_TEXT);
     bounded_text_done(&text);
     return result;
@@ -219,10 +219,10 @@ static enum MHD_Result send_no_verdict(struct MHD_Connection *connection, const 
 static enum MHD_Result answer_prestop(struct http_server *server, struct MHD_Connection *connection, struct place *place)
 {
     if (!place)
-        return send_no_verdict(connection, "the server is short of places");
+        return send_no_verdict(connection, "the agent has too many open connections");
     if (place->ticket == 0 && !place->has_answer) {
         if (server->waiting >= HTTP_PRESTOPS_MAX)
-            return send_no_verdict(connection, "too many callers wait already; the evaluation goes on for them");
+            return send_no_verdict(connection, "too many requests to /prestop are already waiting; those are still being handled");
         place->ticket = leave_request_ask(server->parts.leave, LEAVE_ASKED_HTTP);
         place->since_ms = monotonic_ms();
         place->has_answer = true; /* a ticket of 0 is a verdict that was there before */
@@ -237,9 +237,9 @@ static enum MHD_Result answer_prestop(struct http_server *server, struct MHD_Con
         return result;
     }
     if (server->is_ending)
-        return send_no_verdict(connection, "the sidecar ends");
+        return send_no_verdict(connection, "the sidecar is exiting");
     if (monotonic_ms() - place->since_ms >= server->parts.prestop_limit_ms)
-        return send_no_verdict(connection, "the evaluation did not end in time");
+        return send_no_verdict(connection, "it timed out");
     place->waits = true;
     server->waiting++;
     MHD_suspend_connection(connection);

@@ -177,7 +177,7 @@ bool http_server_new(const struct http_server_parts *parts, int listen_socket, s
     struct http_server *server = calloc(1, sizeof *server);
     if (!server) {
         close(listen_socket);
-        return usher_error_errno(err, ENOMEM, "no memory for the HTTP server");
+        return usher_error_errno(err, ENOMEM, "cannot allocate the HTTP server");
     }
     server->parts = *parts;
     for (size_t i = 0; i < HTTP_CONNECTIONS_MAX; i++)
@@ -195,7 +195,7 @@ bool http_server_new(const struct http_server_parts *parts, int listen_socket, s
     if (!server->daemon) {
         close(listen_socket);
         server_release(server);
-        return usher_error_set(err, "the HTTP server could not be started");
+        return usher_error_set(err, "cannot start the HTTP server");
     }
     server->epoll_fd = MHD_get_daemon_info(server->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
     *out_server = server;

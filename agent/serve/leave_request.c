@@ -37,19 +37,19 @@ bool leave_request_new(struct wake *wake_or_null, struct leave_request **out_req
 {
     struct leave_request *request = calloc(1, sizeof *request);
     if (!request)
-        return usher_error_errno(err, ENOMEM, "no memory for the requests to leave");
+        return usher_error_errno(err, ENOMEM, "cannot allocate the leave request queue");
     request->wake = wake_or_null;
     request->notice_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (request->notice_fd < 0) {
         int number = errno;
         free(request);
-        return usher_error_errno(err, number, "cannot make the event of the requests to leave");
+        return usher_error_errno(err, number, "cannot create the eventfd for leave requests");
     }
     int number = pthread_mutex_init(&request->lock, NULL);
     if (number != 0) {
         close(request->notice_fd);
         free(request);
-        return usher_error_errno(err, number, "cannot make the lock of the requests to leave");
+        return usher_error_errno(err, number, "cannot create the mutex for leave requests");
     }
     *out_request = request;
     return true;

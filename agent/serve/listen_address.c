@@ -12,7 +12,7 @@ enum { BACKLOG = 1024 }; /* who finds it full tries again after a second: too la
 
 static bool bad_address(const char *text, struct usher_error *err)
 {
-    usher_error_set(err, "--listen: '%.200s' is not an address to listen on; allowed: \":2383\", \"127.0.0.1:2383\", \"[::1]:2383\"", text);
+    usher_error_set(err, "--listen: '%.200s' is not a valid listen address; examples: \":2383\", \"127.0.0.1:2383\", \"[::1]:2383\"", text);
     if (err)
         err->exit = USHER_EXIT_USAGE;
     return false;
@@ -124,7 +124,7 @@ bool listen_address_open(const struct listen_address *address, int *out_socket, 
     if (!port_of(fd, &port)) {
         int number = errno;
         close(fd);
-        return usher_error_errno(err, number, "cannot read the port that was given for --listen");
+        return usher_error_errno(err, number, "cannot determine the port that was bound for --listen");
     }
     *out_socket = fd;
     *out_port = port;

@@ -22,7 +22,8 @@ static const char style[] =
     "progress{flex:1;align-self:center;accent-color:var(--care)}code,small,footer{color:var(--soft);font-size:.85rem}\n"
     ".good{color:var(--good)}.bad{color:var(--bad)}.care{color:var(--care)}.strong{color:var(--strong);font-weight:600}.faint{color:var(--"
     "soft)}\n"
-    "a{color:inherit}footer{margin-top:1.2rem}body.lost:before{content:'This pod gives no answer: what stands here is old.';display:block;"
+    "a{color:inherit}footer{margin-top:1.2rem}body.lost:before{content:'This pod is not responding: the data below is "
+    "stale.';display:block;"
     "padding:.5rem 1rem;background:var(--bad);color:var(--page)}";
 
 /* What somebody has marked, to copy it, stays; so does all that has not changed. */

@@ -113,7 +113,7 @@ bool port_holder_new(const char *url, const struct url_place *place, const char 
     if (holder == NULL || holder->daemon == NULL) {
         close(fd);
         port_holder_free(holder);
-        return usher_error_set(err, "cannot hold the port of %s open", url);
+        return usher_error_set(err, "cannot start a temporary listener on the port of %s", url);
     }
     *out_holder = holder;
     return true;

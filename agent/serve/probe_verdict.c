@@ -186,11 +186,11 @@ uint32_t probe_judge(const struct snapshot *snapshot, enum probe probe, int64_t 
 static const char *why_failed(const struct snapshot *snapshot, enum part part)
 {
     if (part == PART_PLAN)
-        return "the start plan of this life is not written yet";
+        return "the agent has not written the start plan yet";
     if (part == PART_PORT && snapshot->health.runs_though_held)
-        return "etcd runs although the plan holds it back: started anew, it waits";
+        return "etcd is running although its start plan is on hold; after a restart it will wait for the plan";
     if (part == PART_PORT)
-        return "etcd should run, and its client port has not accepted for a minute";
+        return "etcd should be running, but its client port has not accepted a connection for 60 s";
     /* Judged at time 0 with every time "never": the kind of failure is what counts, not how old. */
     struct health_facts facts = snapshot->health;
     if (part == PART_LOOP)

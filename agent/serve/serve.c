@@ -98,7 +98,7 @@ static bool start_thread(struct serve *serve, struct usher_error *err)
     pthread_attr_t attributes;
     int number = pthread_attr_init(&attributes);
     if (number != 0)
-        return usher_error_errno(err, number, "cannot prepare the serving thread");
+        return usher_error_errno(err, number, "cannot initialize the HTTP server thread");
     (void)pthread_attr_setstacksize(&attributes, STACK_BYTES);
     /* Signals belong to the loop: the thread inherits a full mask. */
     sigset_t all, before;
@@ -107,7 +107,7 @@ static bool start_thread(struct serve *serve, struct usher_error *err)
     number = pthread_create(&serve->thread, &attributes, serve_thread, serve);
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     (void)pthread_attr_destroy(&attributes);
-    return number == 0 || usher_error_errno(err, number, "cannot start the serving thread");
+    return number == 0 || usher_error_errno(err, number, "cannot start the HTTP server thread");
 }
 
 static void serve_release(struct serve *serve)
@@ -124,11 +124,11 @@ bool serve_start(const struct serve_parts *parts, struct serve **out_serve, stru
     be_frugal();
     struct serve *serve = calloc(1, sizeof *serve);
     if (!serve)
-        return usher_error_errno(err, ENOMEM, "no memory for the serving thread");
+        return usher_error_errno(err, ENOMEM, "cannot allocate the HTTP server thread");
     serve->leave = parts->leave;
     serve->stop_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (serve->stop_fd < 0)
-        usher_error_errno(err, errno, "cannot make an event");
+        usher_error_errno(err, errno, "cannot create an eventfd");
     if (serve->stop_fd < 0 || !open_http(parts, serve, err) || !open_control(parts, serve, err) || !start_thread(serve, err)) {
         serve_release(serve);
         return false;

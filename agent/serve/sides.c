@@ -77,7 +77,7 @@ static void name_sides(const struct place places[SIDES_MAX], struct sides *sides
             return;
     }
     for (size_t i = 0; i < sides->count; i++)
-        snprintf(sides->names[i], SIDE_BYTES, "side %zu", i + 1);
+        snprintf(sides->names[i], SIDE_BYTES, "site %zu", i + 1);
 }
 
 static void swap(struct sides *sides, size_t a, size_t b, size_t count)

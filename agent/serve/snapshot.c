@@ -81,17 +81,17 @@ bool snapshot_board_new(struct snapshot_board **out_board, struct usher_error *e
 {
     struct snapshot_board *board = calloc(1, sizeof *board);
     if (!board)
-        return usher_error_errno(err, ENOMEM, "no memory for the published snapshot");
+        return usher_error_errno(err, ENOMEM, "cannot allocate the agent's status");
     int number = pthread_mutex_init(&board->lock, NULL);
     if (number != 0) {
         free(board);
-        return usher_error_errno(err, number, "cannot make the lock of the published snapshot");
+        return usher_error_errno(err, number, "cannot create the mutex for the agent's status");
     }
     board->look_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (board->look_fd < 0) {
         number = errno;
         snapshot_board_free(board);
-        return usher_error_errno(err, number, "cannot make an event");
+        return usher_error_errno(err, number, "cannot create an eventfd");
     }
     snapshot_init(&board->value);
     snapshot_init(&board->round);

@@ -448,5 +448,5 @@ bool status_json_write(const struct snapshot *snapshot, const char *version, int
     json_decref(root);
     if (is_written && is_pretty)
         is_written = bounded_text_add_c(out_text, "\n");
-    return is_written || usher_error_set(err, "the status does not fit into memory");
+    return is_written || usher_error_set(err, "cannot encode the status: out of memory, or too large");
 }

@@ -37,7 +37,7 @@ static void put_text(struct cell *cell, const char *text)
 static void put_state(struct cell *cell, const json_t *member)
 {
     const json_t *alarms = json_object_get(member, "alarms"), *is_healthy = json_object_get(member, "is_healthy");
-    const char *alarm = json_string_value(json_array_get(alarms, 0)), *state = "not asked";
+    const char *alarm = json_string_value(json_array_get(alarms, 0)), *state = "not checked";
 
     cell->tone = TONE_FAINT;
     if (json_is_true(is_healthy)) {

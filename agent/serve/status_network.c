@@ -70,7 +70,7 @@ void picture_say_network(const struct picture *picture, const struct listener *l
         lonely |= asked > 1 && no == asked ? (members)1 << to : 0;
     }
     if (lonely != 0)
-        say(picture, 0, "nobody reaches ", lonely, listener);
+        say(picture, 0, "no member can reach ", lonely, listener);
     for (size_t i = 0; i < picture->count; i++) {
         members alike = 0, whom = denied[i] & ~lonely;
         for (size_t k = i; k < picture->count; k++)
@@ -78,7 +78,7 @@ void picture_say_network(const struct picture *picture, const struct listener *l
         alike &= ~lonely & ~said; /* who is cut off from all was named */
         if (whom == 0 || alike == 0)
             continue;
-        say(picture, alike, (alike & (alike - 1)) == 0 ? " does not reach " : " do not reach ", whom, listener);
+        say(picture, alike, (alike & (alike - 1)) == 0 ? " cannot reach " : " cannot reach ", whom, listener);
         said |= alike;
     }
     if (names_may_be_stale(picture, denied))

@@ -77,13 +77,13 @@ void picture_say_sides(const struct picture *picture, const json_t *status, cons
             (void)bounded_text_printf(&spared, "%s%s", spared.length_bytes > 0 ? " or " : "", picture->sides[i]);
     }
     if (are_all_asked && with_voters > 1)
-        (void)bounded_text_printf(&text, ": %s may fail as a whole",
+        (void)bounded_text_printf(&text, ": quorum survives the loss of %s",
                                   spared.length_bytes > 0 ? bounded_text_c(&spared)
-                                  : with_voters > 2       ? "none"
-                                                          : "neither");
+                                  : with_voters > 2       ? "no site"
+                                                          : "neither site");
     if (has_quorum)
-        (void)bounded_text_printf(&text, "; without %s nobody can write", picture->sides[picture->side_with_quorum]);
-    listener->hear(listener->self, "sides", has_quorum ? TONE_CARE : TONE_PLAIN, bounded_text_c(&text));
+        (void)bounded_text_printf(&text, "; losing %s stops all writes", picture->sides[picture->side_with_quorum]);
+    listener->hear(listener->self, "sites", has_quorum ? TONE_CARE : TONE_PLAIN, bounded_text_c(&text));
     bounded_text_done(&text);
     bounded_text_done(&spared);
 }

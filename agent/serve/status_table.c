@@ -11,7 +11,7 @@ enum { INDENT = 10, TEXT_BYTES = 4096, GAP = 2, NAME_GOOD = 16, NAME_LEAST = 6 }
 static const struct {
     const char *title;
     bool is_number;
-} titles[COLUMNS] = {{"", false},        {"NAME", false},   {"SIDE", false},  {"ID", false}, {"SLOT", false},   {"ROLE", false},
+} titles[COLUMNS] = {{"", false},        {"NAME", false},   {"SITE", false},  {"ID", false}, {"POD", false},    {"ROLE", false},
                      {"VERSION", false}, {"DB SIZE", true}, {"IN USE", true}, {"LAG", true}, {"CLIENTS", true}, {"STATE", false}};
 
 /* Where the terminal is narrow, in this order. */

@@ -68,19 +68,19 @@ static void say_quorum(const json_t *status, const struct listener *listener)
     char text[256], left[64] = "";
 
     if (unknown > 0)
-        snprintf(left, sizeof left, ", %lld not asked", (long long)unknown);
+        snprintf(left, sizeof left, ", %lld not checked", (long long)unknown);
     if (voters <= 0 || quorum <= 0) {
-        snprintf(text, sizeof text, "no member list was read yet");
+        snprintf(text, sizeof text, "the member list has not been read yet");
         tone = TONE_CARE;
     } else if (healthy >= quorum && healthy > quorum) {
         snprintf(text, sizeof text, "%lld voter%s, %lld healthy%s: %lld may fail", (long long)voters, voters == 1 ? "" : "s",
                  (long long)healthy, left, (long long)(healthy - quorum));
     } else if (healthy == quorum) {
         snprintf(text, sizeof text, "%lld voter%s, %lld healthy%s: %s", (long long)voters, voters == 1 ? "" : "s", (long long)healthy, left,
-                 unknown > 0 ? "whether one may fail is not known" : "none may fail");
+                 unknown > 0 ? "failure tolerance is unknown" : "none may fail");
         tone = TONE_CARE;
     } else if (check_passes(status, "quorum-read")) {
-        snprintf(text, sizeof text, "%lld voters, and a quorum answers%s: how many may fail is not known", (long long)voters, left);
+        snprintf(text, sizeof text, "%lld voters, quorum is available%s: failure tolerance is unknown", (long long)voters, left);
     } else {
         snprintf(text, sizeof text, "LOST: %lld of %lld voters healthy%s, %lld needed", (long long)healthy, (long long)voters, left,
                  (long long)quorum);
@@ -88,8 +88,8 @@ static void say_quorum(const json_t *status, const struct listener *listener)
     }
     say(listener, "quorum", tone, text);
     if (voters > 0 && list_age > (double)LIST_OLD_SECONDS) {
-        snprintf(text, sizeof text, "the member list was read %.0f s ago", list_age);
-        say(listener, "old", TONE_CARE, text);
+        snprintf(text, sizeof text, "the member list was last read %.0f s ago", list_age);
+        say(listener, "stale", TONE_CARE, text);
     }
 }
 
@@ -135,16 +135,16 @@ static void say_learner(const json_t *learner, const char *name, const struct li
     if (to_go >= 1)
         snprintf(when, sizeof when, ", about %.0f s", to_go);
     if (percent < 0 || entries < 0)
-        snprintf(text, sizeof text, "%.100s%sit catches up with the leader", name, name[0] != '\0' ? ": " : "");
+        snprintf(text, sizeof text, "%.100s%scatching up with the leader", name, name[0] != '\0' ? ": " : "");
     else
-        snprintf(text, sizeof text, "%.100s%s%.0f %% of the leader's log, %lld %s to go%s", name, name[0] != '\0' ? ": " : "", percent,
-                 (long long)entries, entries == 1 ? "entry" : "entries", when);
+        snprintf(text, sizeof text, "%.100s%s%.0f %% of the leader's log applied, %lld %s to go%s", name, name[0] != '\0' ? ": " : "",
+                 percent, (long long)entries, entries == 1 ? "entry" : "entries", when);
     say(listener, "learner", TONE_CARE, text);
     if (value_is_true(learner, "is_stalled")) {
-        snprintf(text, sizeof text, "no progress for %.0f s: look at etcd's logs of this pod and of the leader", idle);
+        snprintf(text, sizeof text, "no progress for %.0f s: check the etcd logs of the learner and of the leader", idle);
         say(listener, "stalled", TONE_BAD, text);
     } else {
-        say(listener, "next", TONE_STRONG, "it votes when it is in sync");
+        say(listener, "next", TONE_STRONG, "the learner is promoted to voter automatically once it has caught up");
     }
 }
 
@@ -156,7 +156,7 @@ static void say_wait(const json_t *status, const json_t *waiting, const struct l
 
     if (strcmp(reason, value_text(last, "reason")) == 0 && value_text(last, "text")[0] != '\0') /* the same words, and all of them */
         text = value_text(last, "text");
-    say_message(listener, "waits for", TONE_CARE, text[0] != '\0' ? text : value_text(waiting, "sentence"));
+    say_message(listener, "waiting", TONE_CARE, text[0] != '\0' ? text : value_text(waiting, "sentence"));
     snprintf(label, sizeof label, "%.0f s", value_seconds(waiting, "seconds"));
     if (value_seconds(waiting, "seconds") >= 0)
         say(listener, "since", TONE_PLAIN, label);
@@ -173,7 +173,7 @@ static void own_name(const struct picture *picture, const json_t *status, char o
 {
     const char *name = value_text(status, "name");
 
-    snprintf(out, CELL_BYTES, "%s", name[0] != '\0' ? name : "it");
+    snprintf(out, CELL_BYTES, "%s", name[0] != '\0' ? name : "the member");
     for (size_t i = 0; i < picture->count; i++)
         if (picture->rows[i].cells[COLUMN_HERE].text[0] != '\0' && strcmp(picture->rows[i].cells[COLUMN_NAME].text, "-") != 0)
             picture_name(picture, i, out);
@@ -193,9 +193,9 @@ static void say_pod(const struct picture *picture, const json_t *status, bool ne
     if (json_is_object(waiting))
         say_wait(status, waiting, listener);
     else if (is_held(status) && value_text(last, "text")[0] != '\0')
-        say_message(listener, "held back", TONE_BAD, value_text(last, "text"));
+        say_message(listener, "on hold", TONE_BAD, value_text(last, "text"));
     else if (!is_ready && strcmp(value_text(last, "action"), "refuse") == 0) /* an etcd that does not come up */
-        say_message(listener, "trouble", TONE_BAD, value_text(last, "text"));
+        say_message(listener, "error", TONE_BAD, value_text(last, "text"));
     else if (value_is_true(leave, "is_leaving"))
         say_message(listener, "leaving", TONE_CARE, value_text(leave, "text"));
     else if (json_is_object(json_object_get(status, "learner")))
@@ -234,7 +234,7 @@ static void write_age(json_int_t seconds, char out[32])
     size_t unit = 0;
 
     if (seconds < 0) {
-        snprintf(out, 32, "some time");
+        snprintf(out, 32, "an unknown time");
         return;
     }
     while (seconds < units[unit].seconds)
@@ -251,7 +251,8 @@ static void say_who_failed(const struct picture *picture, const json_t *status, 
         if (!value_is_true(member, "snapshot_failed") || strcmp(value_text(member, "id"), value_text(status, "member_id")) == 0)
             continue;
         picture_name(picture, i, name);
-        snprintf(text, sizeof text, "%s could not take the snapshot that was due" TEXT_NEXT "`etcd-usher status` there says why", name);
+        snprintf(text, sizeof text,
+                 "%s failed to take the last scheduled snapshot" TEXT_NEXT "run `etcd-usher status` on that member to see the error", name);
         say_message(listener, "warning", TONE_CARE, text);
     }
 }
@@ -269,7 +270,7 @@ static void say_snapshots(const struct picture *picture, const json_t *status, c
         snprintf(text, sizeof text, "%s ago, %s, revision %lld: %.2000s", age, size, (long long)value_count(last, "revision"),
                  value_text(last, "place"));
     } else {
-        snprintf(text, sizeof text, "none yet%s", value_is_true(snapshots, "is_taking") ? "; the first one is being taken" : "");
+        snprintf(text, sizeof text, "none yet%s", value_is_true(snapshots, "is_taking") ? "; the first snapshot is in progress" : "");
     }
     say(listener, "snapshot", value_is_true(snapshots, "is_late") ? TONE_BAD : TONE_PLAIN, text);
     say_who_failed(picture, status, listener);
@@ -310,7 +311,7 @@ static void say_other_learners(const struct picture *picture, const json_t *stat
     say(listener, "joining", TONE_CARE, value_text(other, "text"));
     if (!value_is_true(other, "is_started") && value_seconds(other, "seconds") >= (double)NOT_STARTED_SECONDS) {
         char next[128];
-        snprintf(next, sizeof next, "start the learner, or remove it with `etcd-usher retire %.20s`; it blocks other joins",
+        snprintf(next, sizeof next, "start the learner, or remove it with `etcd-usher remove-member %.20s`; it blocks other joins",
                  value_text(other, "id"));
         say(listener, "next", TONE_STRONG, next);
     }
