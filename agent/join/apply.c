@@ -32,7 +32,7 @@ static enum apply_result judge_answer(struct usher *usher, const struct etcd_ans
         *out_again_in_ms = 0;
         return APPLY_DONE;
     }
-    usher_error_set(err, "%s: %s", what, answer->message[0] != '\0' ? answer->message : "no answer");
+    usher_error_set(err, "%s: %s", what, answer->message[0] != '\0' ? answer->message : "no response");
     *out_again_in_ms = retry_delay_ms(retry_class_of(answer), usher->attempts, usher->world->random(usher->world->self));
     usher->attempts++;
     if (outcome == CALL_REFUSED)
@@ -48,7 +48,7 @@ static enum apply_result failed(int64_t *out_again_in_ms)
 
 static enum apply_result no_voter(int64_t *out_again_in_ms, struct usher_error *err)
 {
-    usher_error_set(err, "no voter to send the change to answers just now");
+    usher_error_set(err, "cannot send the membership change: no voter is reachable");
     *out_again_in_ms = JOIN_AGAIN_SOON_MS;
     return APPLY_REFUSED;
 }
@@ -62,8 +62,7 @@ static void wait_for_turn(struct usher *usher, struct usher_error *err)
     usher->learners_refused_at_ms = usher->world->now_ms(usher->world->self);
     usher_describe_learner(usher, text, sizeof text);
     if (text[0] != '\0')
-        usher_error_set(err, "member add was not accepted, etcd takes one learner at a time (too many learner members)" TEXT_SEEN "%s",
-                        text);
+        usher_error_set(err, "member add failed: etcd has reached its learner limit (too many learner members)" TEXT_SEEN "%s", text);
 }
 
 /* A voter that restarts is back within seconds, and asking takes time. Later it is asked every ten seconds who it is. */
@@ -134,7 +133,7 @@ static enum apply_result add_us(struct usher *usher, bool as_voter, struct membe
     if (!usher_file_can_write(usher->settings->data_dir, err)) /* a volume that cannot keep the join record must not add */
         return failed(out_again_in_ms);
     add(usher, address, as_voter, &answer, list);
-    result = judge_answer(usher, &answer, "member add was not accepted", out_again_in_ms, err);
+    result = judge_answer(usher, &answer, "member add failed", out_again_in_ms, err);
     usher->learners_refused = 0;
     usher->is_unhealthy = result == APPLY_REFUSED && answer.refusal == REFUSAL_UNHEALTHY_CLUSTER;
     if (result == APPLY_REFUSED && answer.refusal == REFUSAL_TOO_MANY_LEARNERS)
@@ -154,9 +153,9 @@ static enum apply_result add_us(struct usher *usher, bool as_voter, struct membe
     if (!apply_notes(usher, err))            /* the entry is not ours without it: the next turn removes it (J11) and tries again */
         return failed(out_again_in_ms);
     if (!apply_record_adopt(usher, usher->view.cluster, answer.added, &usher->view.list, deadline_never(), err))
-        log_warn("the set record will be written later: %s", err->text);
+        log_warn("the set record was not updated and will be retried: %s", err->text);
     usher_event(usher, false, as_voter ? "VoterAdded" : "LearnerAdded",
-                as_voter ? "this pod was added to the cluster as a voter: its members know no learners"
+                as_voter ? "this pod was added to the cluster as a voter, because the cluster's etcd version does not support learners"
                          : "this pod was added to the cluster as a learner"); /* last: an API that hangs delays no note */
     take_list(usher, list);
     return APPLY_DONE;
@@ -195,7 +194,7 @@ static enum apply_result apply_remove(struct usher *usher, struct member_id targ
         usher->our_removal_at_ms = world->now_ms(world->self);
     if (answer.outcome == CALL_REFUSED && answer.refusal == REFUSAL_MEMBER_NOT_FOUND)
         answer.outcome = CALL_OK; /* gone already: the next look shows it */
-    result = judge_answer(usher, &answer, "member remove was not accepted", out_again_in_ms, err);
+    result = judge_answer(usher, &answer, "member remove failed", out_again_in_ms, err);
     if (result == APPLY_DONE)
         usher->counters.removals++;
     return result;
@@ -244,7 +243,7 @@ static enum apply_result apply_set_aside(struct usher *usher, const struct join_
     bool names_slot = permit->kind != PERMIT_UNKNOWN && strcmp(permit->name, settings->join.slot_name) == 0;
     bool is_done;
 
-    if (!apply_hold(usher, PLAN_HOLD, decision->reason, "the old data is being moved aside", err))
+    if (!apply_hold(usher, PLAN_HOLD, decision->reason, "the old data is being archived or deleted", err))
         return failed(out_again_in_ms);
     if (names_slot && !apply_drop_permit(usher, permit, err)) /* first: the slot outlives this data, and must not be moved aside again */
         return failed(out_again_in_ms);
@@ -264,11 +263,11 @@ static enum apply_result apply_set_aside(struct usher *usher, const struct join_
     usher->counters.archives++;
     if (path[0] != '\0') {
         char text[PATH_BYTES + 256];
-        snprintf(text, sizeof text, "the old data was moved to %s", path);
+        snprintf(text, sizeof text, "archived the old data in %s", path);
         usher_warn(usher, decision->reason, "StaleDataArchived", text);
     }
     if (permit->kind != PERMIT_UNKNOWN && !names_slot && !apply_drop_permit(usher, permit, err))
-        log_warn("the permit stays where it is (harmless, what it names is gone): %s", err->text);
+        log_warn("cannot remove the used permit (harmless: the data that it names is gone): %s", err->text);
     return APPLY_DONE;
 }
 
@@ -292,7 +291,7 @@ static void keep_start_notes(struct usher *usher)
     usher->notes.is_stopped_for_restore = false;
     usher->notes.nonce_was_used |= has_new_wal;
     if (!apply_notes(usher, &err))
-        log_warn("ignoring: %s", err.text);
+        log_warn("continuing after an error: %s", err.text);
 }
 
 /* START and START_JOINING: a start= permit is taken out first, then the plan, then the set record (never delaying the start). */
@@ -301,13 +300,13 @@ static bool apply_start(struct usher *usher, const struct join_decision *decisio
     struct usher_error record_error = {0};
 
     if (decision->used_permit.kind == PERMIT_START && !apply_drop_permit(usher, &decision->used_permit, err))
-        return usher_error_wrap(err, "the start= permit cannot be taken out, so it is not used");
+        return usher_error_wrap(err, "the start= permit is not used, because it cannot be removed first");
     if (!apply_plan(usher, decision, err))
         return false;
     keep_start_notes(usher);
     if (!apply_record_adopt(usher, decision->cluster, decision->target, usher->view.live == LIVE_REACHABLE ? &usher->view.list : NULL,
                             usher->start_by, &record_error))
-        log_warn("the set record will be written later: %s", record_error.text);
+        log_warn("the set record was not updated and will be retried: %s", record_error.text);
     return true;
 }
 
@@ -322,7 +321,7 @@ enum apply_result apply_join(struct usher *usher, const struct join_decision *de
     case JOIN_REMOVE:
         result = apply_remove(usher, decision->target, out_again_in_ms, err);
         if (result == APPLY_DONE && decision->used_permit.kind != PERMIT_UNKNOWN && !apply_drop_permit(usher, &decision->used_permit, err))
-            log_warn("the permit stays where it is (harmless, what it names is gone): %s", err->text);
+            log_warn("cannot remove the used permit (harmless: the member that it names is gone): %s", err->text);
         return result;
     case JOIN_MARK_LEFT:
         return apply_mark_left(usher, out_again_in_ms, err);
@@ -348,7 +347,7 @@ enum apply_result apply_join(struct usher *usher, const struct join_decision *de
         if ((decision->reason == REASON_RECORD_HAS_CLUSTER || decision->reason == REASON_NO_QUORUM_WAIT ||
              decision->reason == REASON_QUORUM_LOST || decision->reason == REASON_WAIT_FOR_CLUSTER) &&
             !apply_record_empty(usher, err))
-            log_warn("the set record does not hear that this volume is empty: %s", err->text);
+            log_warn("cannot note in the set record that this volume is empty: %s", err->text);
         return apply_plan(usher, decision, err) ? APPLY_DONE : failed(out_again_in_ms);
     case JOIN_HOLD_REMOVED:
     case JOIN_REFUSE:
@@ -372,15 +371,15 @@ bool apply_take_back(struct usher *usher, struct deadline deadline, struct usher
         return true;
     observe_cluster(usher, deadline);
     if (usher->view.live != LIVE_REACHABLE)
-        return usher_error_set(err, "the cluster cannot be read; the next start of this pod finds its own entry");
+        return usher_error_set(err, "cannot read the member list; this pod will handle its entry when it next starts");
     ours = member_list_find(&usher->view.list, usher->added);
     if (ours == NULL)
         return true;
     if (member_is_started(ours) || !ours->is_learner)
-        return usher_error_set(err, "our entry has started meanwhile; it stays");
+        return usher_error_set(err, "the member has started or been promoted in the meantime, so it stays in the cluster");
     address = usher_some_voter(usher, usher->added);
     if (address == NULL)
-        return usher_error_set(err, "no voter answers");
+        return usher_error_set(err, "no voter is reachable");
     world->remove(world->self, address, usher->added, deadline, &answer);
     return answer.outcome == CALL_OK || usher_error_set(err, "%s", answer.message);
 }

@@ -15,8 +15,8 @@ static bool keep_unreadable(struct usher *usher, struct usher_error *err)
         return true;
     if (!usher_file_keep(usher->settings->data_dir, kept, sizeof kept, err))
         return false;
-    log_warn("the notes beside the data could not be read, and are begun anew" TEXT_SEEN "%s; they are kept as %s" TEXT_NEXT
-             "if a newer etcd-usher wrote them, run that one again",
+    log_warn("the member state file usher.json is unreadable and is being recreated" TEXT_SEEN "%s; the old file is kept as %s" TEXT_NEXT
+             "if a newer version of etcd-usher wrote it, go back to that version",
              usher->notes_problem.text, kept);
     return true;
 }
@@ -31,7 +31,7 @@ bool apply_notes(struct usher *usher, struct usher_error *err)
     if (settings->pod_namespace[0] != '\0')
         snprintf(usher->notes.pod_namespace, sizeof usher->notes.pod_namespace, "%s", settings->pod_namespace);
     if (!usher_file_write(settings->data_dir, &usher->notes, err))
-        return usher_error_wrap(err, "cannot keep notes beside the data");
+        return usher_error_wrap(err, "cannot write the member state file usher.json");
     usher->notes_state = USHER_FILE_READ;
     return true;
 }

@@ -101,8 +101,8 @@ bool apply_plan(struct usher *usher, const struct join_decision *decision, struc
         return false;
     if (plan->state == PLAN_START && !fill_initial_cluster(usher, decision->action, decision->target, plan))
         return usher_error_set(err,
-                               "--initial-cluster would be longer than %d bytes, our entry is not in the list, or a peer URL in the list "
-                               "holds a comma; remove such a member by its ID",
+                               "cannot build --initial-cluster: it exceeds %d bytes, this member is not listed, or a member's peer URL "
+                               "contains a comma (remove such a member by its ID)",
                                INITIAL_CLUSTER_BYTES);
     if ((usher->view.live == LIVE_REACHABLE || usher->facts.has_own_list) &&
         (decision->action == JOIN_START_JOINING || (decision->action == JOIN_START && usher->facts.etcd_version[0] == '\0')))

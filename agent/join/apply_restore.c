@@ -28,7 +28,7 @@ static bool confirm_stop(struct usher *usher, const struct join_decision *decisi
     }
     if (!set_record_note_stopped(apply_record_edit(usher), settings->join.slot_name,
                                  has_data ? data_newest_revision(settings->data_dir) : 0))
-        return usher_error_set(err, "the restore request has no space for another member");
+        return usher_error_set(err, "cannot confirm the stop: the restore request already lists the maximum number of members");
     return apply_record_swap(usher, deadline_never(), err);
 }
 
@@ -54,7 +54,7 @@ static bool join_restored(struct usher *usher, struct set_record *record, struct
     if (world->told_volumes != NULL)
         world->told_volumes(world->self, &address, 1, deadline_in_ms(ASK_MS), &successor);
     if (!cluster_id_equals(successor.cluster, usher->facts.restored.cluster))
-        return usher_error_set(err, "the agent at %s no longer answers for the restored cluster", address);
+        return usher_error_set(err, "the agent at %s no longer reports the restored cluster", address);
     for (size_t i = 0; i < successor.replaced_count; i++)
         (void)set_record_note_replaced(record, successor.replaced[i]);
     return set_record_join_restored(record, successor.cluster, address, successor.min_revision) ||
@@ -74,7 +74,7 @@ static bool begin(struct usher *usher, struct usher_error *err)
     if (!apply_record_swap(usher, deadline_never(), err))
         return false;
     usher_event(usher, false, "RestoreStarted",
-                "all members have stopped: the cluster is replaced, and its data is archived on each volume");
+                "all members have stopped: the restore replaces the cluster, and each member archives its old data on its volume");
     return true;
 }
 

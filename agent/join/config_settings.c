@@ -190,7 +190,7 @@ static json_t *read_value(enum kind kind, const char *text, const char **out_all
 {
     switch (kind) {
     case KIND_NUMBER:
-        *out_allowed = "a whole number";
+        *out_allowed = "an integer";
         return read_number(text);
     case KIND_SWITCH:
         *out_allowed = "true or false";
@@ -201,7 +201,7 @@ static json_t *read_value(enum kind kind, const char *text, const char **out_all
     case KIND_LIST:
         return read_list(text);
     case KIND_TEXT:
-        *out_allowed = "text in UTF-8";
+        *out_allowed = "UTF-8 text";
         return json_string(text);
     case KIND_UNKNOWN:
     case KIND_OURS:
@@ -257,8 +257,8 @@ static enum config_field put_moved(json_t *root, size_t i, const char *variable,
     if (is_older(etcd, moved[i].since)) {
         version_text(moved[i].since, since, sizeof since);
         version_text(etcd, have, sizeof have);
-        usher_error_set(err, "%s: a config file holds it since etcd %s, and older ones drop it in silence (--etcd-version is %s)", variable,
-                        since, have[0] != '\0' ? have : "not given");
+        usher_error_set(err, "%s: supported in a config file only from etcd %s; older versions silently ignore it (--etcd-version is %s)",
+                        variable, since, have[0] != '\0' ? have : "not set");
         return CONFIG_REFUSED;
     }
     return put(section_of(root, moved[i].section), moved[i].key, moved[i].kind, variable, value, err);
@@ -279,7 +279,7 @@ enum config_field config_put(json_t *root, const char *variable, const char *val
     if (strcmp(flag, "proxy") == 0 && strcmp(value, "off") == 0)
         return CONFIG_LEFT_OUT;
     if (misleads(variable, value)) {
-        usher_error_set(err, "%s: it would found or find a cluster beside the start plan; take it out", variable);
+        usher_error_set(err, "%s: this would bootstrap or discover a cluster in conflict with the start plan; unset it", variable);
         return CONFIG_REFUSED;
     }
     for (size_t i = 0; i < sizeof moved / sizeof moved[0]; i++)
@@ -288,7 +288,7 @@ enum config_field config_put(json_t *root, const char *variable, const char *val
     if (kind == KIND_NO_KEY) {
         usher_error_set(
             err,
-            "%s: etcd's config file has no place for it; start etcd with its flags, behind etcd-usher-exec, instead of --render-config",
+            "%s: etcd's config file does not support this setting; start etcd through etcd-usher-exec instead of using --render-config",
             variable);
         return CONFIG_REFUSED;
     }

@@ -17,7 +17,7 @@ struct reading {
 static void bad(struct reading *reading, const char *key, const char *wanted)
 {
     if (!reading->is_bad)
-        usher_error_set(reading->err, "snapshot: \"%s\" must be %s", key, wanted);
+        usher_error_set(reading->err, "invalid facts file: \"%s\" must be %s", key, wanted);
     reading->is_bad = true;
 }
 
@@ -46,7 +46,7 @@ static const json_t *read_list(struct reading *reading, const json_t *object, co
 
 static void bad_word(struct reading *reading, const char *key, const struct word_table *table)
 {
-    char wanted[512] = "one of the words that a snapshot uses:";
+    char wanted[512] = "one of:";
 
     for (size_t i = 0; i < table->count; i++)
         snprintf(wanted + strlen(wanted), sizeof wanted - strlen(wanted), "%s %s", i > 0 ? "," : "", table->words[i]);
@@ -76,7 +76,7 @@ static uint64_t read_hex_value(struct reading *reading, const json_t *value, con
     if (value == NULL || (json_is_string(value) && json_string_value(value)[0] == '\0'))
         return 0;
     if (!json_is_string(value) || !id_from_hex(json_string_value(value), &id))
-        bad(reading, key, "an ID in hex");
+        bad(reading, key, "a hexadecimal ID");
     return id;
 }
 
@@ -88,7 +88,7 @@ static uint64_t read_hex(struct reading *reading, const json_t *object, const ch
 static void read_text(struct reading *reading, const json_t *object, const char *key, char *out, size_t out_bytes)
 {
     if (!json_read_text(object, key, out, out_bytes))
-        bad(reading, key, "a text of ordinary length");
+        bad(reading, key, "a string within the length limit");
 }
 
 static bool read_bool(struct reading *reading, const json_t *object, const char *key)
@@ -107,7 +107,7 @@ static int64_t read_number(struct reading *reading, const json_t *object, const 
     if (value == NULL)
         return missing;
     if (!json_is_integer(value))
-        bad(reading, key, "a whole number");
+        bad(reading, key, "an integer");
     return json_integer_value(value);
 }
 
@@ -233,13 +233,13 @@ static void read_record(struct reading *reading, json_t *object, struct set_reco
     out->has_moved_away = read_bool(reading, object, "moved-away");
     out->has_others = read_bool(reading, object, "others");
     if (json_object_size(slots) > SLOTS_MAX) {
-        bad(reading, "record", "of ordinary size");
+        bad(reading, "record", "within the limit on the number of slots");
         return;
     }
     json_object_foreach(slots, name, value)
     {
         if (strlen(name) >= NAME_BYTES) { /* cut, two slots could become one */
-            bad(reading, "slots", "an object whose names are of ordinary length");
+            bad(reading, "slots", "an object whose keys are within the length limit");
             return;
         }
         snprintf(out->slots[out->slot_count].name, NAME_BYTES, "%s", name);
@@ -249,7 +249,7 @@ static void read_record(struct reading *reading, json_t *object, struct set_reco
     (void)record_json_mark_slots(read_list(reading, object, "empty", SLOTS_MAX, "slots"), false, out);
     out->endpoint_count = (size_t)read_number(reading, object, "endpoints", 0); /* how many; whose they were is not told */
     if (out->endpoint_count > REMEMBERED_MAX)
-        bad(reading, "endpoints", "a number of ordinary size");
+        bad(reading, "endpoints", "a number within the limit on endpoints");
     json_array_foreach(replaced, i, value) out->replaced[out->replaced_count++].value = read_hex_value(reading, value, "replaced");
     json_array_foreach(forgotten, i, value) out->forgotten[out->forgotten_count++].value = read_hex_value(reading, value, "forgotten");
 }
@@ -302,7 +302,7 @@ static void read_reaches(struct reading *reading, const json_t *array, enum reac
     size_t i;
 
     if (!json_is_array(array) || json_array_size(array) > MEMBER_URLS_MAX) {
-        bad(reading, "ways", "an object whose lists are of ordinary length");
+        bad(reading, "ways", "an object whose lists are within the length limit");
         return;
     }
     json_array_foreach(array, i, value) out[i] = (enum reach)read_word_value(reading, value, "ways", &words_reach);
@@ -346,7 +346,7 @@ static void read_database(struct reading *reading, const json_t *object, struct 
     out->member_count = (size_t)read_number(reading, object, "members", 0);
     out->known_count = read_ids(reading, object, "known", KNOWN_MEMBERS_MAX, out->known);
     if (out->member_count > out->known_count)
-        bad(reading, "members", "no more than are known");
+        bad(reading, "members", "at most the number of IDs in \"known\"");
 }
 
 static void read_restore(struct reading *reading, const json_t *root, struct join_facts *out)
@@ -424,7 +424,7 @@ static void read_root(struct reading *reading, json_t *root, struct facts_storag
         out->record = &storage->record;
     }
     if (!facts_json_take_restore(root, &storage->record, out))
-        bad(reading, "restore-facts", "what etcd-usher writes there");
+        bad(reading, "restore-facts", "in the format that etcd-usher writes");
 }
 
 bool facts_json_read(const char *text, size_t length_bytes, struct facts_storage *storage, struct join_facts *out, struct usher_error *err)
@@ -437,7 +437,7 @@ bool facts_json_read(const char *text, size_t length_bytes, struct facts_storage
     memset(out, 0, sizeof *out);
     if (!json_is_object(root)) {
         json_decref(root);
-        return usher_error_set(err, "not a snapshot: %s (line %d)", root == NULL ? problem.text : "no object", problem.line);
+        return usher_error_set(err, "invalid facts file: %s (line %d)", root == NULL ? problem.text : "not a JSON object", problem.line);
     }
     if (json_integer_value(json_object_get(root, "version")) != 1)
         bad(&reading, "version", "1");

@@ -177,7 +177,7 @@ bool facts_json_write(const struct join_facts *facts, struct bounded_text *out_t
     bool is_added;
 
     if (root == NULL)
-        return usher_error_set(err, "cannot render the facts: out of memory, or a name that is not UTF-8");
+        return usher_error_set(err, "cannot encode the facts: out of memory, or a name is not valid UTF-8");
     json_object_set_new(root, "file-permits", permits(&facts->file_permits));
     json_object_set_new(root, "etcd-version", foreign_text(facts->etcd_version));
     json_object_set_new(root, "log", word(&words_log, (int)facts->log));
@@ -227,5 +227,5 @@ bool facts_json_write(const struct join_facts *facts, struct bounded_text *out_t
     json_decref(root);
     is_added = dump != NULL && bounded_text_add_c(out_text, dump) && bounded_text_add_c(out_text, "\n");
     free(dump);
-    return is_added || usher_error_set(err, "the facts do not fit");
+    return is_added || usher_error_set(err, "the facts exceed the size limit");
 }

@@ -46,7 +46,7 @@ static void save_facts(struct usher *usher, const struct join_decision *decision
         return;
     usher->facts_saved_for = decision->reason;
     if (!plan_save_facts(usher->settings, &usher->facts, &err))
-        log_warn("ignoring: %s", err.text);
+        log_warn("continuing after an error: %s", err.text);
 }
 
 /* J3 and J14 look for ten seconds, J13 at another address for minutes: the clock runs from the first of an unbroken row of such looks. */
@@ -68,7 +68,7 @@ static void warn_of_founder(const struct join_settings *settings)
 {
     if (settings->bootstrap == BOOTSTRAP_ONCE && !settings->has_set_record)
         log_warn("--bootstrap=once:%s is still set" TEXT_NEXT
-                 "change it to never: if that member's volume is lost while all others are down, it founds a second cluster",
+                 "change it to never: if that member loses its volume while all others are down, it would bootstrap a second cluster",
                  settings->bootstrap_once_name);
 }
 
@@ -174,9 +174,9 @@ static enum usher_exit stopped(struct usher *usher, struct usher_error *err)
     struct usher_error problem = {0};
 
     if (!apply_take_back(usher, deadline_in_ms(TAKE_BACK_MS), &problem))
-        log_warn("our own entry was not taken back: %s", problem.text);
-    usher_error_set(err,
-                    "asked to stop before etcd could start" TEXT_SEEN "nothing of this start is left in the member list unless said above");
+        log_warn("cannot remove the member that this start added: %s", problem.text);
+    usher_error_set(err, "the agent was told to stop before etcd could start" TEXT_SEEN
+                         "this start left no entry in the member list, unless a warning above says so");
     return USHER_EXIT_FAILED;
 }
 

@@ -23,27 +23,27 @@ static const char *cost_of(const struct join_facts *facts, const struct join_dec
 {
     switch (decision->would_help.kind) {
     case PERMIT_ARCHIVE:
-        return "moves this data into an archive on the same volume, and the pod joins as a new member";
+        return "archive this data on the same volume and let the pod join as a new member";
     case PERMIT_REPLACE:
-        return "removes that member for good: its old volume cannot come back";
+        return "permanently remove that member, so that its old volume can never rejoin";
     case PERMIT_START:
-        return "starts etcd on this data as it is";
+        return "start etcd on this data as it is";
     case PERMIT_DROP:
-        return "deletes the old data, and the pod joins as a new member";
+        return "delete the old data and let the pod join as a new member";
     case PERMIT_FORGET:
         if (decision->reason == REASON_MOVED_AWAY)
-            return "founds a new, empty cluster here and leaves the one that moved alone";
+            return "bootstrap a new, empty cluster here, without affecting the migrated cluster";
         if (decision->would_help.id == 0)
-            return "begins the founding anew and gives up what the lost volume held";
+            return "restart the bootstrap and abandon any data on the lost volume";
         return facts->settings.restores
-                   ? "gives that cluster up for good and founds a new one from the snapshot of --restore-from"
-                   : "gives that cluster up for good and founds a new, empty one: no volume that the set record knows still holds it";
+                   ? "permanently abandon that cluster and bootstrap a new one from the snapshot in --restore-from"
+                   : "permanently abandon that cluster and bootstrap a new, empty one; no volume in the set record still holds its data";
     case PERMIT_RESTORE:
     case PERMIT_RESCUE:
     case PERMIT_UNKNOWN:
         break;
     }
-    return "does it";
+    return "allow this step";
 }
 
 /* A pod's images need no shell: there it goes into the set record (as YAML: a JSON log would put a backslash before each quote, and a person copies
@@ -66,7 +66,7 @@ static void add_permit(struct bounded_text *text, const struct join_facts *facts
         whom_may_have_data(facts, text);
     if (permit->kind == PERMIT_REPLACE)
         whom_may_be_another(facts, decision, text);
-    bounded_text_printf(text, "Allowing it %s. " TEXT_COMMAND, cost_of(facts, decision));
+    bounded_text_printf(text, "A permit (one-time approval) would %s. " TEXT_COMMAND, cost_of(facts, decision));
     if (strncmp(record, in_configmap, sizeof in_configmap - 1) == 0)
         bounded_text_printf(text, "kubectl -n %s patch configmap %s --type=merge -p 'data: {permit: %s=%s}'", details->pod_namespace,
                             record + sizeof in_configmap - 1, word, name);
@@ -94,24 +94,25 @@ static bool add_awaited_slots(struct bounded_text *text, const struct join_facts
 static void add_idle_permit(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision)
 {
     static const char *const uses[] = {
-        [PERMIT_ARCHIVE] = "it moves aside data that was refused or cannot be read",
-        [PERMIT_REPLACE] = "it is for a member whose volume is lost",
-        [PERMIT_START] = "it is for the volume of another pod or machine, and no permit starts a second etcd of one member",
-        [PERMIT_DROP] = "it deletes old data that there is no room to move aside",
-        [PERMIT_FORGET] = "it is for a recorded cluster or claim whose data no volume can hold any more",
-        [PERMIT_RESTORE] = "it stands in the set record, and names the cluster that is recorded there",
-        [PERMIT_RESCUE] = "nothing acts upon it yet; a quorum that is lost for good comes back by a restore (docs/operations.md, Restore)",
+        [PERMIT_ARCHIVE] = "it only archives data that was refused or is unreadable",
+        [PERMIT_REPLACE] = "it only applies to a member whose volume is lost",
+        [PERMIT_START] = "it only applies to a volume from another pod or machine, and never starts a second copy of a running member",
+        [PERMIT_DROP] = "it only deletes old data when there is no space to archive it",
+        [PERMIT_FORGET] = "it only applies to a recorded cluster or bootstrap claim whose data is on no remaining volume",
+        [PERMIT_RESTORE] = "it must be in the set record and name the cluster that is recorded there",
+        [PERMIT_RESCUE] = "it is not implemented; to recover from a permanent loss of quorum, see docs/disaster-recovery.md",
     };
     const struct permit *idle = idle_permit(facts, decision);
 
     if (idle == NULL || idle->kind == PERMIT_UNKNOWN || (size_t)idle->kind >= sizeof uses / sizeof uses[0])
         return;
     begin_sentence(text);
-    if (idle->kind == PERMIT_FORGET && add_awaited_slots(text, facts, "The permit to forget that cluster waits for the volumes of ", true))
-        bounded_text_add_c(text, "; of one that is lost for good, say replace=ID beside it");
+    if (idle->kind == PERMIT_FORGET &&
+        add_awaited_slots(text, facts, "The forget= permit is not used while the cluster's data may still be on the volumes of ", true))
+        bounded_text_add_c(text, "; for each volume that is permanently lost, add the permit replace=ID");
     else
-        bounded_text_printf(text, "The permit %s=%.64s does nothing here: %s", permit_word(idle->kind), idle->name,
-                            idle->kind == decision->would_help.kind ? "it is about another one" : uses[idle->kind]);
+        bounded_text_printf(text, "The permit %s=%.64s has no effect here: %s", permit_word(idle->kind), idle->name,
+                            idle->kind == decision->would_help.kind ? "it names a different ID or pod" : uses[idle->kind]);
 }
 
 /* The smallest change that gives a pod to each slot that may hold the data. False: enough are wanted, or it is not known. */
@@ -136,7 +137,7 @@ static bool find_scale(const struct join_facts *facts, int64_t *out_start, int64
 
 static void add_scale(struct bounded_text *text, const struct join_facts *facts, int64_t start, int64_t replicas)
 {
-    bounded_text_printf(text, "scale the set to at least %lld", (long long)replicas);
+    bounded_text_printf(text, "scale the StatefulSet to at least %lld", (long long)replicas);
     if (start != facts->set.start)
         bounded_text_printf(text, " with ordinals.start %lld", (long long)start);
 }
@@ -169,9 +170,9 @@ static bool add_missing_seats(struct bounded_text *text, const struct join_facts
     if (!seat_find_missing(&book, voters, known->url, count, &seats))
         return false;
     add_scale(text, facts, seats.start, seats.replicas);
-    bounded_text_add_c(text, ": the volumes of pods that it does not want hold the missing voters");
+    bounded_text_add_c(text, ": the missing voters are on the volumes of pods that were scaled down");
     if (seats.is_guess)
-        bounded_text_add_c(text, " (by name; look first that no other set has a pod of that name)");
+        bounded_text_add_c(text, " (matched by name; first check that no other StatefulSet has a pod of that name)");
     return true;
 }
 
@@ -183,7 +184,7 @@ static bool add_recorded_seats(struct bounded_text *text, const struct join_fact
     if (!find_scale(facts, &start, &replicas))
         return false;
     add_scale(text, facts, start, replicas);
-    return add_awaited_slots(text, facts, ": the cluster's data may lie in the volumes of ", false);
+    return add_awaited_slots(text, facts, ": the cluster's data may be on the volumes of ", false);
 }
 
 /* The recorded cluster is away: who has to come up. False: the record names nobody. */
@@ -191,9 +192,9 @@ static bool add_who_has_to_come(struct bounded_text *text, const struct join_fac
 {
     if (add_recorded_seats(text, facts))
         return true;
-    if (!add_awaited_slots(text, facts, "bring these up first: ", false))
+    if (!add_awaited_slots(text, facts, "start these members first: ", false))
         return false;
-    bounded_text_add_c(text, "; their volumes may hold the cluster's data, and this pod then joins them by itself");
+    bounded_text_add_c(text, "; their volumes may hold the cluster's data, and this pod then joins them automatically");
     return true;
 }
 
@@ -209,7 +210,7 @@ static bool add_claimant(struct bounded_text *text, const struct join_facts *fac
         add_scale(text, facts, ordinal, end - ordinal);
     else
         add_scale(text, facts, set->start, ordinal + 1 - set->start);
-    bounded_text_printf(text, ": the cluster's data may lie in the volume of %s", facts->record->claim.slot);
+    bounded_text_printf(text, ": the cluster's data may be on the volume of %s", facts->record->claim.slot);
     return true;
 }
 
@@ -229,7 +230,7 @@ static void add_remedy(struct bounded_text *text, const struct join_facts *facts
         return;
     }
     if (reason == REASON_LEARNER_BEFORE_US && member_id_is_known(details->gone_learner)) {
-        message_add_hex(text, "bring its pod back; or, if that is gone for good, remove it: `etcd-usher retire ",
+        message_add_hex(text, "start the learner's pod again or, if it is permanently gone, remove the learner: `etcd-usher remove-member ",
                         details->gone_learner.value);
         bounded_text_add_c(text, "`");
         return;
@@ -254,7 +255,7 @@ static void add_order(struct bounded_text *text, const struct join_facts *facts,
     if (!waits_for_voters || decision->would_help.kind != PERMIT_UNKNOWN || !stateful_set_waits_for_us(&facts->set))
         return;
     begin_sentence(text);
-    bounded_text_printf(text, "Mind that %s; %s", reason_sentence(REASON_PODS_WAIT_FOR_US), reason_remedy(REASON_PODS_WAIT_FOR_US));
+    bounded_text_printf(text, "Note: %s; %s", reason_sentence(REASON_PODS_WAIT_FOR_US), reason_remedy(REASON_PODS_WAIT_FOR_US));
 }
 
 static void add_what_to_do(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
@@ -271,7 +272,7 @@ static void add_what_to_do(struct bounded_text *text, const struct join_facts *f
     if (!facts->file_permits.has_bad_entry && (facts->record == NULL || !facts->record->permits.has_bad_entry))
         return;
     begin_sentence(text);
-    bounded_text_add_c(text, "A permit that was given allows nothing: it is misspelt, or one of too many");
+    bounded_text_add_c(text, "A permit was ignored: it is malformed, or there are too many permits");
 }
 
 /* The command comes last: it is copied from there. */

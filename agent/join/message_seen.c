@@ -17,18 +17,18 @@ static const char *live_word(const struct cluster_view *view)
 {
     switch (view->live) {
     case LIVE_UNREACHABLE:
-        return "nobody answers";
+        return "no endpoint responds";
     case LIVE_NO_QUORUM:
         if (view->access != REASON_UNKNOWN)
             return reason_sentence(view->access);
-        return cluster_view_anybody_lives(view) ? "something answers, without a quorum that could be read"
-                                                : "nobody answers, and not all could be asked";
+        return cluster_view_anybody_lives(view) ? "an endpoint responds, but no linearizable read succeeded"
+                                                : "no endpoint responds, and some could not be checked";
     case LIVE_REACHABLE:
-        return "the cluster answers";
+        return "the cluster has quorum";
     case LIVE_UNKNOWN:
         break;
     }
-    return "not looked yet";
+    return "the cluster has not been checked yet";
 }
 
 static const char *endpoint_word(enum endpoint_state state)
@@ -39,15 +39,15 @@ static const char *endpoint_word(enum endpoint_state state)
     case ENDPOINT_NO_QUORUM:
         return "no quorum";
     case ENDPOINT_LEARNER:
-        return "a learner";
+        return "learner";
     case ENDPOINT_SERVING:
         return "serving";
     case ENDPOINT_REFUSES:
-        return "refuses us";
+        return "rejects the agent's requests";
     case ENDPOINT_UNKNOWN:
         break;
     }
-    return "not known";
+    return "unknown";
 }
 
 void message_add_endpoints(struct bounded_text *text, const struct cluster_view *view)
@@ -70,7 +70,7 @@ static void add_seen_disk(struct bounded_text *text, const struct join_facts *fa
         bounded_text_add_c(text, "; ");
     switch (facts->wal.state) {
     case WAL_IDS:
-        message_add_hex(text, "data of member ", facts->wal.member.value);
+        message_add_hex(text, "local data of member ", facts->wal.member.value);
         message_add_hex(text, " of cluster ", facts->wal.cluster.value);
         break;
     case WAL_NONE:
@@ -84,7 +84,7 @@ static void add_seen_disk(struct bounded_text *text, const struct join_facts *fa
         bounded_text_printf(text, "%s", details->wal_problem != NULL ? details->wal_problem : "unreadable data");
         break;
     case WAL_UNKNOWN:
-        bounded_text_add_c(text, "the data was not read");
+        bounded_text_add_c(text, "the data directory was not read");
         break;
     }
     if (facts->volume.is_another_slots == TRI_YES)
@@ -102,8 +102,8 @@ static void add_seen_record(struct bounded_text *text, const struct join_facts *
     if (record->state == RECORD_UNREADABLE)
         bounded_text_printf(text, "; the set record cannot be read (%s)", details->record_problem != NULL ? details->record_problem : "?");
     else if (record->state == RECORD_CLAIMED)
-        bounded_text_printf(text, "; the set record is claimed by slot \"%s\" (nonce %s%s%s)", record->claim.slot, record->claim.nonce,
-                            record->claim.time[0] != '\0' ? ", " : "", record->claim.time);
+        bounded_text_printf(text, "; the set record has a bootstrap claim by \"%s\" (nonce %s%s%s)", record->claim.slot,
+                            record->claim.nonce, record->claim.time[0] != '\0' ? ", " : "", record->claim.time);
     else if (record->state == RECORD_CLUSTER)
         message_add_hex(text, "; the set record names cluster ", record->cluster.value);
     else
@@ -114,10 +114,11 @@ static void add_gauge(struct bounded_text *text, enum reason reason, enum gauge_
 {
     if (reason != REASON_LOST_UNPROVEN && reason != REASON_LOST_UNPROVEN_WAIT)
         return;
-    bounded_text_printf(text, ". Its life: %s",
-                        gauge == GAUGE_CONNECTED ? "a voter still shows it as connected"
-                        : gauge == GAUGE_DOWN    ? "a quorum of voters shows it down, but the set record does not give our slot to it"
-                                                 : "the gauges of a quorum of voters could not be read twice");
+    bounded_text_printf(text, ". State of that member: %s",
+                        gauge == GAUGE_CONNECTED ? "a voter still reports a peer connection to it"
+                        : gauge == GAUGE_DOWN
+                            ? "a quorum of voters reports it as disconnected, but the set record does not assign it to this pod"
+                            : "the peer connection metrics of a quorum of voters could not be read twice");
 }
 
 /* What speaks against a start, by address: a person has to go there. */
@@ -132,10 +133,10 @@ static void add_living_copy(struct bounded_text *text, const struct join_facts *
     if (facts->view->live == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, facts->wal.cluster))
         listed = member_list_find(&facts->view->list, facts->wal.member);
     if (copy != NULL)
-        bounded_text_printf(text, "; that member lives at %s", copy->address);
+        bounded_text_printf(text, "; that member is running at %s", copy->address);
     else if ((decision->reason == REASON_ENTRY_ELSEWHERE || decision->reason == REASON_COPY_CONNECTED) && listed != NULL &&
              listed->peer_urls.count > 0)
-        bounded_text_printf(text, "; the list has it at %s", listed->peer_urls.url[0]);
+        bounded_text_printf(text, "; the member list has it at %s", listed->peer_urls.url[0]);
 }
 
 /* The first newer member is the moment to know it: the cluster takes on the newer version when the last older member has left. */
@@ -150,19 +151,22 @@ static void add_newer_version(struct bounded_text *text, const struct join_facts
     if (!version_is_known(members.lowest) || version_parse(facts->etcd_version).minor <= members.lowest.minor)
         return;
     version_text(members.lowest, theirs, sizeof theirs);
-    bounded_text_printf(text, "; this pod's etcd is %.32s, a member's %s: there is no way back once the last of the older ones has left",
-                        facts->etcd_version, theirs);
+    bounded_text_printf(
+        text,
+        "; this pod runs etcd %.32s and another member runs %s: the upgrade cannot be rolled back once the last older member has left",
+        facts->etcd_version, theirs);
 }
 
 /* Who founds, and by what one can tell. Of a name a capital letter is enough to make another one. */
 static void add_founder(struct bounded_text *text, const struct join_facts *facts)
 {
     if (facts->founding.founder[0] != '\0')
-        bounded_text_printf(text, "; %s stands before this one in --endpoints", facts->founding.founder);
+        bounded_text_printf(text, "; %s comes before this member in --endpoints", facts->founding.founder);
     else if (facts->settings.bootstrap == BOOTSTRAP_ONCE)
-        bounded_text_printf(text, "; the founder is \"%s\", and this is \"%s\"", facts->settings.bootstrap_once_name, facts->settings.name);
+        bounded_text_printf(text, "; the bootstrap member is \"%s\", and this member is \"%s\"", facts->settings.bootstrap_once_name,
+                            facts->settings.name);
     else
-        bounded_text_printf(text, "; the first pod founds, %s-%lld", facts->set.name, (long long)facts->set.start);
+        bounded_text_printf(text, "; the first pod, %s-%lld, bootstraps the cluster", facts->set.name, (long long)facts->set.start);
 }
 
 void message_add_seen(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
@@ -174,36 +178,36 @@ void message_add_seen(struct bounded_text *text, const struct join_facts *facts,
         bounded_text_add_c(text, details->whom);
     add_seen_disk(text, facts, details);
     add_seen_record(text, facts, details);
-    message_add_hex(text, "; --expect-cluster-id names ", facts->settings.expected_cluster.value);
-    message_add_hex(text, "; remembered: cluster ", facts->founding.remembered.value);
+    message_add_hex(text, "; --expect-cluster-id is ", facts->settings.expected_cluster.value);
+    message_add_hex(text, "; another member's volume holds cluster ", facts->founding.remembered.value);
     if (facts->founding.silent[0] != '\0')
-        bounded_text_printf(text, "; beside %s an etcd-usher or something else took a connection and says nothing", facts->founding.silent);
+        bounded_text_printf(text, "; the agent port of %s accepted a connection but did not respond", facts->founding.silent);
     if (facts->founding.has_elder)
-        bounded_text_printf(text, "; the volume of %s-%lld is older than this one's, and its etcd-usher has not said what it holds",
+        bounded_text_printf(text, "; the volume of %s-%lld is older than this pod's, and its agent has not reported what it holds",
                             facts->set.name, (long long)facts->founding.elder);
     if (facts->founding.rival[0] != '\0')
-        bounded_text_printf(text, "; the one at %s would create a cluster, too", facts->founding.rival);
+        bounded_text_printf(text, "; the agent at %s would also bootstrap a cluster", facts->founding.rival);
     add_living_copy(text, facts, decision);
     if (facts->etcd_lives_here == TRI_UNKNOWN)
-        bounded_text_add_c(text, "; whether an etcd runs at --local-endpoint cannot be told (does its name resolve?)");
+        bounded_text_add_c(text, "; cannot determine whether etcd is running at --local-endpoint (does its name resolve?)");
     if (facts->view != NULL) {
         bounded_text_printf(text, "; %s%s", live_word(facts->view), facts->view->endpoint_count > 0 ? " [" : "");
         message_add_endpoints(text, facts->view);
         bounded_text_add_c(text, facts->view->endpoint_count > 0 ? "]" : "");
     }
     if (!names_whom)
-        message_add_hex(text, "; it is about member ", decision->target.value);
+        message_add_hex(text, "; affected member: ", decision->target.value);
     add_gauge(text, decision->reason, facts->our_gauge);
     if (decision->reason == REASON_VERSION_TOO_NEW || decision->reason == REASON_VERSION_NEEDS_PATCH ||
         decision->reason == REASON_VERSION_TOO_OLD)
-        bounded_text_printf(text, "; this pod's etcd is %.32s", facts->etcd_version);
+        bounded_text_printf(text, "; this pod runs etcd %.32s", facts->etcd_version);
     if (decision->reason == REASON_VERSION_TOO_NEW)
-        bounded_text_printf(text, ", and may meet 3.%u and newer", version_parse(facts->etcd_version).minor - 1);
+        bounded_text_printf(text, ", which requires all members to run 3.%u or later", version_parse(facts->etcd_version).minor - 1);
     if (decision->reason == REASON_NOT_THE_ONE)
         add_founder(text, facts);
     add_newer_version(text, facts, decision);
     if (decision->reason == REASON_ADD_VOTER) /* an even number bears no more than the odd one before it */
-        bounded_text_printf(text, "; %zu of the voters may fail from now on", member_list_voter_count(&facts->view->list) / 2);
+        bounded_text_printf(text, "; %zu of the voters may fail after this change", member_list_voter_count(&facts->view->list) / 2);
     if (details->notes_problem != NULL && details->notes_problem[0] != '\0')
         bounded_text_printf(text, ". usher.json: %s", details->notes_problem);
 }

@@ -173,7 +173,7 @@ static void describe_snapshot(struct usher *usher)
         return;
     last_words_of_etcd(usher->settings, words);
     if (words[0] != '\0')
-        snprintf(usher->restore_words, sizeof usher->restore_words, "the last try to restore it ended with: %.600s", words);
+        snprintf(usher->restore_words, sizeof usher->restore_words, "the last restore attempt failed: %.600s", words);
 }
 
 static void observe_staged(struct usher *usher)

@@ -36,7 +36,7 @@ static bool read_verdict(struct usher *usher)
     if (usher->facts.etcd_starts == TRI_NO) {
         last_words_read_line(words, said);
         snprintf(usher->etcd_words, sizeof usher->etcd_words, "%.600s%s", said,
-                 usher->settings->with_init ? "" : " (it is tried by `etcd-usher-exec ask-version`, as the unit does)");
+                 usher->settings->with_init ? "" : " (in the test start by `etcd-usher-exec ask-version`, which the systemd unit runs)");
     }
     return is_there;
 }
@@ -60,14 +60,16 @@ static void judge_own_variables(struct usher *usher)
         if (!etcd_variable_misleads(*variable))
             continue;
         usher->facts.etcd_starts = TRI_NO;
-        snprintf(usher->etcd_words, sizeof usher->etcd_words, "%.*s is set: it would found or find a cluster beside the start plan",
-                 (int)strcspn(*variable, "="), *variable);
+        snprintf(usher->etcd_words, sizeof usher->etcd_words,
+                 "%.*s is set: etcd would bootstrap or discover a cluster in conflict with the start plan", (int)strcspn(*variable, "="),
+                 *variable);
     }
     if (usher->facts.etcd_starts == TRI_NO || config == NULL || config[0] == '\0' ||
         etcd_config_is_planned(config, usher->settings->plan_dir))
         return;
     usher->facts.etcd_starts = TRI_NO;
-    snprintf(usher->etcd_words, sizeof usher->etcd_words, "with ETCD_CONFIG_FILE=%.300s it ignores all flags and variables", config);
+    snprintf(usher->etcd_words, sizeof usher->etcd_words, "with ETCD_CONFIG_FILE=%.300s, etcd ignores all flags and environment variables",
+             config);
 }
 
 /* A native sidecar comes before etcd's container, which the kubelet starts when a plan is there, whatever that says. */

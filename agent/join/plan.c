@@ -112,7 +112,7 @@ static bool write_if_changed(const char *path, const struct bounded_text *text, 
     bool is_same;
 
     if (text->overflowed)
-        return usher_error_set(err, "the plan is longer than %d bytes: %s", PLAN_FILE_BYTES, path);
+        return usher_error_set(err, "the start plan is longer than %d bytes: %s", PLAN_FILE_BYTES, path);
     bounded_text_init(&old, PLAN_FILE_BYTES);
     is_same = text_file_read(path, PLAN_FILE_BYTES, &old, NULL) == TEXT_FILE_READ && old.length_bytes == text->length_bytes &&
               memcmp(bounded_text_c(&old), bounded_text_c(text), text->length_bytes) == 0;
@@ -176,7 +176,7 @@ bool plan_write(const struct settings *settings, const struct plan *plan, struct
         !path_in_plan_dir(settings, "etcd.json", config_path))
         return usher_error_set(err, "--plan-dir is too long");
     if (!values_are_lines(settings, plan))
-        return usher_error_set(err, "no start plan was written: a value in it holds the end of a line, and would be read as two settings");
+        return usher_error_set(err, "cannot write the start plan: a value contains a line break and would be read as two settings");
     bounded_text_init(&text, PLAN_FILE_BYTES);
     if (plan->state == PLAN_START) {
         render_env(&text, settings, plan);
@@ -190,7 +190,7 @@ bool plan_write(const struct settings *settings, const struct plan *plan, struct
     is_written = is_written && write_if_changed(launch_path, &text, err);
     bounded_text_done(&text);
     if (!is_written)
-        return usher_error_wrap(err, "cannot write the start plan in %s (the usher needs write permission there; etcd waits for it)",
+        return usher_error_wrap(err, "cannot write the start plan in %s (the agent needs write permission there; etcd waits for the plan)",
                                 settings->plan_dir);
     return true;
 }
@@ -205,7 +205,7 @@ bool plan_save_facts(const struct settings *settings, const struct join_facts *f
     is_saved = path_in_plan_dir(settings, "facts.json", path) && facts_json_write(facts, &text, err) &&
                text_file_write(path, bounded_text_c(&text), text.length_bytes, PLAN_MODE, false, err);
     bounded_text_done(&text);
-    return is_saved || usher_error_wrap(err, "facts.json of %s could not be written", settings->plan_dir);
+    return is_saved || usher_error_wrap(err, "cannot write facts.json in %s", settings->plan_dir);
 }
 
 static bool is_same_directory(const char *a, const char *b)
@@ -240,13 +240,13 @@ bool plan_dir_prepare(const struct settings *settings, struct usher_error *err)
     if ((mkdir(settings->plan_dir, 0755) == 0 || errno == EEXIST) && access(settings->plan_dir, W_OK | X_OK) == 0) {
         if (!is_anothers(settings, other))
             return true;
-        usher_error_set(err, "--plan-dir=%s is in use by the member whose data lies in %s: give each member a directory of its own",
+        usher_error_set(err, "--plan-dir=%s is in use by the member with the data directory %s: give each member its own directory",
                         settings->plan_dir, other);
         if (err != NULL)
             err->exit = USHER_EXIT_USAGE;
         return false;
     }
-    usher_error_errno(err, errno, "--plan-dir=%s, which this container shares with etcd's, cannot be written", settings->plan_dir);
+    usher_error_errno(err, errno, "cannot write to --plan-dir=%s, which the agent shares with etcd", settings->plan_dir);
     if (err != NULL)
         err->exit = USHER_EXIT_USAGE;
     return false;
@@ -259,7 +259,7 @@ bool plan_discard(const struct settings *settings, struct usher_error *err)
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         if (!path_in_plan_dir(settings, names[i], path) || !text_file_remove(path, err))
-            return usher_error_wrap(err, "cannot discard the plan of an earlier life in %s", settings->plan_dir);
+            return usher_error_wrap(err, "cannot delete the start plan of a previous run in %s", settings->plan_dir);
     return true;
 }
 

@@ -36,7 +36,7 @@ static bool put_environment(json_t *root, const struct settings *settings, char 
     }
     if (length == 0)
         return true;
-    usher_error_set(err, "--render-config cannot write the file for etcd:\n%.4000s", problems.text);
+    usher_error_set(err, "--render-config cannot write etcd's config file:\n%.4000s", problems.text);
     if (err != NULL)
         err->exit = USHER_EXIT_USAGE;
     return false;

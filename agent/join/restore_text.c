@@ -24,24 +24,24 @@ void restore_describe_objection(const struct join_facts *facts, char *out, size_
 
     switch (restore_object(facts)) {
     case OBJECTION_TOO_NEW:
-        snprintf(out, out_bytes, "the snapshot is of etcd %s, and this pod runs %s", facts->snapshot.version, facts->etcd_version);
+        snprintf(out, out_bytes, "the snapshot is from etcd %s, but this pod runs %s", facts->snapshot.version, facts->etcd_version);
         return;
     case OBJECTION_QUOTA:
         snprintf(out, out_bytes,
-                 "the snapshot has %" PRId64 " MB, and etcd's quota here is %" PRId64 " MB: raise --quota-backend-bytes on all members",
+                 "the snapshot is %" PRId64 " MB, and etcd's quota here is %" PRId64 " MB: raise --quota-backend-bytes on all members",
                  facts->snapshot.bytes / MB, facts->quota_bytes / MB);
         return;
     case OBJECTION_SPACE:
         snprintf(out, out_bytes,
-                 "to restore it takes %" PRId64 " MB on the data volume, and %" PRId64
+                 "the restore needs %" PRId64 " MB on the data volume, but only %" PRId64
                  " MB are free: enlarge the volume, or delete old data (`etcd-usher archives`)",
                  restore_needed_bytes(facts) / MB, facts->free_bytes / MB);
         return;
     case OBJECTION_NO_SNAPSHOT:
-        text = "the snapshot that was checked is no longer on this volume";
+        text = "the verified snapshot is no longer on this volume";
         break;
     case OBJECTION_NO_TOOL:
-        text = "etcd's image has no etcdutl beside etcd (up to etcd 3.5, etcdctl also works): use an image that has it";
+        text = "the etcd image has no etcdutl next to etcd (up to etcd 3.5, etcdctl also works): use an image that includes it";
         break;
     case OBJECTION_CREDENTIALS:
         text = "authentication is enabled in the snapshot, and it does not accept etcd-usher's credentials: set --user and --password-file "
@@ -66,7 +66,7 @@ static void describe_stopping(const struct usher *usher, char *out, size_t out_b
     }
     for (size_t i = 0; i < usher->view.endpoint_count; i++)
         if (cluster_id_equals(usher->view.endpoints[i].cluster, usher->record.cluster))
-            snprintf(out, out_bytes, "a member of the old cluster still answers at %s", usher->view.endpoints[i].address);
+            snprintf(out, out_bytes, "a member of the old cluster still responds at %s", usher->view.endpoints[i].address);
 }
 
 void restore_describe_decision(const struct usher *usher, const struct join_decision *decision, char *out, size_t out_bytes)
@@ -84,7 +84,7 @@ void restore_describe_decision(const struct usher *usher, const struct join_deci
     else if (decision->reason == REASON_RESTORE_STOPPING || decision->reason == REASON_RESTORE_SITE_RUNS)
         describe_stopping(usher, out, out_bytes);
     else if (decision->reason == REASON_RESTORE_AWAITED)
-        snprintf(out, out_bytes, "%s bootstraps it from %.600s", request->slot, request->location);
+        snprintf(out, out_bytes, "%s bootstraps the restored cluster from %.600s", request->slot, request->location);
 }
 
 const char *restore_age_text(int64_t at_s, char out[24])

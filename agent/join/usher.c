@@ -61,7 +61,7 @@ const char *usher_name_of(const struct usher *usher, const struct member *member
 
     if (slot != NULL)
         return slot->name;
-    return member->name[0] != '\0' ? member->name : "no name yet";
+    return member->name[0] != '\0' ? member->name : "unnamed";
 }
 
 void usher_describe_learner(const struct usher *usher, char *out, size_t out_bytes)
@@ -76,7 +76,7 @@ void usher_describe_learner(const struct usher *usher, char *out, size_t out_byt
     id_to_hex(watch->id.value, hex);
     snprintf(out, out_bytes, "learner %s (%.100s, %.200s) %s, seen for %lld s", hex, usher_name_of(usher, learner),
              learner->peer_urls.count > 0 ? learner->peer_urls.url[0] : "no URL",
-             watch->is_started ? "is not promoted yet" : "was added but never started",
+             watch->is_started ? "has not been promoted yet" : "was added but never started",
              (long long)((usher->world->now_ms(usher->world->self) - watch->since_ms) / 1000));
 }
 
