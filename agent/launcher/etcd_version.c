@@ -116,13 +116,13 @@ static const char *advice_for(enum version_conflict conflict)
 {
     switch (conflict) {
     case VERSION_TOO_NEW:
-        return ". Next: first upgrade all members that are there, one minor version after the other: they would panic at its first "
-               "entry, and at each start after that; until then start this one with the version that they run";
+        return ". Next: start this member with the version that the others run, then upgrade all members one minor version at a time; "
+               "older members would panic on this version's first log entry, and on every restart";
     case VERSION_NEEDS_PATCH:
-        return ". Next: first upgrade every member of 3.5 to " ETCD_3_5 " or later: etcd 3.6 and newer take voters for learners beside an "
-               "older one";
+        return ". Next: first upgrade every 3.5 member to " ETCD_3_5
+               " or later: with older members, etcd 3.6 and later mistake voters for learners";
     case VERSION_TOO_OLD:
-        return ". Next: start this one with the version that they run: an etcd older than every member cannot join";
+        return ". Next: start this member with the version that the others run: an etcd older than every member cannot join";
     case VERSION_CONFLICT_NONE:
         break;
     }
@@ -167,7 +167,8 @@ const char *object_to_version(const struct launch_plan *plan, const char *progra
 
     if (plan->restore_version[0] != '\0' && version_is_known(our_version(program)) &&
         our_version(program).minor < version_parse(plan->restore_version).minor)
-        return object(program, ", and the snapshot is of ", version_parse(plan->restore_version), ". Next: start an etcd that is no older");
+        return object(program, ", but the snapshot is from etcd ", version_parse(plan->restore_version),
+                      ". Next: use that etcd version or a later one");
     if (plan->etcd_versions[0] == '\0')
         return NULL;
     version_range_add(&members, version_parse(plan->etcd_versions));
@@ -177,5 +178,5 @@ const char *object_to_version(const struct launch_plan *plan, const char *progra
         is_first_start(plan) ? version_judge_join(our_version(program), &members) : version_judge_start(our_version(program), &members);
     if (conflict == VERSION_CONFLICT_NONE)
         return NULL;
-    return object(program, ", and a member of the cluster runs ", members.lowest, advice_for(conflict));
+    return object(program, ", but a member of the cluster runs ", members.lowest, advice_for(conflict));
 }

@@ -16,36 +16,31 @@ enum { POLL_MS = 50, SAY_AGAIN_MS = 10 * 1000, TRY_AGAIN_MS = 5 * 1000 };
 
 static struct launch_plan plan; /* the one plan of this program; too large for a small stack */
 
-static const char help[] =
-    "usage: etcd-usher-exec [--leave-first] -- ETCD FLAGS...\n"
-    "       etcd-usher-exec leave\n"
-    "       etcd-usher-exec ask-version ETCD [FLAGS...]\n"
-    "\n"
-    "Waits for the start plan of `etcd-usher init`, then becomes ETCD, with its flags and variables as the plan wants them. It needs no "
-    "library and no\n"
-    "shell, so it runs in every image.\n"
-    "\n"
-    "commands:\n"
-    "  leave             ask the sidecar whether this member leaves, and wait until it has left (for a preStop hook)\n"
-    "  ask-version ETCD  leave what `ETCD --version` says for `etcd-usher init`, which runs before etcd (for units), and, where there is "
-    "no\n"
-    "                    data yet, whether ETCD can start at all\n"
-    "  version           print the version\n"
-    "\n"
-    "flags:\n"
-    "  --leave-first  stay as etcd's parent: at SIGTERM ask as `leave` does, then end etcd (where there is no preStop hook)\n"
-    "\n"
-    "environment:\n"
-    "  USHER_PLAN_DIR       where the start plan lies (default: /run/etcd-usher)\n"
-    "  USHER_LEAVE_TIMEOUT  how long leaving may take, such as 25s (default: as long as the sidecar takes)\n"
-    "\n"
-    "exit codes:\n"
-    "  0 to 255  etcd's own, once it was started\n"
-    "  1         failed; trying again may help\n"
-    "  2         wrong usage\n"
-    "  3         refused: a person must decide, the message says what\n"
-    "  127       ETCD cannot be started\n"
-    "  128+N     signal N came while it waited\n";
+static const char help[] = "usage: etcd-usher-exec [--leave-first] -- ETCD FLAGS...\n"
+                           "       etcd-usher-exec leave\n"
+                           "       etcd-usher-exec ask-version ETCD [FLAGS...]\n\n"
+                           "The launcher waits for the start plan that the agent writes, then runs ETCD with the flags and\n"
+                           "environment variables that the plan requires. It needs no libraries and no shell, so it runs in\n"
+                           "any image.\n\n"
+                           "commands:\n"
+                           "  leave             ask the sidecar whether this member must leave the cluster, and wait for the\n"
+                           "                    result (for a preStop hook)\n"
+                           "  ask-version ETCD  save the output of `ETCD --version` for `etcd-usher init` and, if there is no\n"
+                           "                    data yet, test whether ETCD can start (for systemd units)\n"
+                           "  version           print the version\n\n"
+                           "flags:\n"
+                           "  --leave-first  remain etcd's parent process; on SIGTERM, run `leave` and then stop etcd\n"
+                           "                 (for use without a preStop hook)\n\n"
+                           "environment:\n"
+                           "  USHER_PLAN_DIR       directory of the start plan (default: /run/etcd-usher)\n"
+                           "  USHER_LEAVE_TIMEOUT  time limit for `leave`, such as 25s (default: wait for the sidecar)\n\n"
+                           "exit codes:\n"
+                           "  0 to 255  etcd's exit code, once etcd has started\n"
+                           "  1         failed; a retry may succeed\n"
+                           "  2         invalid usage\n"
+                           "  3         refused; an operator must act, as the message explains\n"
+                           "  127       ETCD cannot be started\n"
+                           "  128+N     received signal N while waiting\n";
 
 static int usage(void)
 {
@@ -73,7 +68,7 @@ static void say_waiting(const char *reason, const char *message, long long waite
     do
         *--at = (char)('0' + value % 10);
     while ((value /= 10) > 0);
-    say("holding etcd back for ", at, " s: ", reason, ": ", message, END);
+    say("etcd start on hold for ", at, " s: ", reason, ": ", message, END);
 }
 
 /* A plan `new` whose etcd has started once must not found again when the data is gone: the mark is the plan's own token. */
@@ -107,7 +102,7 @@ static bool may_start(enum plan_reading reading, const char *program, const char
     const char *objection;
 
     *out_reason = "no-plan";
-    *out_message = "waiting for the start plan of etcd-usher init";
+    *out_message = "waiting for the agent to write the start plan";
     if (reading != PLAN_READING_WHOLE)
         return false;
     *out_reason = plan.reason;
@@ -116,7 +111,7 @@ static bool may_start(enum plan_reading reading, const char *program, const char
         return false;
     if (founds() && was_launched(plan.token)) {
         *out_reason = "founded-before";
-        *out_message = "this plan founded a cluster once already; waiting for a new plan";
+        *out_message = "this start plan has already bootstrapped a cluster; waiting for a new plan";
         return false;
     }
     objection = object_to_version(&plan, program);
@@ -185,13 +180,13 @@ static int launch(char **argv, bool leaves_first)
         return stop_signal != 0 ? 128 + stop_signal : is_final ? EXIT_REFUSED : EXIT_FAILED;
     }
     if (founds() && !mark_launched(plan.token)) {
-        say("cannot write the mark `launched` in the plan directory", END);
+        say("cannot write the marker file `launched` in the plan directory", END);
         return EXIT_FAILED;
     }
     /* The agent writes a hold and then looks for the stop socket; we open the socket and then look for a hold. One of us sees the other. */
     stop_socket_open();
     if (plan_is_held_again()) {
-        say("the plan changed while etcd was about to start: exiting, to be restarted", END);
+        say("the start plan changed while etcd was about to start: exiting, to be restarted", END);
         return EXIT_FAILED;
     }
     catch_signals(false);
@@ -216,14 +211,14 @@ int main(int argc, char *argv[])
         announce_stop_hook();
         code = control_leave(leave_limit_ms());
         if (code < 0)
-            say("the sidecar did not answer; the member stays as it is", END);
+            say("the sidecar did not respond to the leave request; check the member list to see whether the member was removed", END);
         return code < 0 ? EXIT_FAILED : code;
     }
     if (argc >= 3 && strcmp(argv[1], "ask-version") == 0) {
         try_etcd_before_init(argv + 2);
         if (tell_etcd_version(argv[2]))
             return EXIT_DONE;
-        say(argv[2], " does not tell its version, or the plan directory cannot be written; --etcd-version says it instead", END);
+        say(argv[2], " did not report its version, or the plan directory is not writable; set --etcd-version for the agent instead", END);
         return EXIT_FAILED;
     }
     if (argc == 2 && (strcmp(argv[1], "version") == 0 || strcmp(argv[1], "--version") == 0)) {

@@ -44,7 +44,7 @@ static bool find_places(const struct launch_plan *plan, struct places *out)
 static void keep_revisions(char **flag)
 {
     *flag = NULL;
-    say("revisions stay as they are in the snapshot: restart what watches keys, such as the controllers of Kubernetes", END);
+    say("the restore does not raise the revision: restart clients that watch keys, such as Kubernetes controllers", END);
 }
 
 static _Noreturn void become_tool(const struct launch_plan *plan, const char *program, const struct places *places)
@@ -109,8 +109,8 @@ static bool make_data(const struct launch_plan *plan, const char *program, const
     /* The etcdctl of 3.6 does not know how, shows its help, and ends well. */
     *out_is_final = child > 0 && (status == 0 || (WIFEXITED(status) && WEXITSTATUS(status) == NO_TOOL));
     if (*out_is_final)
-        say("refused: no etcdutl lies beside ", program,
-            ", so no snapshot can be restored. Next: use an image of etcd that has it (up to 3.4: etcdctl)", END);
+        say("refused: cannot restore the snapshot, because there is no etcdutl next to ", program,
+            ". Next: use an etcd image that includes etcdutl (up to 3.4: etcdctl)", END);
     return false;
 }
 
@@ -141,7 +141,7 @@ bool restore_snapshot(const struct launch_plan *plan, const char *program, const
     if (is_there(join3(places.member, "/snap/db", "")))
         return true;
     if (strcmp(plan->restore_bump, "0") != 0 && version_query_timed_out(program)) { /* revisions cannot be raised afterwards */
-        say("`etcd --version` did not answer in time, and the restore needs it to raise the revisions: exiting, to be restarted", END);
+        say("`etcd --version` timed out, and the restore needs the version to raise the revision: exiting, to be restarted", END);
         return false;
     }
     lock = open(plan->restore_from, O_RDONLY | O_CLOEXEC); /* locked, it tells the usher beside us that the volume is not empty any more */

@@ -141,8 +141,8 @@ static bool compare(char **argv, const char *flag, const char *variable, const c
         return planned[0] == '\0' || setenv(variable, planned, 1) == 0;
     if (planned[0] != '\0' ? same(said, planned) : strcmp(flag, "advertise-client-urls") == 0)
         return true;
-    say("refused: etcd's --", flag, " is not what the plan is for. Seen: \"", said, "\", and in the plan \"", planned,
-        "\". Next: give etcd and the usher the same value: what was decided was about another member", END);
+    say("refused: etcd's --", flag, " does not match the start plan. Seen: etcd has \"", said, "\", and the plan has \"", planned,
+        "\". Next: give etcd and the agent the same value; otherwise the plan describes a different member", END);
     return false;
 }
 
@@ -159,9 +159,9 @@ static bool fits_quota(const struct launch_plan *plan, const char *said, bool is
     quota_bytes = etcd_flags_quota(&flags);
     if (database_bytes <= 0 || quota_bytes == 0 || quota_bytes > database_bytes)
         return true;
-    say("refused: etcd's quota here is below the size of the database: it would stop all writes. Seen: the database takes ",
-        plan->database_bytes, " bytes, and --quota-backend-bytes is ", said != NULL && strcmp(said, "0") != 0 ? said : "not given (2 GiB)",
-        ". Next: start this etcd with the other members' quota", END);
+    say("refused: etcd's quota is below the database size, which would stop all writes (NOSPACE). Seen: the database is ",
+        plan->database_bytes, " bytes, and --quota-backend-bytes is ", said != NULL && strcmp(said, "0") != 0 ? said : "not set (2 GiB)",
+        ". Next: start this etcd with the same quota as the other members", END);
     return false;
 }
 
@@ -172,7 +172,8 @@ static bool refuse_misleading(const char *setting, const char *where)
 
     memcpy(name, setting, strnlen(setting, sizeof name - 1));
     name[strcspn(name, "=")] = '\0';
-    say("refused: ", name, " would found or find a cluster beside the plan, or start no member. Next: take it out of etcd's ", where, END);
+    say("refused: ", name,
+        " would bootstrap or discover a cluster outside the start plan, or start no member. Next: remove it from etcd's ", where, END);
     return false;
 }
 
@@ -187,8 +188,8 @@ static bool refuse_forbidden(char **argv)
         if (etcd_variable_misleads(*variable))
             return refuse_misleading(*variable, "environment");
     if (config != NULL && !etcd_config_is_planned(config, plan_directory())) {
-        say("refused: with a --config-file etcd ignores all flags and variables. Seen: ", config, ". Next: use ", plan_directory(),
-            "/" ETCD_CONFIG_NAME " (init --render-config), or flags", END);
+        say("refused: with --config-file, etcd ignores all flags and environment variables. Seen: ", config, ". Next: use ",
+            plan_directory(), "/" ETCD_CONFIG_NAME " (init --render-config), or flags", END);
         return false;
     }
     return true;
@@ -224,7 +225,7 @@ static char **literal_words(const char *script)
         return NULL;
     memset(words, 0, (length / 2 + 2) * sizeof *words);
     if (strpbrk(script, "$`\"'\\*?[]{}()<>|&;~#!") != NULL) {
-        say("refused: a shell script with quotes, variables or other signs of the shell cannot be rewritten safely. Seen: ", script,
+        say("refused: a shell script with quotes, variables or other shell syntax cannot be rewritten safely. Seen: ", script,
             " . Next: call etcd without a shell: etcd-usher-exec -- etcd FLAGS...", END);
         return NULL;
     }

@@ -69,7 +69,7 @@ static bool can_bind(const struct listeners *listeners, const char *url, const c
     close(fd);
     if (problem == 0)
         return true;
-    say("cannot listen at ", url, " of --", flag, ": ", strerror(problem), END);
+    say("cannot listen on ", url, " of --", flag, ": ", strerror(problem), END);
     return false;
 }
 
