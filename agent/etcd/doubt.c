@@ -33,7 +33,7 @@ static void doubt_missing_names(struct cluster_view *view, struct deadline deadl
     for (size_t i = 0; i < view->endpoint_count; i++) {
         struct endpoint_view *endpoint = &view->endpoints[i];
         struct resolved resolved;
-        struct usher_error err = {.text = "the name was found just now"};
+        struct usher_error err = {.text = "the name did not resolve at first, but does now"};
         if (!is_doubted[i] || resolve_finish(jobs[i], deadline, &resolved, &err) == RESOLVE_NO_SUCH_NAME)
             continue;
         endpoint->state = ENDPOINT_UNKNOWN;
@@ -62,7 +62,7 @@ static void doubt_refusals(struct cluster_view *view, struct deadline deadline)
         refused[i]->reach = reach[i];
         if (reach[i] == REACH_ACCEPTS) {
             refused[i]->state = ENDPOINT_UNKNOWN;
-            snprintf(refused[i]->problem, sizeof refused[i]->problem, "refused the connection, and took one a moment later");
+            snprintf(refused[i]->problem, sizeof refused[i]->problem, "refused a connection, then accepted one moments later");
         }
     }
 }

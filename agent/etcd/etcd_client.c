@@ -47,7 +47,7 @@ static bool read_success(struct one_call *call, const struct http_reply *reply, 
         return etcd_wire_read_added(reply->body, reply->body_bytes, out_header, &call->out->added, err);
     }
     if (call->kind == REPLY_BARE)
-        return etcd_wire_is_object(reply->body, reply->body_bytes) || usher_error_set(err, "the reply is not etcd's JSON");
+        return etcd_wire_is_object(reply->body, reply->body_bytes) || usher_error_set(err, "the response is not a JSON object from etcd");
     return etcd_wire_read_header(reply->body, reply->body_bytes, out_header, err);
 }
 
@@ -104,7 +104,7 @@ static void say_why_no_token(const struct etcd_client *client, struct etcd_answe
 
     if (out->outcome != CALL_REFUSED || !is_about_the_token(out->refusal) || client->login.problem[0] == '\0')
         return;
-    snprintf(message, sizeof message, "%.100s (no token: %.130s)", out->message, client->login.problem);
+    snprintf(message, sizeof message, "%.100s (no auth token: %.130s)", out->message, client->login.problem);
     memcpy(out->message, message, sizeof out->message);
 }
 

@@ -114,7 +114,7 @@ static void take_roles(struct etcd_login *login, const struct http_reply *reply)
     if (reply->outcome == HTTP_ANSWERED && reply->status == 200)
         is_root = etcd_wire_has_role(reply->body, reply->body_bytes, "root");
     if (is_root == TRI_NO)
-        say_problem(login, REASON_ACCESS_NOT_ROOT, "our user has no role root");
+        say_problem(login, REASON_ACCESS_NOT_ROOT, "the agent's etcd user does not have the root role");
     login->is_wanted = is_root == TRI_NO; /* it may be given to it later */
 }
 

@@ -223,7 +223,7 @@ static bool run_look(struct look *look, struct usher_error *err)
         look_ask(look, batch, &look->probes[i], look->probes[i].lists_by_quorum ? ASK_LIST : ASK_RANGE);
     }
     if (!http_batch_run(batch, true) && !look->has_list)
-        return usher_error_set(err, "the look was interrupted");
+        return usher_error_set(err, "the poll was interrupted");
     remember_lister(look);
     remember_silent(look);
     remember_voters(look);

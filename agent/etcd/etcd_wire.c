@@ -49,7 +49,7 @@ static json_t *load(const char *text, size_t bytes, struct usher_error *err)
 
     if (json_is_object(root))
         return root;
-    usher_error_set(err, "not etcd's JSON: %s", root == NULL ? problem.text : "no object");
+    usher_error_set(err, "invalid JSON response from etcd: %s", root == NULL ? problem.text : "not a JSON object");
     json_decref(root);
     return NULL;
 }
@@ -71,7 +71,7 @@ bool etcd_wire_read_header(const char *text, size_t bytes, struct etcd_header *o
     if (is_read)
         *out = header;
     else if (root != NULL)
-        usher_error_set(err, "the reply has no header with cluster and member");
+        usher_error_set(err, "etcd's response has no header with a cluster ID and a member ID");
     json_decref(root);
     return is_read;
 }
@@ -161,7 +161,7 @@ bool etcd_wire_read_list(const char *text, size_t bytes, struct etcd_header *out
     if (is_read)
         *out_header = header;
     else if (root != NULL)
-        usher_error_set(err, "the member list holds a value of a wrong kind");
+        usher_error_set(err, "etcd's member list response has a missing or invalid field");
     if (is_read && out_list_or_null != NULL) {
         memcpy(out_list_or_null->members, members, count * sizeof members[0]);
         out_list_or_null->count = count;
@@ -244,7 +244,7 @@ bool etcd_wire_read_status(const char *text, size_t bytes, struct etcd_status *o
         read_downgrade(root, &status);
         *out = status;
     } else if (root != NULL) {
-        usher_error_set(err, "the status holds a value of a wrong kind");
+        usher_error_set(err, "etcd's status response has a missing or invalid field");
     }
     json_decref(root);
     return is_read;
@@ -262,7 +262,7 @@ bool etcd_wire_read_added(const char *text, size_t bytes, struct etcd_header *ou
         *out_header = header;
         out_added->value = added;
     } else if (root != NULL) {
-        usher_error_set(err, "the reply to member add names no member");
+        usher_error_set(err, "etcd's member add response contains no member ID");
     }
     json_decref(root);
     return is_read;
@@ -277,7 +277,7 @@ bool etcd_wire_read_token(const char *text, size_t bytes, char *out_token, size_
     if (is_read)
         memcpy(out_token, token, strlen(token) + 1);
     else if (root != NULL)
-        usher_error_set(err, "the reply to authenticate holds no token");
+        usher_error_set(err, "etcd's authenticate response contains no token");
     json_decref(root);
     return is_read;
 }

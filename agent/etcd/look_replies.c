@@ -143,7 +143,7 @@ static void refuse(struct probe *probe, const char *message)
     const struct etcd_login *login = &probe->look->client->login;
     char text[PROBLEM_BYTES];
 
-    snprintf(text, sizeof text, "%.100s (no token: %.120s)", message, login->problem);
+    snprintf(text, sizeof text, "%.100s (no auth token: %.120s)", message, login->problem);
     look_settle(probe, ENDPOINT_REFUSES, probe->access == REASON_ACCESS_LOGIN && login->problem[0] != '\0' ? text : message);
 }
 
@@ -256,7 +256,8 @@ static void take_list(struct probe *probe, struct http_batch *batch, const struc
             probe->access = REASON_ACCESS_PROXY;
         look_settle(probe, ENDPOINT_REFUSES, probe->access == REASON_ACCESS_PROXY ? reason_sentence(REASON_ACCESS_PROXY) : err.text);
     } else if (member_id_is_known(probe->range_from) && !member_id_equals(probe->range_from, header.member)) {
-        look_settle(probe, ENDPOINT_REFUSES, "two members answer at this address in turn (a load balancer): no barrier read is possible");
+        look_settle(probe, ENDPOINT_REFUSES,
+                    "different members respond at this address (a load balancer?), so the member list cannot be read consistently");
     } else {
         probe->endpoint->cluster = header.cluster;
         probe->endpoint->member = header.member;
@@ -313,7 +314,7 @@ static void take_silence(struct probe *probe, enum question question, struct htt
     if (probe->access == REASON_UNKNOWN)
         probe->access = access_of_reply(reply);
     if (was_not_waited_for(probe, reply))
-        look_settle(probe, ENDPOINT_UNKNOWN, "not waited for");
+        look_settle(probe, ENDPOINT_UNKNOWN, "the poll ended before it responded");
     else if (probe->was_accepted && !is_other_protocol(reply))
         look_settle(probe, ENDPOINT_NO_QUORUM, reply->problem);
     else if (!probe->was_accepted && reply->nothing_learnt)

@@ -49,10 +49,10 @@ static void take_end(void *self, struct http_batch *batch, void *tag, const stru
         reading->is_done = snapshot_stream_end(&reading->stream, reading->err);
     } else if (reply->outcome == HTTP_ANSWERED) {
         reading->refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, words, sizeof words);
-        usher_error_set(reading->err, "etcd refuses: %s", words);
+        usher_error_set(reading->err, "etcd rejected the snapshot request: %s", words);
     } else if (!reading->has_told) {
-        usher_error_set(reading->err, "the snapshot broke off after %llu bytes: %s", (unsigned long long)reading->stream.sum.bytes,
-                        reply->problem);
+        usher_error_set(reading->err, "the snapshot stream was interrupted after %llu bytes: %s",
+                        (unsigned long long)reading->stream.sum.bytes, reply->problem);
     }
 }
 
@@ -62,10 +62,10 @@ static void run(struct http_batch *batch, struct reading *reading, const struct 
     while (!http_batch_step(batch, deadline_in_ms(TURN_MS))) {
         unsigned long long bytes = reading->stream.sum.bytes;
         if (monotonic_ms() - reading->heard_at_ms >= limits->silence_ms)
-            usher_error_set(reading->err, "etcd went silent: nothing came for %lld s, after %llu bytes of the snapshot",
+            usher_error_set(reading->err, "the snapshot stream stalled: etcd sent nothing for %lld s, after %llu bytes",
                             (long long)limits->silence_ms / 1000, bytes);
         else if (limits->is_over != NULL && limits->is_over(limits->self))
-            usher_error_set(reading->err, "somebody ended it after %llu bytes of the snapshot", bytes);
+            usher_error_set(reading->err, "the snapshot was canceled after %llu bytes", bytes);
         else
             continue;
         reading->has_told = true;

@@ -171,14 +171,14 @@ enum resolve_outcome resolve_finish(struct resolve_job *job, struct deadline dea
     int status = 0;
 
     if (job == NULL) {
-        usher_error_set(err, "cannot start a resolver");
+        usher_error_set(err, "cannot start a DNS lookup");
         return outcome;
     }
     pthread_mutex_lock(&job->lock);
     while (!job->is_finished && status != ETIMEDOUT)
         status = pthread_cond_timedwait(&job->finished, &job->lock, &until);
     if (!job->is_finished) {
-        usher_error_set(err, "%s: the resolver did not answer in time", job->text);
+        usher_error_set(err, "%s: DNS lookup timed out", job->text);
     } else {
         outcome = job->outcome;
         if (outcome == RESOLVE_FOUND)

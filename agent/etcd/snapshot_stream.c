@@ -60,9 +60,9 @@ static bool take_line(struct snapshot_stream *stream, struct usher_error *err)
                                        : -1;
     if (!json_is_object(result)) {
         (void)etcd_wire_read_refusal(stream->line.data, length, words, sizeof words);
-        usher_error_set(err, "etcd ended the snapshot: %s", words);
+        usher_error_set(err, "etcd aborted the snapshot stream: %s", words);
     } else if (count < 0) {
-        usher_error_set(err, "a piece of the snapshot is no base64");
+        usher_error_set(err, "the snapshot stream contains invalid base64");
     } else if (trailing_sum_add(&stream->sum, stream->piece, (size_t)count, err)) {
         stream->left_bytes = left_of(result);
         is_taken = count == 0 || stream->taker->take(stream->taker->self, stream->piece, (size_t)count, stream->left_bytes, err);
@@ -75,7 +75,7 @@ static bool take_line(struct snapshot_stream *stream, struct usher_error *err)
 static bool keep_part(struct snapshot_stream *stream, const char *text, size_t bytes, struct usher_error *err)
 {
     return bounded_text_add(&stream->line, text, bytes) ||
-           usher_error_set(err, "a line of more than %d bytes: this is no snapshot of etcd", SNAPSHOT_LINE_BYTES);
+           usher_error_set(err, "the response is not an etcd snapshot stream: a line exceeds %d bytes", SNAPSHOT_LINE_BYTES);
 }
 
 bool snapshot_stream_add(struct snapshot_stream *stream, const char *text, size_t bytes, struct usher_error *err)
@@ -97,9 +97,9 @@ bool snapshot_stream_end(struct snapshot_stream *stream, struct usher_error *err
     if (stream->line.length_bytes > 0 && !take_line(stream, err))
         return false;
     if (stream->left_bytes > 0 || stream->sum.bytes <= TRAILING_SUM_BYTES)
-        return usher_error_set(err, "the snapshot broke off after %llu bytes, %llu were still to come",
+        return usher_error_set(err, "the snapshot stream was interrupted after %llu bytes, with %llu bytes remaining",
                                (unsigned long long)stream->sum.bytes, (unsigned long long)stream->left_bytes);
     if (!trailing_sum_is_right(&stream->sum))
-        return usher_error_set(err, "the snapshot's checksum is wrong: its end is missing, or bytes were changed on the way");
+        return usher_error_set(err, "snapshot checksum mismatch: the snapshot is truncated, or was corrupted in transit");
     return true;
 }

@@ -150,7 +150,7 @@ void http_batch_add(struct http_batch *batch, const struct http_request *request
     }
     transfer_free(transfer);
     batch->on_reply(batch->self, batch, request->tag,
-                    &(struct http_reply){.outcome = HTTP_NOT_SENT, .nothing_learnt = true, .problem = "the request could not be made"});
+                    &(struct http_reply){.outcome = HTTP_NOT_SENT, .nothing_learnt = true, .problem = "cannot create the request"});
 }
 
 void http_batch_end_by(struct http_batch *batch, struct deadline deadline)
@@ -219,10 +219,10 @@ static const char *judge_silence(struct transfer *transfer, enum ending ending, 
         reply->nothing_learnt = true;
     } else if (ending == CUT_OFF && !reply->tcp_accepted && waits_for_name(transfer->easy)) {
         reply->nothing_learnt = true;
-        return "the resolver did not answer in time";
+        return "DNS lookup timed out";
     } else if (ending == FAILED && !reply->tcp_accepted && os_error == 0) { /* "refused" and "no route" have an errno: the network's word */
         reply->nothing_learnt = true;
-        return "this machine could not even try";
+        return "a local error prevented the connection attempt";
     }
     return problem;
 }
@@ -258,7 +258,7 @@ static void describe(struct transfer *transfer, enum ending ending, const char *
     problem = judge_silence(transfer, ending, reply, problem);
     if (is_complete && transfer->speaks_grpc && !transfer_end_grpc(transfer, &reply->status)) {
         is_complete = false;
-        problem = "the reply by gRPC broke off";
+        problem = "the gRPC response was incomplete";
     }
     if (is_complete && !transfer->reply.overflowed) {
         reply->outcome = HTTP_ANSWERED;
@@ -302,7 +302,7 @@ static bool try_grpc(struct transfer *transfer, struct http_reply *reply)
     bounded_text_init(&transfer->reply, transfer->request.max_body_bytes);
     if (curl_multi_remove_handle(client->multi, transfer->easy) == CURLM_OK && begin_transfer(transfer))
         return true;
-    *reply = (struct http_reply){.outcome = HTTP_NOT_SENT, .tcp_accepted = true, .problem = "the request could not be made as gRPC"};
+    *reply = (struct http_reply){.outcome = HTTP_NOT_SENT, .tcp_accepted = true, .problem = "cannot create the gRPC request"};
     return false;
 }
 
@@ -345,7 +345,7 @@ static void end_transfer(struct transfer *transfer, enum ending ending, const ch
 /* What plain HTTP meets at a TLS port, most often. */
 static const char *problem_of(CURLcode result)
 {
-    return result == CURLE_GOT_NOTHING ? "connected, and closed without a reply: has it ended, or does it want https?"
+    return result == CURLE_GOT_NOTHING ? "the server closed the connection without a response: it may have exited, or may require https"
                                        : curl_easy_strerror(result);
 }
 
@@ -443,7 +443,7 @@ static void end_batch(struct http_batch *batch, bool was_interrupted)
     for (size_t i = 0; i < batch->count; i++)
         if (batch->transfers[i] != NULL)
             end_transfer(batch->transfers[i], was_interrupted ? CUT_SHORT : CUT_OFF,
-                         was_interrupted ? "no answer yet, and something else came" : "no answer in time");
+                         was_interrupted ? "the request was interrupted before a response arrived" : "the request timed out");
     free(batch);
 }
 

@@ -34,8 +34,8 @@ static bool may_create(const struct run *run, const struct kube_data *secret, st
     if (!kube_data_has(&run->inventory, secret->name))
         return true;
     usher_error_set(err,
-                    "the Secret %s was generated earlier and is missing now; a new one would not fit the cluster" TEXT_NEXT
-                    "restore it from a backup. If that cluster is gone for good, delete the ConfigMap %s and run this job again",
+                    "the Secret %s was generated earlier and is now missing; a new one would lock out the running members" TEXT_NEXT
+                    "restore it from a backup. If that cluster is permanently gone, delete the ConfigMap %s and run this job again",
                     secret->name, run->inventory.name);
     return refuse(err);
 }
@@ -67,7 +67,7 @@ static bool create_password(struct run *run, struct usher_error *err)
     bool is_created;
 
     if (RAND_priv_bytes(random, sizeof random) != 1 || OPENSSL_buf2hexstr_ex(text, sizeof text, NULL, random, sizeof random, '\0') != 1)
-        return usher_error_set(err, "cannot generate a password: no random numbers");
+        return usher_error_set(err, "cannot generate a password: the random number generator failed");
     is_created = kube_data_put(&run->password, "password", text, err) && kube_data_write(run->client, &run->password, err);
     OPENSSL_cleanse(random, sizeof random);
     OPENSSL_cleanse(text, sizeof text);

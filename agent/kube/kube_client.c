@@ -16,9 +16,9 @@ bool kube_client_init(struct kube_client *client, const struct settings *setting
 
     memset(client, 0, sizeof *client);
     if (host == NULL || host[0] == '\0')
-        return usher_error_set(err, "KUBERNETES_SERVICE_HOST is not set: this is no pod of Kubernetes");
+        return usher_error_set(err, "KUBERNETES_SERVICE_HOST is not set: the agent is not running in a Kubernetes pod");
     if (settings->pod_namespace[0] == '\0')
-        return usher_error_set(err, "the namespace is not known: set POD_NAMESPACE (downward API), or mount the service account's token");
+        return usher_error_set(err, "the namespace is unknown: set POD_NAMESPACE (downward API), or mount the service account token");
     is_v6 = strchr(host, ':') != NULL && host[0] != '[';
     snprintf(client->base, sizeof client->base, "https://%s%.255s%s:%.8s", is_v6 ? "[" : "", host, is_v6 ? "]" : "",
              port != NULL && port[0] != '\0' ? port : "443");
@@ -46,9 +46,9 @@ bool kube_path(char out[HTTP_URL_BYTES], const char *group, const char *namespac
     int length;
 
     if (!is_object_name(namespace) || !is_object_name(name))
-        return usher_error_set(err, "\"%.100s\" in namespace \"%.100s\" is no name of Kubernetes' %s", name, namespace, resource);
+        return usher_error_set(err, "\"%.100s\" in namespace \"%.100s\" is not a valid name for Kubernetes %s", name, namespace, resource);
     length = snprintf(out, HTTP_URL_BYTES, "%s/namespaces/%s/%s/%s", group, namespace, resource, name);
-    return (length > 0 && length < HTTP_URL_BYTES) || usher_error_set(err, "%.100s...: too long a name", name);
+    return (length > 0 && length < HTTP_URL_BYTES) || usher_error_set(err, "%.100s...: the name is too long", name);
 }
 
 struct taken {
@@ -106,7 +106,7 @@ static bool call_once(struct kube_client *client, const char *method, const char
 
     *reply = (struct kube_reply){0};
     if (length < 0 || (size_t)length >= sizeof url)
-        return usher_error_set(err, "%s: too long a path", path);
+        return usher_error_set(err, "%s: the API path is too long", path);
     if (!read_token(client, authorization, sizeof authorization, err))
         return false;
     if (!http_batch_begin(client->http, deadline, take, &taken, &batch, err)) {
@@ -116,7 +116,7 @@ static bool call_once(struct kube_client *client, const char *method, const char
     http_batch_add(batch, &request);
     http_batch_run(batch, client->gives_way);
     OPENSSL_cleanse(authorization, sizeof authorization);
-    return reply->status != 0 || usher_error_set(err, "the Kubernetes API at %s did not answer: %s", client->base, taken.problem);
+    return reply->status != 0 || usher_error_set(err, "the Kubernetes API at %s did not respond: %s", client->base, taken.problem);
 }
 
 bool kube_says_missing(const json_t *body, const char *path)
@@ -157,7 +157,7 @@ static bool refused(const char *method, const char *path, const struct kube_repl
     if (reply->status == 403)
         return usher_error_set(err, "the Kubernetes API forbids %s %s: %.500s (is the Role bound to this pod's service account?)", method,
                                path, message != NULL ? message : "403");
-    return usher_error_set(err, "the Kubernetes API answered %ld to %s %s: %.500s", reply->status, method, path,
+    return usher_error_set(err, "the Kubernetes API returned %ld for %s %s: %.500s", reply->status, method, path,
                            message != NULL ? message : "no message");
 }
 

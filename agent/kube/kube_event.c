@@ -54,7 +54,7 @@ void kube_event(struct kube_events *events, const char *type, const char *reason
     snprintf(path, sizeof path, "/api/v1/namespaces/%s/events", events->client->namespace);
     if (body == NULL || !kube_call(events->client, "POST", path, body, deadline_in_ms(EVENT_CALL_MS), &reply, &err)) {
         events->quiet_until_ms = now_ms + 60 * 1000;
-        log_debug("no event for a minute: %s", err.text);
+        log_debug("cannot create a Kubernetes event; pausing events for 60 s: %s", err.text);
     }
     events->namespace_is_terminating |= reply.namespace_is_terminating;
     json_decref(reply.body);

@@ -41,13 +41,13 @@ static bool has_shape(const json_t *config_map, struct usher_error *err)
     const char *key;
 
     if (kind == NULL || strcmp(kind, "ConfigMap") != 0)
-        return usher_error_set(err, "what the API server sent is a %.60s", kind != NULL ? kind : "thing without a kind");
+        return usher_error_set(err, "expected a ConfigMap, but the API server returned kind %.60s", kind != NULL ? kind : "(none)");
     if (data != NULL && !json_is_object(data))
-        return usher_error_set(err, "its data is no object");
+        return usher_error_set(err, "its data field is not an object");
     json_object_foreach(data, key, value)
     {
         if (!json_is_string(value))
-            return usher_error_set(err, "the key %.60s does not hold text", key);
+            return usher_error_set(err, "the value of key %.60s is not a string", key);
     }
     return true;
 }
@@ -69,7 +69,7 @@ static json_t *document_of(const json_t *config_map, struct usher_error *err)
             continue;
         part = is_json_key(key) ? json_loads(text, JSON_REJECT_DUPLICATES, NULL) : json_string(text);
         if (part == NULL || json_object_set_new(document, key, part) != 0) {
-            usher_error_set(err, "the key %.60s does not hold JSON", key);
+            usher_error_set(err, "the value of key %.60s is not valid JSON", key);
             json_decref(document);
             return NULL;
         }
@@ -86,13 +86,13 @@ static bool heed_annotation(const json_t *config_map, struct set_record *record,
     struct cluster_id annotated = {0};
 
     if (annotations != NULL && !json_is_object(annotations) && !json_is_null(annotations))
-        return usher_error_set(err, "its annotations are no object");
+        return usher_error_set(err, "its annotations field is not an object");
     if (annotation == NULL || (text != NULL && text[0] == '\0'))
         return true;
     if (text == NULL || !id_from_hex(text, &annotated.value))
-        return usher_error_set(err, "the annotation " ANNOTATION " is no cluster ID");
+        return usher_error_set(err, "the annotation " ANNOTATION " is not a valid cluster ID");
     if (cluster_id_differs(annotated, record->cluster))
-        return usher_error_set(err, "its data names another cluster than its annotation " ANNOTATION);
+        return usher_error_set(err, "the cluster ID in its data differs from that in the annotation " ANNOTATION);
     record->cluster = annotated;
     set_record_settle(record);
     return true;
@@ -109,7 +109,7 @@ bool kube_record_from_json(const json_t *config_map, struct set_record *out, str
     if (record == NULL || (document != NULL && text == NULL))
         usher_error_set(err, "out of memory");
     else if (version == NULL || version[0] == '\0' || strlen(version) >= sizeof record->version)
-        usher_error_set(err, "it has no resourceVersion to compare with");
+        usher_error_set(err, "it has no valid resourceVersion");
     else if (text != NULL)
         is_read = record_json_read(text, strlen(text), record, err) && heed_annotation(config_map, record, err);
     if (is_read) {
@@ -184,7 +184,7 @@ bool kube_record_onto_json(const struct set_record *record, json_t *config_map, 
         document = json_loadb(bounded_text_c(&text), text.length_bytes, 0, NULL);
         is_put = document != NULL && put_data(config_map, document) && put_annotation(config_map, record->cluster);
         if (!is_put)
-            usher_error_set(err, "the set record could not be put into its ConfigMap");
+            usher_error_set(err, "cannot encode the set record as a ConfigMap");
     }
     json_decref(document);
     bounded_text_done(&text);
@@ -208,8 +208,8 @@ bool kube_record_read(struct kube_record *store, struct deadline deadline, struc
         return false;
     if (!kube_call(store->client, "GET", path, NULL, deadline, &reply, err)) {
         if (reply.is_missing)
-            usher_error_set(err, "the ConfigMap %s does not exist in namespace %s; the chart makes it, without data", store->name,
-                            store->client->namespace);
+            usher_error_set(err, "the ConfigMap %s does not exist in namespace %s; the chart creates it, initially without data",
+                            store->name, store->client->namespace);
         else
             usher_error_wrap(err, "set record in ConfigMap %s", store->name);
         if (err != NULL && (reply.is_missing || reply.status == 403))
@@ -234,7 +234,7 @@ bool kube_record_swap(struct kube_record *store, const struct set_record *record
 
     *out_conflict = version == NULL || strcmp(version, record->version) != 0;
     if (*out_conflict)
-        return usher_error_set(err, "the set record was read again meanwhile");
+        return usher_error_set(err, "the set record has changed since it was read");
     if (!path_of(store, path, err))
         return false;
     json_object_del(json_object_get(store->seen, "metadata"), "managedFields");

@@ -92,14 +92,15 @@ bool world_init_kube(struct real_world *real, const struct settings *settings, s
         return true;
     if (!needs_it && !has_token(settings)) {
         log_line(settings->leave == LEAVE_PROVEN ? LOG_LEVEL_WARN : LOG_LEVEL_INFO, NULL,
-                 "no Kubernetes API here: without a token --leave=proven takes no member out" TEXT_SEEN "%s holds none",
+                 "cannot use the Kubernetes API without a service account token, so --leave=proven never removes a member" TEXT_SEEN
+                 "no token in %s",
                  settings->service_account_dir);
         return true;
     }
     if (!kube_client_init(&real->kube, settings, wake_fd(real->wake), &problem)) {
         if (needs_it)
             return usher_error_set(err, "--set-record=%s: %s", settings->set_record, problem.text);
-        log_warn("no Kubernetes API here: %s", problem.text);
+        log_warn("cannot use the Kubernetes API: %s", problem.text);
         return true;
     }
     real->world.read_pod = read_pod;

@@ -51,7 +51,10 @@ static void last_words(const struct order_process *process, struct usher_error *
         text[length - 1] = '\0';
     for (char *at = text; *at != '\0'; at++)
         *at = *at == '\n' ? ' ' : *at;
-    usher_error_set(err, "%.3000s", text[0] != '\0' ? text : process->child.was_told ? "it took too long" : "it ended without a word");
+    usher_error_set(err, "%.3000s",
+                    text[0] != '\0'           ? text
+                    : process->child.was_told ? "the process timed out"
+                                              : "the process exited without an error message");
 }
 
 enum tri order_process_ask(struct order_process *process, struct usher_error *err)

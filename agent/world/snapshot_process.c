@@ -46,6 +46,6 @@ enum snapshot_progress snapshot_process_ask(struct order_process *process, struc
     json_decref(line);
     if (is_read)
         return SNAPSHOT_DONE;
-    usher_error_set(err, "it ended without a word of what it took");
+    usher_error_set(err, "the snapshot process exited without reporting a result");
     return SNAPSHOT_FAILED;
 }

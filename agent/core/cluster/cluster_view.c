@@ -38,7 +38,7 @@ const char *cluster_view_remedy(const struct cluster_view *view, enum reason rea
     bool is_about_silence = reason == REASON_ORDER_NO_QUORUM || reason == REASON_WAIT_FOR_CLUSTER;
 
     return is_about_silence && !cluster_view_anybody_lives(view) && cluster_view_lacks_name(view)
-               ? "correct the names in --endpoints (a typo in their domain?), or make them known to the DNS of this side"
+               ? "check the host names in --endpoints for typos, or make them resolvable in this site's DNS"
                : reason_remedy(reason);
 }
 

@@ -9,11 +9,11 @@
 #define USE_3_6 ". Next: use " ETCD_3_6 " or later"
 #define USE_3_7 ". Next: use " ETCD_3_7 " or later"
 
-#define LOST_WRITE "a single member may lose an acknowledged write in a crash (etcd issue 14370)"
-#define AUTH_DIFFERS "with authentication on, members may differ after one got a snapshot (etcd change 14648)"
-#define DEFRAG_CORRUPTS "a defragmentation while a member joins may corrupt its data (etcd change 20653)"
-#define SNAPSHOT_LOST "a member that has just joined may not start again after its machine lost power (etcd change 22401)"
-#define STALE_READS "a linearizable read may show old data after a pause or a change of the leader (etcd issue 20418)"
+#define LOST_WRITE "a single-member cluster may lose an acknowledged write in a crash (etcd issue 14370)"
+#define AUTH_DIFFERS "with authentication enabled, members may diverge after one receives a snapshot (etcd PR 14648)"
+#define DEFRAG_CORRUPTS "defragmentation while a member joins may corrupt its data (etcd PR 20653)"
+#define SNAPSHOT_LOST "a member that has just joined may fail to restart after a power loss (etcd PR 22401)"
+#define STALE_READS "a linearizable read may return stale data after a process pause or a leader change (etcd issue 20418)"
 
 struct range {
     unsigned minor, last; /* from its first release to this one, which is included */
@@ -22,16 +22,16 @@ struct range {
 
 /* From etcd's changelogs. The first that fits is said: what loses data comes first. */
 static const struct range ranges[] = {
-    {5, 2, "members may end with different data after a crash (etcd issue 13766)" USE_3_5},
+    {5, 2, "members may have inconsistent data after a crash (etcd issue 13766)" USE_3_5},
     {4, 20, LOST_WRITE USE_3_4},
     {5, 4, LOST_WRITE USE_3_5},
     {4, 21, AUTH_DIFFERS USE_3_4},
-    {5, 5, "members may end with different revisions after a crash in a defragmentation (etcd change 14733)" USE_3_5},
-    {6, 3, "it may panic at its start after a member was removed, added and promoted (etcd issue 20340)" USE_3_6},
+    {5, 5, "members may have inconsistent revisions after a crash during defragmentation (etcd PR 14733)" USE_3_5},
+    {6, 3, "etcd may panic on startup after a member was removed, added and promoted (etcd issue 20340)" USE_3_6},
     {4, 37, DEFRAG_CORRUPTS USE_3_4},
     {5, 22, DEFRAG_CORRUPTS USE_3_5},
     {6, 4, DEFRAG_CORRUPTS USE_3_6},
-    {5, 25, "an upgrade to 3.6 may take voters for learners, and bring removed members back (etcd issue 19557)" USE_3_5},
+    {5, 25, "an upgrade to 3.6 may mistake voters for learners and bring back removed members (etcd issue 19557)" USE_3_5},
     {4, 41, STALE_READS USE_3_4},
     {5, 27, STALE_READS USE_3_5},
     {6, 8, STALE_READS USE_3_6},
@@ -56,7 +56,6 @@ const char *known_caution_etcd(const char *text)
 
     return !version_is_known(version) || etcd_has(version, ETCD_READS_ALIKE)
                ? NULL
-               : "a transaction that reads at a revision which is compacted may leave members with different data (etcd issue 18667). "
-                 "Next: let "
-                 "clients leave the revision out there; etcd 3.7 mends it";
+               : "a transaction that reads at a compacted revision may leave members with inconsistent data (etcd issue 18667). Next: do "
+                 "not set a revision on reads inside transactions, or upgrade to etcd 3.7";
 }
