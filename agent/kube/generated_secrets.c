@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "usher/core/keep/secret_decision.h"
 #include "usher/host/log.h"
 #include "usher/host/pki.h"
 #include "usher/host/text_parts.h"
@@ -28,11 +29,8 @@ static bool refuse(struct usher_error *err)
     return false;
 }
 
-/* A new password or CA in the place of a deleted one would lock the running members out. */
-static bool may_create(const struct run *run, const struct kube_data *secret, struct usher_error *err)
+static bool refuse_deleted(const struct run *run, const struct kube_data *secret, struct usher_error *err)
 {
-    if (!kube_data_has(&run->inventory, secret->name))
-        return true;
     usher_error_set(err,
                     "the Secret %s was generated earlier and is now missing; a new one would lock out the running members" TEXT_NEXT
                     "restore it from a backup. If that cluster is permanently gone, delete the ConfigMap %s and run this job again",
@@ -47,11 +45,8 @@ static bool add_to_inventory(struct run *run, const struct kube_data *secret, co
            (kube_data_put(&run->inventory, secret->name, text, err) && kube_data_write(run->client, &run->inventory, err));
 }
 
-/* `trusted` is a ca.crt that running members may have read. */
-static bool is_signer_trusted(const struct run *run, const char *trusted, struct usher_error *err)
+static bool refuse_untrusted(const struct run *run, struct usher_error *err)
 {
-    if (pki_bundle_contains(trusted, run->signer.certificate))
-        return true;
     usher_error_set(err,
                     "the Secret %s has a CA that the members do not trust yet; members would reject its certificates" TEXT_NEXT
                     "put the previous CA back. To change the CA, first add the new one to ca.crt of that Secret, run this job, and restart "
@@ -76,15 +71,27 @@ static bool create_password(struct run *run, struct usher_error *err)
     return is_created;
 }
 
+static enum secret_action decide_password(const struct run *run)
+{
+    return secret_decide(&(struct secret_facts){.kind = SECRET_PASSWORD,
+                                                .exists = run->password.exists,
+                                                .is_listed = kube_data_has(&run->inventory, run->password.name),
+                                                .is_complete = kube_data_has(&run->password, "password")});
+}
+
 static bool ensure_password(struct run *run, struct usher_error *err)
 {
     struct kube_data *secret = &run->password;
+    enum secret_action action;
 
     if (!kube_data_read(run->client, KUBE_SECRET, run->settings->password_secret, secret, err))
         return false;
-    if (!secret->exists && (!may_create(run, secret, err) || !create_password(run, err)))
+    if (decide_password(run) == SECRET_CREATE && !create_password(run, err))
         return false;
-    if (!kube_data_has(secret, "password")) {
+    action = decide_password(run); /* a new Secret is checked as the API server stored it */
+    if (action == SECRET_REFUSE_DELETED)
+        return refuse_deleted(run, secret, err);
+    if (action == SECRET_REFUSE_INCOMPLETE) {
         usher_error_set(err, "the Secret %s has no key `password`" TEXT_NEXT "add that key, or use another Secret", secret->name);
         return refuse(err);
     }
@@ -104,18 +111,19 @@ static void read_pair(const struct kube_data *secret, struct pki_pair *out_pair,
     kube_data_get(secret, "ca.crt", out_bundle, PKI_PEM_BYTES);
 }
 
+static bool refuse_ca_missing(const struct run *run, struct usher_error *err)
+{
+    usher_error_set(
+        err,
+        "the Secret %s has a certificate, but the Secret %s with its CA is missing; members would reject certificates of a new CA" TEXT_NEXT
+        "restore that Secret, or manage the certificates yourself (chart: tls.*.existingSecret)",
+        run->leaves[run->leaves[SERVER].exists ? SERVER : PEER].name, run->ca.name);
+    return refuse(err);
+}
+
 static bool create_ca(struct run *run, struct usher_error *err)
 {
-    for (size_t i = 0; i < LEAVES; i++)
-        if (run->leaves[i].exists) {
-            usher_error_set(err,
-                            "the Secret %s has a certificate, but the Secret %s with its CA is missing; members would reject certificates "
-                            "of a new CA" TEXT_NEXT
-                            "restore that Secret, or manage the certificates yourself (chart: tls.*.existingSecret)",
-                            run->leaves[i].name, run->ca.name);
-            return refuse(err);
-        }
-    if (!may_create(run, &run->ca, err) || !pki_create_ca("etcd CA", &run->signer, err))
+    if (!pki_create_ca("etcd CA", &run->signer, err))
         return false;
     memcpy(run->bundle, run->signer.certificate, sizeof run->bundle);
     if (!write_pair(run, &run->ca, &run->signer, err))
@@ -124,43 +132,70 @@ static bool create_ca(struct run *run, struct usher_error *err)
     return true;
 }
 
-static bool ensure_ca(struct run *run, struct usher_error *err)
+/* Also loads the CA's Secret into run->signer and run->bundle. */
+static enum secret_action decide_ca(struct run *run)
 {
-    if (!kube_data_read(run->client, KUBE_TLS_SECRET, run->settings->ca_secret, &run->ca, err) || (!run->ca.exists && !create_ca(run, err)))
-        return false;
     read_pair(&run->ca, &run->signer, run->bundle);
     if (!kube_data_has(&run->ca, "ca.crt")) /* as `kubectl create secret tls` makes it */
         memcpy(run->bundle, run->signer.certificate, sizeof run->bundle);
-    if (!pki_bundle_contains(run->bundle, run->signer.certificate)) {
+    kube_data_get(&run->inventory, run->ca.name, run->listed, sizeof run->listed);
+    return secret_decide(
+        &(struct secret_facts){.kind = SECRET_CA,
+                               .exists = run->ca.exists,
+                               .is_listed = kube_data_has(&run->inventory, run->ca.name),
+                               .is_complete = pki_bundle_contains(run->bundle, run->signer.certificate),
+                               .has_certificates = run->leaves[SERVER].exists || run->leaves[PEER].exists,
+                               .is_signer_trusted = run->listed[0] == '\0' || pki_bundle_contains(run->listed, run->signer.certificate)});
+}
+
+static bool ensure_ca(struct run *run, struct usher_error *err)
+{
+    enum secret_action action;
+
+    if (!kube_data_read(run->client, KUBE_TLS_SECRET, run->settings->ca_secret, &run->ca, err))
+        return false;
+    if (decide_ca(run) == SECRET_CREATE && !create_ca(run, err))
+        return false;
+    action = decide_ca(run); /* a new Secret is checked as the API server stored it */
+    if (action == SECRET_REFUSE_CA_MISSING)
+        return refuse_ca_missing(run, err);
+    if (action == SECRET_REFUSE_DELETED)
+        return refuse_deleted(run, &run->ca, err);
+    if (action == SECRET_REFUSE_INCOMPLETE) {
         usher_error_set(err, "ca.crt of the Secret %s does not contain the certificate of its tls.crt" TEXT_NEXT "add it there",
                         run->ca.name);
         return refuse(err);
     }
-    kube_data_get(&run->inventory, run->ca.name, run->listed, sizeof run->listed);
-    return run->listed[0] == '\0' || is_signer_trusted(run, run->listed, err);
+    return action != SECRET_REFUSE_UNTRUSTED || refuse_untrusted(run, err);
 }
 
 static bool ensure_leaf(struct run *run, struct kube_data *secret, const char *common_name, struct usher_error *err)
 {
     const struct pki_request request = {.common_name = common_name, .hosts = run->settings->hosts};
+    enum secret_action action;
     const char *cause;
 
     read_pair(secret, &run->leaf, run->leaf_bundle);
-    if (secret->exists && !is_signer_trusted(run, run->leaf_bundle, err))
-        return false;
     cause = secret->exists ? pki_renewal_cause(&run->leaf, &run->signer, &request) : "it did not exist";
-    if (cause == NULL && strcmp(run->leaf_bundle, run->bundle) == 0) {
+    action = secret_decide(&(struct secret_facts){.kind = SECRET_CERTIFICATE,
+                                                  .exists = secret->exists,
+                                                  .is_signer_trusted = pki_bundle_contains(run->leaf_bundle, run->signer.certificate),
+                                                  .needs_renewal = cause != NULL,
+                                                  .has_current_ca = strcmp(run->leaf_bundle, run->bundle) == 0});
+    if (action == SECRET_REFUSE_UNTRUSTED)
+        return refuse_untrusted(run, err);
+    if (action == SECRET_KEEP) {
         log_info("the Secret %s is up to date", secret->name);
         return true;
     }
-    if (cause != NULL && !pki_issue(&run->signer, &request, &run->leaf, err))
+    if (action != SECRET_COPY_CA && !pki_issue(&run->signer, &request, &run->leaf, err))
         return usher_error_wrap(err, "cannot issue the certificate of %s with the CA of %s", secret->name, run->ca.name);
     if (!write_pair(run, secret, &run->leaf, err))
         return false;
-    if (cause != NULL)
-        log_info("issued the certificate of the Secret %s: %s", secret->name, cause);
-    else
+    if (action == SECRET_COPY_CA)
         log_info("updated ca.crt of the Secret %s; etcd reads it when it restarts", secret->name);
+    else
+        log_info("issued the certificate of the Secret %s: %s", secret->name, cause);
     return true;
 }
 
