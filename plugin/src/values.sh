@@ -1,4 +1,6 @@
 # `kubectl usher values` prints the values of charts/etcd for the target of a migration.
+typed_flags='' # etcd's flags that were printed as values of their own
+
 values_help() {
     cat <<'TEXT'
 usage: kubectl usher values --from CONTEXT [--to CONTEXT] [-n NAMESPACE] [FLAGS] >east.yaml
@@ -29,12 +31,18 @@ values_unlisted_flags() { output_help; }
 values_flag() { # FLAG VALUE
     case $1 in
         --namespace) from_space=$2 ;;
+        --peer-cidrs) peer_cidrs=$peer_cidrs${peer_cidrs:+,}$2 ;;
         *) side_flag "$@" ;;
     esac
 }
 
 # What the file lacks: in it, and for who does not open it.
 lacks() { printf 'kubectl usher values: %s\n' "$*" >&2; say "# To do: $*"; }
+to_run() { # TEXT COMMAND
+    lacks "$1:"
+    say "  $2" >&2
+    say "#   $2"
+}
 
 quoted() { local quote=\'; printf "'%s'" "${1//$quote/$quote$quote}"; }
 
@@ -45,18 +53,22 @@ image_values() {
     [ -n "$version" ] || version=$(sed -n 's/^v\{0,1\}\([0-9][0-9]*\.[0-9][0-9]*\.[0-9][0-9]*\).*/\1/p' <<<"$tag")
     case $repository in
         gcr.io/etcd-development/etcd | quay.io/coreos/etcd) ;;
-        *) say "# $from runs $image. The new side takes the official image of that version; for a mirror of it add image.repository."; repository='' ;;
+        *) say "# The source runs $image. The target uses the official image of that version; set image.repository for a mirror."; repository='' ;;
     esac
-    [ -n "$version" ] || { lacks "image.tag: the version of etcd on the old side, such as v3.6.17; neither $first nor its image $image says it"; return; }
+    [ -n "$version" ] || { lacks "image.tag: cannot determine the source's etcd version from the pod $first or its image $image. Set it, for example to v3.6.18"; return; }
     say "image: {${repository:+repository: $repository, }tag: v$version}"
 }
 
-usher_values() { # the agent's own image, where the old side has it
-    local usher
+usher_values() { # the agent's image and schedule, if the source has an agent
+    local usher hours
     IFS='|' read -r usher _ <<<"$(value_part usher)"
+    hours=$(agent_setting SHRINK_AT)
     case ${usher##*/} in
-        '' | *@*) say "# usher: {image: {repository: YOUR/etcd-usher}}   # where the image of etcd-usher lies in a registry of yours" ;;
-        *) say "usher: {image: {repository: ${usher%:*}, tag: ${usher##*:}}}" ;;
+        '' | *@*)
+            say "# Set usher.image.repository to the image of etcd-usher in your registry."
+            [ -z "$hours" ] || say "usher: {shrinkAt: $(quoted "$hours")}"
+            ;;
+        *) say "usher: {image: {repository: ${usher%:*}, tag: ${usher##*:}}${hours:+, shrinkAt: $(quoted "$hours")}}" ;;
     esac
 }
 
@@ -71,7 +83,7 @@ is_taken() { # FLAG: is it one that the new side wants as well?
 flag_values() {
     local name value list='' left=''
     while IFS='=' read -r name _; do
-        is_taken "$name" || continue
+        { is_taken "$name" && [[ " $typed_flags " != *" $name "* ]]; } || continue
         value=$(setting "$name")
         case $value in
             '') continue ;;
@@ -81,61 +93,38 @@ flag_values() {
         esac
     done <<<"$(sort -u -t= -k1,1 <<<"$settings")"
     [ -z "$list" ] || say "extraArgs:$list"
-    [ -z "$left" ] || lacks "extraArgs: $left is about files or variables of the old side's pods; add what the new side needs of it"
-    [ -z "$(setting config-file)" ] || lacks "extraArgs: etcd's flags stand in the file $(setting config-file) of the old side's pods; add its quota, timing and compaction"
+    [ -z "$left" ] || lacks "extraArgs: not copied, because they refer to files or variables in the source's pods: $left. Add those that the target needs"
+    [ -z "$(setting config-file)" ] || lacks "extraArgs: the source reads its configuration from $(setting config-file). Add the quota, timing and compaction settings from that file"
 }
 
 volume_values() {
     local now=''
-    [ -n "$claim" ] || { say "# The old side has no volumes; here each member gets one."; return; }
+    [ -n "$claim" ] || { say "# The source has no persistent volumes. Each member of the target gets one."; return; }
     now=$(old get pvc "$claim-$first" -o 'jsonpath={.spec.resources.requests.storage}' 2>/dev/null) # it may have been enlarged since
-    [ -z "$class" ] || say "# Of the default storageClass here; the old side's is $class."
+    [ -z "$class" ] || say "# The target uses the default StorageClass; the source uses $class."
     say "persistence: {size: ${now:-$size}}"
 }
 
-tls_values() { # client|peer PREFIX: one of the two
-    local file secret asks
-    file=$(setting "${2}cert-file")
-    [ "$(setting "${2}auto-tls")" != true ] || { lacks "tls.$1: the old side makes its own certificates (--${2}auto-tls), which no other cluster can trust: give it real ones first"; return; }
-    [ -n "$file" ] || return 0
-    secret=$(secret_of "$file")
-    [ -n "$secret" ] || lacks "tls.$1.existingSecret: $file of the old side comes from no Secret; make one with tls.crt, tls.key and ca.crt"
-    asks=$(setting "${2}client-cert-auth")
-    say "  $1: {enabled: true, existingSecret: ${secret:-MAKE-ONE}, clientCertAuth: ${asks:-false}}"
-}
-file_names() { # the chart has one name for both
-    local key flag name
-    for key in certFile:tls.crt:cert-file keyFile:tls.key:key-file caFile:ca.crt:trusted-ca-file; do
-        flag=${key##*:} name=$(setting "$flag")
-        [ -n "$name" ] || name=$(setting "peer-$flag")
-        name=${name##*/} key=${key%:*}
-        [ -z "$name" ] || [ "$name" = "${key#*:}" ] || say "  ${key%%:*}: $name"
-    done
-}
-certificates() {
-    local values
-    values=$(tls_values client ''; tls_values peer peer-)
-    [ -n "$values" ] || return 0
-    say "# These Secrets have to exist on the new side, with an authority that both sides trust. In the certificates stand *.$new-headless.${to_space:-$space}.svc.cluster.local"
-    say "# and the other names of charts/etcd/README.md, \"TLS\", as well as the names that clients use today."
-    say "tls:"
-    say "$values" | grep -v '^#'
-    file_names
-    say "$values" | grep '^#'
+# The settings that have values of their own in charts/etcd, if the source is a release of it and the chart's schema accepts them.
+typed_values() {
+    local retention quota mode duration='^([0-9]+|([0-9]+[hms])+)$' bytes='^[1-9][0-9]{6,}$'
+    [ -n "$is_chart" ] || return 0
+    retention=$(setting auto-compaction-retention) mode=$(setting auto-compaction-mode) quota=$(setting quota-backend-bytes)
+    if [[ $retention =~ $duration ]]; then
+        say "autoCompaction: {mode: ${mode:-periodic}, retention: $(quoted "$retention")}"
+        typed_flags='auto-compaction-mode auto-compaction-retention'
+    fi
+    if [[ $quota =~ $bytes ]]; then
+        say "quotaBackendBytes: $(quoted "$quota")"
+        typed_flags="$typed_flags quota-backend-bytes"
+    fi
+    case $'\n'$(value_part env) in *$'\nETCDCTL_CACERT='* | *$'\nETCDCTL_USER='*) say "etcdctlEnv: true" ;; esac
 }
 
-password() {
-    local secret key file user=root
-    IFS='|' read -r secret key <<<"$(value_part password)"
-    file=$(setting root-password-file)
-    [ -n "$file" ] || IFS='|' read -r _ user file <<<"$(value_part usher)"
-    [ -n "$secret" ] || [ -z "$file" ] || { secret=$(secret_of "$file"); key=${file##*/}; }
-    if [ -n "$secret" ]; then
-        say "# This Secret has to exist on the new side, with the password that the user has now."
-        say "auth: {enabled: true, user: ${user:-root}, existingSecret: $secret, existingSecretKey: $key}"
-    elif [ -n "$file" ] || old exec "$first" -c "$container" -- etcdctl auth status 2>&1 </dev/null | grep -q 'Status: true'; then
-        lacks "auth: etcd asks for a password, and no Secret of the old side's pods has it: make one, and set auth.enabled, auth.user and auth.existingSecret"
-    fi
+backups() {
+    local place
+    place=$(agent_setting SNAPSHOT_TO)
+    [ -z "$place" ] || lacks "snapshots: the source saves backups to $place. The target saves none until you set snapshots.to and its credentials"
 }
 
 old_name() { # that of the Service for clients, where each side's own may have it
@@ -143,7 +132,8 @@ old_name() { # that of the Service for clients, where each side's own may have i
     [ "$set" != "$service" ] || return 0
     port=$(old get service "$set" --ignore-not-found -o 'jsonpath={.spec.ports[0].port}' 2>/dev/null)
     [ -n "$port" ] || return 0
-    say "# Clients find the new side as $new, and under the old name."
+    [ "$to/${to_space:-$space}" != "$from/$space" ] || { say "# The target's Service is $new. The Service $set belongs to the source."; return; }
+    say "# The target's Service is $new. This second Service lets clients keep using the name $set."
     say "extraObjects:"
     say "  - {apiVersion: v1, kind: Service, metadata: {name: $set}, spec: {ports: [{name: client, port: $port, targetPort: 2379}],"
     say "      selector: {app.kubernetes.io/instance: '{{ .Release.Name }}', app.kubernetes.io/component: etcd}}}"
@@ -159,32 +149,40 @@ endpoints() {
         list="$list${list:+, }$scheme://$set-$number.$service.$space.svc$domain:${port:-2379}"
     done
     say "join:"
-    say "  deferStart: true   # no pod starts before \`kubectl usher move\` has run its checks"
+    say "  deferStart: true   # no pod starts before \`kubectl usher migrate\` has run its checks"
     say "  endpoints: [$list]"
 }
 
 values_command() {
     [ "$output" != json ] || usage_error "values has no JSON output: it prints a YAML file for Helm, whose comments say what is left to do."
     from=${from:-$context} set=${from_named:+$from_set}
-    [ -n "$from" ] || fail "--from is needed: a context of kubectl, as \`kubectl config get-contexts\` lists them" 2
-    kubectl config get-contexts "$from" >/dev/null 2>&1 || fail "kubectl has no context \"$from\": \`kubectl config get-contexts\` lists them" 2
+    [ -n "$from" ] || fail "--from is required: the kubectl context of the source (see \`kubectl config get-contexts\`)" 2
+    check_peer_cidrs
+    [ "${to:-$from}" = "$from" ] || refuse_single_cluster_flags
+    for name in "$from" ${to:+"$to"}; do
+        kubectl config get-contexts "$name" >/dev/null 2>&1 || fail "kubectl has no context \"$name\" (see \`kubectl config get-contexts\`)" 2
+    done
     state='Nothing was changed.'
     progress "reading the source StatefulSet"
     find_source_set
     read_source_set
-    say "# The new side of a move: etcd as it is in $from, StatefulSet $set of the namespace $space, read by \`kubectl usher values\`. For charts/etcd of etcd-usher."
-    say "fullnameOverride: $new   # not $set: so each side can know the other's members by name"
+    say "# Values of charts/etcd for the target of a migration, written by \`kubectl usher values\`. Source: StatefulSet $space/$set in context $from."
+    read_generated_secrets
+    say "fullnameOverride: $new   # differs from $set, so that the members of both have distinct DNS names"
     say "annotations: {etcd-usher.io/from-set: $set}"
     say "replicaCount: $((replicas > 0 ? replicas : 3))"
-    say "scaledBy: kubectl   # \`helm upgrade\` keeps the number of members that runs"
+    say "scaledBy: kubectl   # \`helm upgrade\` keeps the current number of replicas"
     usher_values
     image_values
+    typed_values
     flag_values
     resources=$(value_part resources)
     case $resources in '' | '{}' | '{"limits":{},"requests":{}}') ;; *) say "resources: $resources" ;; esac
     volume_values
     certificates
     password
+    network_policy
+    backups
     old_name
     say "# The cluster to join. Remove this block when the migration is done."
     endpoints

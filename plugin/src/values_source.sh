@@ -18,7 +18,7 @@ container_of() { # what `containers` of a set says: the one that is etcd's
 
 find_source_set() {
     sets=$(old get statefulsets -o 'jsonpath={range .items[*]}{.metadata.name}{range .spec.template.spec.containers[*]} {.name}={.image}{end}{"\n"}{end}' 2>&1) ||
-        fail "the StatefulSets of $from cannot be read: ${sets##*$'\n'}" 3
+        fail "cannot list the StatefulSets in context $from: ${sets##*$'\n'}" 3
     where="namespace ${from_space:-$(kubectl config view -o "jsonpath={.contexts[?(@.name==\"$from\")].context.namespace}")}"
     [ "$where" != "namespace " ] || where="namespace default"
     running='' container='' is_there=''
@@ -30,10 +30,10 @@ find_source_set() {
     done <<<"$sets"
     running=${running# }
     case $running/$set/$is_there in
-        /?*/yes) fail "the StatefulSet $set runs no etcd" 3 ;;
-        /?*/) fail "there is no StatefulSet $set in the $where of $from" 3 ;;
-        //*) fail "no StatefulSet in the $where of $from runs etcd: name another namespace with -n" 3 ;;
-        *' '*) fail "several StatefulSets in the $where of $from run etcd: name one with --from-set (${running// /, })" 3 ;;
+        /?*/yes) fail "the StatefulSet $set does not run etcd" 3 ;;
+        /?*/) fail "there is no StatefulSet $set in the $where of context $from" 3 ;;
+        //*) fail "no StatefulSet in the $where of context $from runs etcd. Select another namespace with -n" 3 ;;
+        *' '*) fail "several StatefulSets in the $where of context $from run etcd: select one with --from-set (${running// /, })" 3 ;;
     esac
     set=$running image=${container#*=} container=${container%%=*}
 }
@@ -48,6 +48,8 @@ paths() {
     local usher=".spec.template.spec['initContainers','containers'][?(@.name==\"usher\")]"
     cat <<TEXT
 facts {.metadata.namespace}|{.spec.serviceName}|{.spec.replicas}|{.spec.ordinals.start}|{.spec.volumeClaimTemplates[0].metadata.name}|{.spec.volumeClaimTemplates[0].spec.resources.requests.storage}|{.spec.volumeClaimTemplates[0].spec.storageClassName}
+chart {.metadata.annotations.etcd-usher\\.io/replica-count}
+agent {range $usher.env[*]}{.name}={.value}{"\n"}{end}
 resources {$own.resources}
 words {range $own.command[*]}{@}{"\n"}{end}{range $own.args[*]}{@}{"\n"}{end}
 env {range $own.env[*]}{.name}={.value}{"\n"}{end}
@@ -77,6 +79,8 @@ from_words() { # also of a script: --flag=value, and --flag value
 }
 setting() { sed -n "s/^$1=//p" <<<"$settings" | tail -1; }
 
+agent_setting() { value_part agent | sed -n "s/^USHER_$1=//p" | tail -1; }
+
 secret_of() { # FILE
     local mount path volume='' longest=0
     while read -r mount; do
@@ -88,7 +92,7 @@ secret_of() { # FILE
 }
 
 read_source_set() {
-    all=$(read_all 2>&1) || fail "the StatefulSet $set cannot be read: ${all##*$'\n'}" 3
+    all=$(read_all 2>&1) || fail "cannot read the StatefulSet $set: ${all##*$'\n'}" 3
     IFS='|' read -r space service replicas start claim size class <<<"$(value_part facts)"
     first=$set-${start:-0}
     # Another name than the old one: under it the new members are known on the old side, and the old ones here.
@@ -100,5 +104,6 @@ read_source_set() {
         value_part env | as_flags
         value_part words | from_words
     )
-    mounts=$(value_part mounts) volumes=$(value_part volumes)
+    mounts=$(value_part mounts) volumes=$(value_part volumes) is_chart=''
+    [ -z "$(value_part chart)" ] || is_chart=yes
 }

@@ -1,0 +1,58 @@
+# The NetworkPolicies of a migration, for `kubectl usher values`. Each side has to admit the members and agents of the other.
+peer_cidrs=''
+
+check_peer_cidrs() {
+    local cidr='[0-9a-fA-F.:]+/[0-9]{1,3}'
+    [[ -z $peer_cidrs || $peer_cidrs =~ ^$cidr(,$cidr)*$ ]] || usage_error "--peer-cidrs takes address ranges separated by commas, such as 10.0.0.0/16,10.1.0.0/16."
+}
+
+# Prints the NetworkPolicy peers that match the other side: its pods within one Kubernetes cluster, otherwise address ranges.
+other_side_peers() { # ITS-NAMESPACE
+    local cidr list=''
+    for cidr in ${peer_cidrs//,/ }; do list="$list${list:+,}{\"ipBlock\":{\"cidr\":\"$cidr\"}}"; done
+    [ "$to" != "$from" ] || list="$list${list:+,}$(etcd_pods_in "$1")"
+    printf %s "$list"
+}
+etcd_pods_in() { # NAMESPACE
+    printf '{"namespaceSelector":{"matchLabels":{"kubernetes.io/metadata.name":"%s"}},"podSelector":{"matchLabels":{"app.kubernetes.io/component":"etcd"}}}' "$1"
+}
+
+# Policies add up, so a second one opens the source without an upgrade of its release.
+open_source_command() { # POD-SELECTOR PORTS
+    local port ports='' policy
+    for port in $2; do ports="$ports${ports:+,}{\"port\":$port}"; done
+    policy=$(printf '{"apiVersion":"networking.k8s.io/v1","kind":"NetworkPolicy","metadata":{"name":"%s"},"spec":{"podSelector":%s,"ingress":[{"from":[%s],"ports":[%s]}]}}' \
+        "$set-migration" "$1" "$(other_side_peers "${to_space:-$space}")" "$ports")
+    say "echo $(shell_words "$policy") | $(source_kubectl) apply -f -"
+}
+
+policy_rule() { sed -n "$1s/.*|from=//p" <<<"$rules"; } # LINE
+
+# The rules of charts/etcd are, in this order: its own pods, clientFrom, peerFrom if that is set, and metricsFrom.
+network_policy() {
+    local found selector rules count peers='' other
+    found=$(old get networkpolicy "$set" --ignore-not-found -o 'jsonpath={.spec.podSelector}{"\n"}{range .spec.ingress[*]}{.ports[*].port}|from={.from}{"\n"}{end}' 2>/dev/null) ||
+        { lacks "networkPolicy: cannot read the source's NetworkPolicies. If it has one, allow the target's pods on the client, peer and agent ports"; return; }
+    [ -n "$found" ] || return 0
+    selector=$(sed -n 1p <<<"$found") rules=$(sed 1d <<<"$found")
+    count=$(grep -c . <<<"$rules")
+    case $is_chart/$count in
+        yes/3) ;;
+        yes/4) peers=$(policy_rule 3 | sed 's/^\[//; s/\]$//') ;;
+        *) lacks "networkPolicy: the source has the NetworkPolicy $set. Allow the target's pods on the client, peer and agent ports, and set networkPolicy for the target"; return ;;
+    esac
+    other=$(other_side_peers "$space")
+    if [ -n "$other" ]; then
+        to_run "before you migrate, let the target's pods through the source's NetworkPolicy" "$(open_source_command "$selector" "$(sed -n '1s/|.*//p' <<<"$rules")")"
+        say "# After the migration, remove the source from peerFrom, and run: $(source_kubectl) delete networkpolicy $set-migration"
+    else
+        lacks "networkPolicy: the source and the target must admit each other's pods. Run this again with --peer-cidrs, or with --to $from within one Kubernetes cluster"
+    fi
+    say "networkPolicy:"
+    say "  enabled: true"
+    found=$(policy_rule 2)
+    [ -z "$found" ] || say "  clientFrom: $found"
+    [ -z "$peers$other" ] || say "  peerFrom: [$peers${peers:+${other:+,}}$other]"
+    found=$(policy_rule "$count")
+    [ -z "$found" ] || say "  metricsFrom: $found"
+}

@@ -1,0 +1,101 @@
+# The Secrets that the target of `kubectl usher values` needs. The plugin never reads them: it prints commands that pipe them across.
+generated='' # the arguments of `etcd-usher secrets` in the source's CronJob, if charts/etcd generates Secrets for it
+
+read_generated_secrets() {
+    [ -n "$is_chart" ] || return 0
+    generated=$(old get cronjob "$set-secrets" --ignore-not-found \
+        -o 'jsonpath={range .spec.jobTemplate.spec.template.spec.containers[0].args[*]}{@}{"\n"}{end}' 2>/dev/null) ||
+        lacks "tls.generate: cannot read the CronJob $set-secrets, so it is unknown whether the source's certificates are generated. Run this again with permission to get cronjobs"
+}
+generated_setting() { sed -n "s/^--$1=//p" <<<"$generated"; }
+
+# Prints the start of a kubectl command line. `--to` is optional, so the target's context may be a placeholder.
+source_kubectl() { printf 'kubectl%s %s' "$(printed_kubectl_flags)" "$(shell_words --context "$from" -n "$space")"; }
+target_kubectl() { printf 'kubectl%s %s' "$(printed_kubectl_flags)" "$(shell_words --context "${to:-TARGET_CONTEXT}" -n "${to_space:-$space}")"; }
+
+# `create`, because `apply` would overwrite an existing Secret, and repeat the data in an annotation.
+copy_secret_command() { # SOURCE-NAME TARGET-NAME
+    local end='{"\n"}' template
+    template="jsonpath=apiVersion: v1${end}kind: Secret${end}metadata:$end  name: $2${end}type: {.type}${end}data: {.data}"
+    say "$(source_kubectl) $(shell_words get secret "$1" -o "$template") | $(target_kubectl) create -f -"
+}
+
+tls_values() { # client|peer PREFIX server|peer
+    local file secret asks name=''
+    file=$(setting "${2}cert-file")
+    [ "$(setting "${2}auto-tls")" != true ] ||
+        { lacks "tls.$1: the source uses self-signed certificates (--${2}auto-tls), which the target cannot verify. Give it certificates from a CA first"; return; }
+    [ -n "$file" ] || return 0
+    secret=$(secret_of "$file") asks=$(setting "${2}client-cert-auth")
+    if [ -n "$secret" ] && [ "$secret" = "$(generated_setting "$3-secret")" ]; then
+        [ "$1" != peer ] || name=$(setting peer-cert-allowed-cn)
+        say "  $1: {enabled: true, clientCertAuth: ${asks:-false}${name:+, allowedCn: $name}}"
+        return
+    fi
+    [ -n "$secret" ] || lacks "tls.$1.existingSecret: the source's $file is not mounted from a Secret. Create one with tls.crt, tls.key and ca.crt"
+    say "  $1: {enabled: true, existingSecret: ${secret:-MAKE-ONE}, clientCertAuth: ${asks:-false}}"
+}
+
+file_names() { # the chart has one name for both
+    local key flag name
+    for key in certFile:tls.crt:cert-file keyFile:tls.key:key-file caFile:ca.crt:trusted-ca-file; do
+        flag=${key##*:} name=$(setting "$flag")
+        [ -n "$name" ] || name=$(setting "peer-$flag")
+        name=${name##*/} key=${key%:*}
+        [ -z "$name" ] || [ "$name" = "${key#*:}" ] || say "  ${key%%:*}: $name"
+    done
+}
+
+# The names under which clients know the source. Those of its pods, and those that the chart adds for the target, are left out.
+client_hosts() {
+    local host list=''
+    while read -r host; do
+        case $host in
+            '' | localhost | 127.0.0.1 | ::1 | "$service" | "$service.$space" | "$service.$space".svc* | "*.$service.$space".svc*) continue ;;
+            "$set.$space" | "$set.$space".svc*) [ "${to_space:-$space}" = "$space" ] || list="$list${list:+, }$(quoted "$set.$to_space${host#"$set.$space"}")" ;;
+        esac
+        list="$list${list:+, }$(quoted "$host")"
+    done <<<"$(generated_setting hosts | tr , '\n')"
+    say "$list"
+}
+
+certificates() {
+    local values ca
+    values=$(tls_values client '' server; tls_values peer peer- peer) ca=$(generated_setting ca-secret)
+    [ -n "$values" ] || return 0
+    case $values in *'existingSecret: '*)
+        say "# Create these Secrets for the target, from a CA that the source trusts. The certificates need the names that clients use today,"
+        say "# *.$new-headless.${to_space:-$space}.svc.cluster.local, and the other names in docs/security.md."
+        ;;
+    esac
+    [ -z "$ca" ] || to_run "before you install the target, copy the source's CA. Otherwise the target generates its own, which the source does not trust" \
+        "$(copy_secret_command "$ca" "$new-ca")"
+    say "tls:"
+    [ -z "$ca" ] || { say "  generate: true"; say "  extraHosts: [$(client_hosts)]"; }
+    say "$values" | grep -v '^#'
+    file_names
+    say "$values" | grep '^#'
+}
+
+# A generated password becomes an existingSecret: if the copy is forgotten, the pods wait instead of starting with a different password.
+password() {
+    local secret key file user=root more=''
+    IFS='|' read -r secret key <<<"$(value_part password)"
+    file=$(setting root-password-file)
+    [ -n "$file" ] || IFS='|' read -r _ user file <<<"$(value_part usher)"
+    [ -n "$secret" ] || [ -z "$file" ] || { secret=$(secret_of "$file"); key=${file##*/}; }
+    if [ -z "$secret" ]; then
+        [ -n "$file" ] || old exec "$first" -c "$container" -- etcdctl auth status 2>&1 </dev/null | grep -q 'Status: true' || return 0
+        lacks "auth: etcd requires a password, but the source's pods mount no Secret with it. Create one, and set auth.enabled, auth.user and auth.existingSecret"
+        return
+    fi
+    if [ "$secret" = "$(generated_setting password-secret)" ]; then
+        to_run "before you install the target, copy the source's password" "$(copy_secret_command "$secret" "$new-auth")"
+        secret=$new-auth
+    elif [ "$to/${to_space:-$space}" != "$from/$space" ]; then
+        say "# The target needs this Secret, with the user's current password. To copy it:"
+        say "#   $(copy_secret_command "$secret" "$secret")"
+    fi
+    [ "$(agent_setting ENABLE_AUTH)" != true ] || more=', autoEnable: true'
+    say "auth: {enabled: true, user: ${user:-root}, existingSecret: $secret, existingSecretKey: $key$more}"
+}
