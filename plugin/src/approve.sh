@@ -49,7 +49,7 @@ read_question() {
 # As read_question. A question disappears for a moment when the agent restarts or misses an answer, so a pod that is not ready gets 10 s.
 await_question() {
     local status since=$SECONDS
-    progress "reading the question of $subject"
+    progress "reading the permit request of $subject"
     until read_question; do
         status=$?
         [ $((SECONDS - since)) -lt 10 ] || return "$status"
@@ -60,7 +60,7 @@ await_question() {
 
 show_question() {
     local part text
-    say "$subject asks: $(json_field "$question" message)"
+    say "$subject is waiting for approval: $(json_field "$question" message)"
     for part in time:Logged seen:Seen next:Next; do
         text=$(json_field "$question" "${part%:*}")
         [ -z "$text" ] || say "  ${part#*:}: $text"
@@ -97,16 +97,16 @@ await_permit_use() {
         asks=$?
         if [ "$asks" -eq 0 ] && [ "$permit" != "$given" ]; then
             show_question
-            fail "$subject has a further question: $(own_command approve "$subject")" 3
+            fail "$subject needs another permit. To review it, run: $(own_command approve "$subject")" 3
         fi
         permit=$given config_map=$record
         if found=$(read_permits) && ! permit_lines "$found" | grep -xF "$permit" >/dev/null && [ "$asks" -eq 1 ]; then return 0; fi
         sleep 1
     done
     [ -z "$found" ] || permit_lines "$found" | grep -xF "$permit" >/dev/null ||
-        fail "the permit is no longer in the set record, but $subject has not confirmed that it used it: $(own_set_command status)" 4
+        fail "the permit is no longer in the set record, but $subject has not confirmed that it used it. Check the cluster: $(own_set_command status)" 4
     edit_permits remove || fail "$subject has not used the permit, and it could not be withdrawn. $state"
-    fail "$subject has not used the permit within $limit s, so it was withdrawn. Its log says why: $(line_of new logs "$subject" --all-containers --tail=3)" 4
+    fail "$subject has not used the permit within $limit s, so it was withdrawn. See its log: $(line_of new logs "$subject" --all-containers --tail=3)" 4
 }
 
 approve_command() {
@@ -115,17 +115,17 @@ approve_command() {
     find_target_of_pod "$@"
     grep -qxF "$subject" <<<"$target_pods" || fail "there is no pod $subject in $(namespace_text), or it is terminating. $state" 3
     await_question || case $? in
-        1) fail "$subject does not ask for a permit. If it is not ready, its log says what it waits for: $(line_of new logs "$subject" --all-containers --tail=3)" 3 ;;
-        *) fail "cannot read the question of $subject: $(line_of new describe pod "$subject")" ;;
+        1) fail "$subject is not waiting for a permit. If it is not ready, see its log: $(line_of new logs "$subject" --all-containers --tail=3)" 3 ;;
+        *) fail "cannot read the permit request of $subject. Check the pod: $(line_of new describe pod "$subject")" ;;
     esac
     show_question
     [ -n "$config_map" ] || fail "the set record of $subject is not a ConfigMap, so the permit has to be written to the file usher-permit. $state" 3
     shown="$config_map $permit"
-    [[ $shown =~ ^[a-z0-9][a-z0-9.-]*\ [a-z]+=[A-Za-z0-9._-]+$ ]] || fail "$subject names an invalid permit or ConfigMap. $state"
+    [[ $shown =~ ^[a-z0-9][a-z0-9.-]*\ [a-z]+=[A-Za-z0-9._-]+$ ]] || fail "$subject reported an invalid permit or ConfigMap name. $state"
     [ -z "$dry" ] || { result="{\"ok\":true,\"dry_run\":true,\"pod\":\"$subject\",\"question\":$question}"; say "This was a dry run: nothing was changed."; return; }
-    confirm "Give this permit to $subject in $(namespace_text)?"
-    { await_question && [ "$config_map $permit" = "$shown" ]; } || fail "the question of $subject has changed in the meantime. $state" 3
-    state="The permit $permit may be in the ConfigMap $config_map, where it stays until the pod uses it. To follow that: $(same_command)"
+    confirm "Grant this permit to $subject in $(namespace_text)?"
+    { await_question && [ "$config_map $permit" = "$shown" ]; } || fail "the permit request of $subject has changed in the meantime. $state" 3
+    state="The permit $permit may be in the ConfigMap $config_map, where it stays until the pod uses it. To check, run: $(same_command)"
     edit_permits add || fail "cannot write the permit. $state"
     await_permit_use
     result="{\"ok\":true,\"dry_run\":false,\"pod\":\"$subject\",\"permit\":\"$permit\"}"

@@ -106,7 +106,7 @@ check_and_store_flag() { # after look_up_flag
         ./*) usage_error "$flag takes no value." ;;
     esac
     case $flag_kind in *'|'*)
-        case "|$flag_kind|" in *"|${flag_value//|/ }|"*) ;; *) usage_error "$flag: \"$flag_value\" is not allowed: ${flag_kind//|/ or }." ;; esac
+        case "|$flag_kind|" in *"|${flag_value//|/ }|"*) ;; *) usage_error "$flag: \"$flag_value\" is not allowed: use ${flag_kind//|/ or }." ;; esac
         ;;
     esac
     store_flag "$flag" "$flag_value"
@@ -123,7 +123,7 @@ parse_flags() {
             -?*) ;;
             *) operands+=("$word"); continue ;;
         esac
-        look_up_flag "$word" "$table" || usage_error "$flag: no such flag of $command.$(suggest "${word%%=*}" <<<"$table")"
+        look_up_flag "$word" "$table" || usage_error "$flag: no such flag for $command.$(suggest "${word%%=*}" <<<"$table")"
         case $word in --*) ;; *) ! look_up_flag "-$word" "$table" || usage_error "${word%%=*}: a long flag begins with two dashes: $flag." ;; esac
         look_up_flag "$word" "$table"
         if [ "$flag_kind" != . ] && [ -z "$has_value" ]; then
@@ -156,7 +156,7 @@ parse_arguments() {
     parse_flags "$@"
     # Only a command that defines NAME_operands, for completion, takes any.
     [ ${#operands[@]} -eq 0 ] || declare -F "${command}_operands" >/dev/null ||
-        usage_error "\"${operands[0]}\": a word without a flag before it. Separate several values of one flag with commas."
+        usage_error "unexpected argument \"${operands[0]}\". To give a flag several values, separate them with commas."
 }
 
 # The command line that the user typed, for a message that says how to resume.

@@ -34,13 +34,13 @@ defrag_command() {
     enter_target
     if [ -z "$dry" ]; then
         say "Each member of $to_set in $(namespace_text) serves no requests while it is defragmented."
-        [ -z "$keep_revisions" ] || say "All revisions but the last $keep_revisions are deleted for good."
+        [ -z "$keep_revisions" ] || say "All revisions but the last $keep_revisions are compacted first. This cannot be undone."
         confirm "Defragment $to_set?"
         state="The defragmentation may still be running in $pod. To finish it: $(same_command)"
     fi
     progress "defragmenting $to_set from $pod"
     set -- ${keep_revisions:+--keep="$keep_revisions"} ${dry:+--dry-run}
     is_first_release && { defrag_in_old_pod "$@"; return; }
-    call_agent shrink "$@" </dev/null || agent_failed "The same command continues with the members that are left."
+    call_agent shrink "$@" </dev/null || agent_failed "Run the same command again to continue with the remaining members."
     result=$answer
 }

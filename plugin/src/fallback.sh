@@ -9,7 +9,7 @@ first_pod() {
 # Onto the volume of the pod that founds; it says under which name it has it. `kubectl exec` can lose the end of it: then nothing is there.
 send() { # FILE
     local try name said cause=''
-    [ -n "$(get new '{.spec.volumeClaimTemplates[*].metadata.name}')" ] || fail "the volumes of $to_set go with its pods: put the snapshot into S3, and name that" 3
+    [ -n "$(get new '{.spec.volumeClaimTemplates[*].metadata.name}')" ] || fail "$to_set has no persistent volumes to hold the snapshot. Upload it to S3, and restore from there" 3
     name=$(first_pod)
     for try in 1 2 3 4 5; do
         for container in usher usher-init; do
@@ -19,22 +19,22 @@ send() { # FILE
         done
         case $cause in '' | *'is no whole snapshot'*) sleep "$try" ;; *) break ;; esac
     done
-    [ -z "$cause" ] || fail "$1 does not come onto the volume of $name. Nothing was given up. The pod says:
+    [ -z "$cause" ] || fail "cannot copy $1 to the volume of $name. The cluster was not changed. The agent reported:
 $cause"
-    fail "$1 does not reach the volume of $name: its container \"usher\" has to run. Nothing was given up.
-  Only where that volume is lost for good, with its node, let the pod have a new one: $(line_of new delete pvc "$(get new '{.spec.volumeClaimTemplates[0].metadata.name}')-$name") --wait=false; $(line_of new delete pod "$name")
-  After that: kubectl usher restore --from $1"
+    fail "cannot copy $1 to the volume of $name: its container \"usher\" must be running. The cluster was not changed.
+  Only if that volume is permanently lost with its node, give the pod a new one: $(line_of new delete pvc "$(get new '{.spec.volumeClaimTemplates[0].metadata.name}')-$name") --wait=false; $(line_of new delete pod "$name")
+  Then run: kubectl usher restore --from $1"
 }
 
 # Can the pods read it, and is it whole? Nobody stops before that is known. From then on the very snapshot is meant that was read: another one may be the newest later.
 try_to_read() {
     local keys said found='' try status hint=''
     enter "$(first_pod)" || { [ "${what#s3:}" != "$what" ] && find_member_pod; } || {
-        say "No pod runs that could try to read $what: whether the new ones can is seen when they start."
+        say "$what was not checked, because no pod that can read it is running. A problem will show only when the new pods start."
         return
     }
-    say "$pod tries to read $what."
-    keys=$(keys_of_today) || keys='' hint="These are the keys that the pod got when it started. If its Secret has others by now, let somebody type this who may read the Secret."
+    say "Checking that $pod can read $what."
+    keys=$(keys_of_today) || keys='' hint="The check used the credentials that the pod started with. If the Secret has changed since, run this as a user who can read the Secret."
     for try in 1 2 3; do
         said=$(say "$keys" | new exec -i "$pod" -c "$container" -- etcd-usher snapshot "$what" --check ${keys:+--s3-credentials=-} 2>&1)
         status=$?
@@ -43,14 +43,14 @@ try_to_read() {
         [ "$status/$found" = 0/ ] || break # neither an answer nor an error: the connection was lost
     done
     case $said in *'--check: no such flag'*)
-        say "The etcd-usher in $pod is too old to try that: whether the new pods can is seen when they start."
+        say "$what was not checked, because etcd-usher in $pod is too old. A problem will show only when the new pods start."
         return
         ;;
     esac
     case $pod/$said in "$(first_pod)/"*'warning: there is no room to restore it here'*) found='' ;; esac
-    case $said in *AWS_* | *' keys '*) ;; *) hint='' ;; esac
-    [ "${what#file:}" = "$what" ] || [ ! -f "${what#file:}" ] || hint="If you mean the file on this machine, leave out \"file:\"."
-    [ -n "$found" ] || fail "$pod cannot restore $what, and so $to_set would not come back from there. Nothing was changed. It says:
+    case $said in *AWS_* | *' keys '* | *credentials*) ;; *) hint='' ;; esac
+    [ "${what#file:}" = "$what" ] || [ ! -f "${what#file:}" ] || hint="To restore the local file of that name, omit \"file:\"."
+    [ -n "$found" ] || fail "$pod cannot restore $what. Nothing was changed. The agent reported:
 $said${hint:+
 $hint}" 3
     what=$found
@@ -70,8 +70,8 @@ until_all_ended() {
     while has_pods; do
         [ -n "$was_told" ] || [ $((SECONDS - since)) -lt 60 ] || {
             was_told=yes
-            say "  still waiting for the end of all pods of $to_set: $(line_of new get pods -o wide)"
-            say "  One on a node that is switched off for good ends when that node is deleted: kubectl delete node NODE"
+            say "  still waiting for all pods of $to_set to terminate: $(line_of new get pods -o wide)"
+            say "  If a pod's node is permanently shut down, delete the node: kubectl delete node NODE"
         }
         sleep 1
     done
@@ -81,12 +81,12 @@ until_all_ended() {
 refuse_unsafe_settings() {
     local policy partition bootstrap cause=''
     { policy=$(get new '{.spec.persistentVolumeClaimRetentionPolicy.whenScaled}') && partition=$(get new '{.spec.updateStrategy.rollingUpdate.partition}') &&
-        bootstrap=$(of_usher 'env[?(@.name=="USHER_BOOTSTRAP")].value'); } || fail "$to_set cannot be read: kubectl says why"
+        bootstrap=$(of_usher 'env[?(@.name=="USHER_BOOTSTRAP")].value'); } || fail "cannot read the StatefulSet $to_set; see kubectl's error above"
     [ "$policy" != Delete ] || cause='scaling to 0 would delete all volumes. Set persistentVolumeClaimRetentionPolicy.whenScaled to Retain'
     [ "${partition:-0}" -eq 0 ] || cause='the first pod would keep its old settings. Set updateStrategy.rollingUpdate.partition to 0'
     [ "$bootstrap" != never ] || cause='no pod may bootstrap a cluster. Set USHER_BOOTSTRAP to record'
     [ -z "$(of_usher 'env[?(@.name=="USHER_EXPECT_CLUSTER_ID")].value')" ] || cause='the new cluster would be refused. Remove USHER_EXPECT_CLUSTER_ID'
-    [ -z "$cause" ] || fail "some pods of $to_set run an etcd-usher without restore requests, and with that $cause, or upgrade etcd-usher. Nothing was changed." 3
+    [ -z "$cause" ] || fail "some pods of $to_set run an older etcd-usher, which restores by scaling to 0 and back. With the current settings, $cause, or upgrade etcd-usher. Nothing was changed." 3
 }
 
 record_field() { new get configmap "$record" -o "jsonpath={.data.$1}"; }
@@ -101,19 +101,19 @@ await_new_cluster() { # OLD-ID REPLICAS
     done
     new annotate statefulset "$to_set" etcd-usher.io/restoring- >/dev/null
     [ "$id" != "$1" ] || fail "the old cluster $id has started again, and nothing was restored. Run the same command again"
-    say "Done. Cluster $id has replaced $1. The next restore must not find this snapshot in the template; this removes it, with a rolling restart:"
+    say "Done. Cluster $id has replaced $1. Remove the snapshot from the pod template, so that a later restore cannot reuse it (this restarts the pods one at a time):"
     say "  $(line_of new "set env statefulset $to_set -c 'usher*' USHER_RESTORE_FROM-")"
 }
 
 stop_and_permit() { # OLD-ID REPLICAS LOCATION
     state="$to_set may be scaled to 0. To resume the restore: $(same_command)"
-    do_it new annotate --overwrite statefulset "$to_set" "etcd-usher.io/members=$2" "etcd-usher.io/restoring=$1" || fail "cannot annotate the StatefulSet"
-    do_it new scale statefulset "$to_set" --replicas=0 || fail "kubectl says why"
+    do_it new annotate --overwrite statefulset "$to_set" "etcd-usher.io/members=$2" "etcd-usher.io/restoring=$1" || fail "cannot annotate the StatefulSet $to_set; see kubectl's error above"
+    do_it new scale statefulset "$to_set" --replicas=0 || fail "cannot scale $to_set to 0. $state"
     until_all_ended
     # Before the permit: with what a former restore left there the set would go back to that.
-    do_it new set env statefulset "$to_set" -c 'usher*' "USHER_RESTORE_FROM=$3" || fail "kubectl says why"
-    do_it new patch configmap "$record" --type=merge -p "data: {permit: restore=$1}" || fail "kubectl says why"
-    do_it new scale statefulset "$to_set" --replicas="$2" || fail "kubectl says why"
+    do_it new set env statefulset "$to_set" -c 'usher*' "USHER_RESTORE_FROM=$3" || fail "cannot set USHER_RESTORE_FROM. $state"
+    do_it new patch configmap "$record" --type=merge -p "data: {permit: restore=$1}" || fail "cannot write the permit to the ConfigMap $record. $state"
+    do_it new scale statefulset "$to_set" --replicas="$2" || fail "cannot scale $to_set to $2. $state"
 }
 
 restore_old_pods() {
@@ -121,20 +121,21 @@ restore_old_pods() {
     state='Nothing was changed.' answer=''
     progress "preparing the restore of $to_set"
     [ -z "$action" ] || fail "$action needs a newer etcd-usher in all pods of $to_set" 3
-    { replicas=$(get new '{.spec.replicas}') && begun=$(get new '{.metadata.annotations.etcd-usher\.io/restoring}'); } || fail "kubectl says why"
+    { replicas=$(get new '{.spec.replicas}') && begun=$(get new '{.metadata.annotations.etcd-usher\.io/restoring}'); } ||
+        fail "cannot read the StatefulSet $to_set; see kubectl's error above"
     record=$(of_usher 'env[?(@.name=="USHER_SET_RECORD")].value')
     record=${record#configmap:}
-    [ -n "$record" ] || fail "$to_set has no set record: docs/operations.md, Restore" 3
-    id=$(record_field cluster-id) || fail "the set record cannot be read: kubectl says why"
+    [ -n "$record" ] || fail "$to_set has no set record (the state ConfigMap), which this command needs. See docs/backup-restore.md" 3
+    id=$(record_field cluster-id) || fail "cannot read the set record $record; see kubectl's error above"
     [ -z "$begun" ] || [ "${id:-$begun}" = "$begun" ] || [ -n "$dry" ] || { await_new_cluster "$begun" "$replicas"; return; }
-    [ -n "$id$(record_field replaced)" ] || fail "$to_set has no cluster yet: give it the snapshot with restore.from (USHER_RESTORE_FROM)" 3
+    [ -n "$id$(record_field replaced)" ] || fail "$to_set has not bootstrapped a cluster yet. To bootstrap it from the snapshot, set restore.from (USHER_RESTORE_FROM)" 3
     refuse_unsafe_settings
     [ "$command" = restore ] || download_newest_volume
     case $what in
         s3://* | file:/*) try_to_read ;;
-        *) is_whole "$what" || fail "$what is no whole snapshot: its last 32 bytes are not the checksum of the rest" 3 ;;
+        *) is_whole "$what" || fail "$what is incomplete, damaged or not a snapshot: its last 32 bytes are not the SHA-256 of the rest" 3 ;;
     esac
-    say "$to_set is scaled to 0 and restored from $what. All later writes are given up. Clients are not served until the new cluster is up."
+    say "$to_set will be scaled to 0 and restored from $what. All writes made after the snapshot will be lost. etcd is unavailable until the new cluster is up."
     say "The old data stays on its volumes, in usher-archive-..., until the next restore."
     [ -z "$dry" ] || { say "This was a dry run: nothing was changed."; return; }
     [ -n "$yes" ] || confirm_restore
@@ -155,9 +156,9 @@ all_agree() { # POD that was asked, ITS ANSWER
         { [ "$name" != "$1" ] && enter "$name"; } || continue
         said=$(ask_for_newest)
         [ "$(newest_in "$said")" = "$(newest_in "$2")" ] && continue
-        say "But $name says:"
+        say "But the agent in $name reports:"
         say "$said"
-        fail "the pods do not agree, so the network between them may be cut. Nothing was changed" 3
+        fail "the pods disagree about the newest volume, so the network between them may be partitioned. Nothing was changed" 3
     done
 }
 
@@ -168,7 +169,7 @@ download_newest_volume() {
     newest=$(newest_in "$said")
     [ -n "$newest" ] || exit 3
     all_agree "$pod" "$said"
-    enter "${newest% *}" || fail "${newest% *} is no pod that runs here: give the same command the --context, --namespace and --set of that one" 3
+    enter "${newest% *}" || fail "the newest data is on ${newest% *}, which is not a running pod of $to_set. Run the same command with that pod's --context, --namespace and --set" 3
     [ -z "$dry" ] || { say "This was a dry run: nothing was changed."; exit 0; }
     what=$to_set-rescued-$(date +%Y%m%d-%H%M%S).db
     say "  downloading the database on the volume of $pod to $what"

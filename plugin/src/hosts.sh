@@ -62,20 +62,20 @@ aliases_json() {
 print_hosts() { # SIDE OTHER-SIDE
     local replicas found entries address names
     aliases=null
-    replicas=$(get "$1" '{.spec.replicas}') || fail "the $1 side cannot be read: kubectl says why"
-    [ -n "$replicas" ] || { say "# The $1 side has no StatefulSet $(set_of "$1") yet: ask again when it is installed."; return; }
+    replicas=$(get "$1" '{.spec.replicas}') || fail "cannot read the $(role_of "$1") StatefulSet $(set_of "$1"); see kubectl's error above"
+    [ -n "$replicas" ] || { say "# The $(role_of "$1") StatefulSet $(set_of "$1") does not exist yet. Run this again after you install it."; return; }
     [ "$replicas" -gt 0 ] || replicas=${members:-3}
     found=$(addresses "$1" "$(get "$1" '{.spec.serviceName}')" "$(set_of "$1")") || exit
     entries=$(host_entries "$1" "$replicas" "$found")
     [ "$output" != json ] || { aliases=$(aliases_json <<<"$entries"); return; }
-    say "# The $1 side's pods, for those of the $2 side:"
+    say "# The addresses of the $(role_of "$1"), for the pod template of the $(role_of "$2"):"
     say "hostAliases:"
     while read -r address names; do say "  - {ip: $address, hostnames: [${names// /, }]}"; done <<<"$entries"
     case $found in
-        '' | *' pod'*) say "# These are the pods' own addresses, which change when a pod restarts. A load balancer for each pod keeps them: kubectl usher names --services" ;;
+        '' | *' pod'*) say "# These are the pods' own addresses, which change when a pod restarts. For stable addresses, give each pod a load balancer: kubectl usher names --services" ;;
         *' hostname'*) say "# These are the current addresses of the load balancers' host names. Run this command again if they change." ;;
     esac
-    say "# The same for CoreDNS of the $2 side:"
+    say "# The same entries, for CoreDNS in the cluster of the $(role_of "$2"):"
     say "# hosts {"
     say "$entries" | sed 's/^/#     /'
     say "#     fallthrough"
@@ -85,7 +85,7 @@ print_hosts() { # SIDE OTHER-SIDE
 hosts_command() {
     local aliases source
     state='Nothing was changed.'
-    progress "reading the addresses of both sides"
+    progress "reading the addresses of the source and the target"
     check_move_flags
     print_hosts old new
     source=$aliases

@@ -43,7 +43,7 @@ refuse_single_cluster_flags() {
     for flag in ${kubectl_flags[@]+"${kubectl_flags[@]}"}; do
         case ${flag%%=*} in
             --certificate-authority | --client-certificate | --client-key | --cluster | --server | --tls-server-name | --token | --user)
-                fail "${flag%%=*} would apply to all contexts. Put it into the kubeconfig entry of the one that needs it" 2
+                fail "${flag%%=*} would apply to all contexts. Set it in the kubeconfig entry of the context that needs it" 2
                 ;;
         esac
     done
@@ -52,5 +52,5 @@ refuse_single_cluster_flags() {
 # Prints the value of --context, or else kubectl's current context.
 current_context() {
     [ -z "$context" ] || { say "$context"; return; }
-    kubectl config current-context || fail "kubectl has no current context: name one with --context, as \`kubectl config get-contexts\` lists them" 2
+    kubectl config current-context || fail "kubectl has no current context: select one with --context (see \`kubectl config get-contexts\`)" 2
 }

@@ -9,7 +9,8 @@ remember_whole() { # SIDE REPLICAS WHOLE WANTED: prints the number
     if [ "$whole" -eq 0 ]; then
         whole=${wanted:-$replicas}
         [ -n "$dry" ] || [ "$whole" -eq 0 ] ||
-            "$side" annotate --overwrite statefulset "$(set_of "$side")" "etcd-usher.io/members=$whole" >/dev/null || fail "cannot annotate the StatefulSet"
+            "$side" annotate --overwrite statefulset "$(set_of "$side")" "etcd-usher.io/members=$whole" >/dev/null ||
+            fail "cannot annotate the StatefulSet $(set_of "$side"); see kubectl's error above"
     fi
     printf %s "$whole"
 }
@@ -18,7 +19,7 @@ remember_whole() { # SIDE REPLICAS WHOLE WANTED: prints the number
 kept_pods() { # REPLICAS
     local found start number
     { start=$(get "$losing" '{.spec.ordinals.start}') && found=$(ready_pods "$losing"); } ||
-        fail "the pods of the $losing side cannot be read: kubectl says why"
+        fail "cannot list the pods of the $(role_of "$losing"); see kubectl's error above"
     {
         [ -z "$found" ] || say "$found"
         for ((number = ${start:-0}; number < ${start:-0} + $1; number++)); do say "$(set_of "$losing")-$number/"; done
@@ -29,35 +30,35 @@ prepare() {
     local file=${snapshot:-etcd-before-the-move-$(date +%Y%m%d-%H%M%S).db}
     [ -z "$snapshot" ] || [ "$file" = none ] || check_snapshot_file "$file"
     say "  checks: etcd-usher preflight${ignored_checks:+ --ignore-checks=$ignored_checks}"
-    progress "running the checks"
+    progress "running the preflight checks"
     [ -n "$dry" ] || check || case $? in
-        2) fail "the agent did not accept the flags of the checks: nothing was changed" 2 ;;
-        3) fail "a check failed: nothing was changed. --ignore-checks=NAME overrides a check, except those of quorum, versions and cluster identity" 3 ;;
-        *) fail "the checks could not run, so quorum, versions and cluster identity are not checked: nothing was changed" ;;
+        2) fail "etcd-usher preflight rejected its flags. Nothing was changed." 2 ;;
+        3) fail "a preflight check failed; see above. Nothing was changed. Fix the cause, or override the check with --ignore-checks=NAME (not possible for quorum, versions and cluster identity)." 3 ;;
+        *) fail "the preflight checks could not run, so quorum, versions and cluster identity are not checked. Nothing was changed." ;;
     esac
     if [ "$file" != none ]; then
         say "  snapshot: $file"
         progress "downloading the snapshot"
-        [ -n "$dry" ] || take_snapshot "$file" || fail "the snapshot failed, so the migration did not start: nothing was changed"
+        [ -n "$dry" ] || take_snapshot "$file" || fail "the snapshot failed, so the migration did not start. Nothing was changed."
         [ -n "$dry" ] || saved_snapshot=$file
     fi
-    say "  defragmentation: etcd-usher shrink${keep:+ --keep=$keep}"
+    say "  defragmentation: etcd-usher defrag${keep:+ --keep=$keep}"
     progress "defragmenting one member at a time"
     [ -n "$dry" ] || confirmed "$released_shrink_result" shrink ${keep:+--keep="$keep"} || fail "the defragmentation failed. $state"
 }
 
 ask_for_clients() {
     local name
-    say "  Point your clients at the $gaining side. Both sides serve the same data, so they may move in any order."
+    say "  Point your clients at the $(role_of "$gaining"). Source and target serve the same data, so clients can switch in any order."
     name=$(ready_pods "$losing" | sed -n '1s|/.*||p')
     case $name/$words in
-        ?*/source=*:agent\ *) say "  Clients of the $losing side (column CLIENTS): $(line_of "$losing" exec "$name" -c usher -- etcd-usher status --output=table)" ;;
+        ?*/source=*:agent\ *) say "  To see which clients still use the $(role_of "$losing") (column CLIENTS): $(line_of "$losing" exec "$name" -c usher -- etcd-usher status --output=table)" ;;
     esac
     [ "$clients" = moved ] || [ -n "$dry" ] && return
-    [ -t 0 ] && ask_yes_no "  Have they moved?" && return
+    [ -t 0 ] && ask_yes_no "  Have all clients switched?" && return
     progress ''
     move_status=paused
-    say "The migration is paused. When the clients have moved: $(same_command) --clients=moved"
+    say "The migration is paused. When all clients have switched, run: $(same_command) --clients=moved"
     exit 0
 }
 
@@ -81,10 +82,10 @@ take_step() { # STEP NUMBER MEMBER QUORUM
         prepare) prepare && prepared=prepared ;;
         scale-target) [ "$gaining" = old ] || end_errand; both_sides_run=yes; scale_side "$gaining" "$2" ;;
         scale-source) scale_side "$losing" "$2" ;;
-        handover) say "  etcd-usher handover ${3/#-/NEW-MEMBER}"; [ -n "$dry" ] || within_seconds 90 told handover "$3" ;;
-        retire) say "  etcd-usher retire ${3/#-/OLD-MEMBER}"; [ -n "$dry" ] || { until_it_goes "$4"; within_seconds 90 told retire "$3"; } ;;
+        handover) say "  etcd-usher transfer-leader ${3/#-/NEW-MEMBER}"; [ -n "$dry" ] || within_seconds 90 told handover "$3" ;;
+        retire) say "  etcd-usher remove-member ${3/#-/OLD-MEMBER}"; [ -n "$dry" ] || { until_it_goes "$4"; within_seconds 90 told retire "$3"; } ;;
         clients) ask_for_clients; moved='clients-moved' ;;
-        *) fail "etcd-usher in the pod $pod asks for the step \"$1\", which this plugin does not know. Install the plugin of its version" 3 ;;
+        *) fail "etcd-usher in the pod $pod requested the step \"$1\", which this plugin does not support. Install the plugin version that matches the agent" 3 ;;
     esac
 }
 
@@ -103,8 +104,8 @@ next() { # the words for the program, from how both sides are now
 # A refusal counts only the third time in a row: the agent also refuses while it cannot log in, as happens when members join or restart.
 not_taken() { # EXIT-CODE of the step
     case $1 in 3) refusals=$((refusals + 1)) ;; *) refusals=0 ;; esac
-    case $1/$refusals in 2/* | 3/3) fail "this step was refused; the reason is above. $state" 3 ;; esac
-    say "  not done yet; trying again"
+    case $1/$refusals in 2/* | 3/3) fail "the agent refused this step; see its message above. $state" 3 ;; esac
+    say "  the step is not complete yet; retrying"
     sleep 1
 }
 
@@ -156,7 +157,7 @@ migrate_command() {
     progress "reading both StatefulSets"
     check_move_flags
     [ -z "$back" ] || { prepared=prepared losing=new gaining=old; }
-    [ -z "$dry" ] || say "The plan; nothing is changed:"
+    [ -z "$dry" ] || say "Migration plan (dry run; nothing is changed):"
     keep_names
     while :; do
         words=$(next) || exit
@@ -172,12 +173,12 @@ finish() {
     progress "comparing the data of all members"
     # At the end of the way back the pod that was asked until now may be the last one that ends.
     until confirmed "$released_verify_result" verify; do
-        ! enter "$pod" || fail "the members differ, or could not be compared: $(line_of new exec "$pod" -c "$container" -- etcd-usher verify)"
+        ! enter "$pod" || fail "the migration finished, but the members' data differs or could not be compared. For details, run: $(line_of new exec "$pod" -c "$container" -- etcd-usher verify)"
         find_pod
     done
     progress "removing the DNS names"
     forget_names --remove
     progress ''
-    say "The volumes of the $losing side still hold its old data, which is no longer needed."
+    say "The volumes of the $(role_of "$losing") still hold the data of its removed members. The cluster no longer uses them."
     [ -n "$back" ] || say "If $to_set is a release of charts/etcd: remove \`join\` from its values, confirm \`replicaCount: $(get new '{.spec.replicas}')\`, and upgrade it."
 }

@@ -75,5 +75,5 @@ ask_for_step() { # WORD...
         ask_pod "$@" && return
         [ "$try" = 4 ] || sleep "$try"
     done
-    fail "no answer from etcd-usher in the pod $pod${answer:+: $(plain <<<"$answer")}. $state"
+    fail "no response from etcd-usher in the pod $pod${answer:+: $(plain <<<"$answer")}. $state"
 }

@@ -32,12 +32,12 @@ knock_with_etcdctl() { # POD URL
     case ,$ignored_checks, in *,name-unknown,*) severity=warn ;; esac
     case $(old exec "$1" -- etcdctl --endpoints="$2" --command-timeout=3s endpoint status 2>&1 </dev/null) in
         *'no such host'*)
-            finding name-unknown "$severity" "the source could not reach the new members: its DNS does not know the host of $2" \
+            finding name-unknown "$severity" "the source cannot reach the target: its DNS does not resolve the host name in $2" \
                 "Add the name to the DNS of the source: $(sides_command hosts)"
             [ "$severity" = stop ] || say '    "ignored": true'
             ;;
-        *'executable file not found'*) finding way-back-not-checked note "not checked: whether it reaches $2" "It has neither etcd-usher nor etcdctl" ;;
-        *'(Forbidden)'*) finding way-back-not-checked note "not checked: whether it reaches $2" "You may not run commands in it (pods/exec)" ;;
+        *'executable file not found'*) finding way-back-not-checked note "not checked: whether this pod can reach $2" "The pod has neither etcd-usher nor etcdctl" ;;
+        *'(Forbidden)'*) finding way-back-not-checked note "not checked: whether this pod can reach $2" "You lack the permission pods/exec for this pod" ;;
     esac
 }
 
@@ -100,6 +100,6 @@ check() {
         [ "$try" = 3 ] || sleep 3
     done
     say "$said" | show_findings | plain | sed 's/^/    /'
-    [ "$status" -ne 0 ] || say "    no finding stops the move"
+    [ "$status" -ne 0 ] || say "    no preflight check blocks the migration"
     return "$status"
 }

@@ -4,7 +4,7 @@ names_keeper='' # the PID of the process that does it
 keep_names() {
     [ "$from" != "$to" ] && [ -z "$dry" ] || return 0
     { old_side=$(read_side old "$from_set") && new_side=$(read_side new "$to_set"); } 2>/dev/null || return 0 # the next step reports it
-    progress "publishing the DNS names of each side in the other"
+    progress "publishing the DNS names of the source and the target"
     renew
     [ $? -ne 4 ] || return 0
     owner=$$
@@ -40,15 +40,15 @@ leave_names() {
     [ -n "$names_keeper" ] || return 0
     forget_names
     [ -n "$both_sides_run" ] || return 0
-    progress "updating the DNS names a last time"
+    progress "updating the DNS names before exiting"
     renew >/dev/null 2>&1
     warning=$({ unmaintained_names old; unmaintained_names new; } | sort -r | sed -n 1p)
     [ -n "$warning" ] || return 0
     say "WARNING: $warning" >&2
     say "  To keep them current, run this on a machine that stays on: $(sides_command names) --keep" >&2
-    say "  To make them permanent, give each pod a load balancer: docs/migrate-between-clusters.md, \"Names\"" >&2
+    say "  To make them permanent, give each pod a load balancer: docs/migrate-between-clusters.md" >&2
     for side in old new; do
-        record_warning_event "$side" "$warning" 2>/dev/null || warn "could not record this as an event in $(context_of "$side")"
+        record_warning_event "$side" "$warning" 2>/dev/null || warn "cannot record this warning as an event in context $(context_of "$side")"
     done
 }
 
@@ -58,8 +58,9 @@ addresses_reach() {
     [ -n "$names_keeper" ] || return 0
     urls=$(addresses old "${old_side#*/}" "$from_set" | awk '!seen[$1]++ { print "http://" ($2 ~ /:/ ? "[" $2 "]" : $2) ":2380" }' | paste -sd, -)
     case $(usher preflight --reach="$urls" --output=json 2>/dev/null) in *'"name": "silent"'*) ;; *) return 0 ;; esac
-    say "  The pods of $to cannot reach the source at $urls."
-    say "  Open that route, or give each pod a Service of its own. These commands create internal load balancers on AWS, Azure, Google Cloud and Yandex Cloud."
+    say "  The pods in context $to cannot reach the source at $urls."
+    say "  Allow that traffic in your routes, firewalls and NetworkPolicies, or give each pod its own Service."
+    say "  These commands create internal load balancers on AWS, Azure, Google Cloud and Yandex Cloud."
     say "  WARNING: other providers may give them PUBLIC addresses, which exposes etcd. Read the manifests before you apply them."
     say "    $(sides_command names) --services source | $(line_of old apply -f -)"
     say "    $(sides_command names) --services target | $(line_of new apply -f -)"

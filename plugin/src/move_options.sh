@@ -49,7 +49,7 @@ migrate_flag() { # FLAG VALUE
 check_move_flags() {
     choose_contexts
     case $members$keep in *[!0-9]*) fail "--members and --keep take a number" 2 ;; esac
-    case $members in 0*) fail "--members takes a number from 1, without leading zeros" 2 ;; esac
+    case $members in 0*) fail "--members takes a number of at least 1, without leading zeros" 2 ;; esac
     detect_sets
-    [ "$from/$from_space/$from_set" != "$to/$to_space/$to_set" ] || fail "both sides are the same StatefulSet $from_set: give --to-set, or another context" 2
+    [ "$from/$from_space/$from_set" != "$to/$to_space/$to_set" ] || fail "the source and the target are the same StatefulSet $from_set: select the target with --to-set or --to" 2
 }

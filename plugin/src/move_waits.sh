@@ -6,7 +6,7 @@ quorum_text() { # QUORUM of a step
     IFS=/ read -r healthy voters tolerance <<<"$1"
     case $1 in
         unknown) ;;
-        none) printf 'no quorum is reachable from %s' "$pod" ;;
+        none) printf 'the agent in %s cannot reach a quorum' "$pod" ;;
         *) printf '%s of %s voters are healthy, %s more may fail' "$healthy" "$voters" "${tolerance/#0/no}" ;;
     esac
 }
@@ -16,7 +16,7 @@ explain_failed_node() { # SIDE POD NODE QUORUM
     local claim
     say "The pod $2 in $(context_of "$1") is on the node $3, which is not ready. The migration continues when the node is back."
     case $4 in */*) ;; *) return ;; esac
-    say "Only if the node is switched off for good:"
+    say "Only if the node is permanently shut down, run:"
     if [ "$1" = "$gaining" ] && [[ $(side "$1") == *:agent ]]; then
         for claim in $(get "$1" '{.spec.volumeClaimTemplates[*].metadata.name}'); do say "  $(line_of "$1" delete pvc "$claim-$2" --wait=false)"; done
     fi
@@ -60,7 +60,7 @@ explain_wait() { # REASON QUORUM
     [ -n "$network" ] || return 0
     say "As seen from $pod:"
     say "$network" | sed 's/^/  /'
-    [ -n "$is_explained" ] || say "Check that these names resolve and that their ports are open. This prints the addresses that each side needs: $(sides_command hosts)"
+    [ -n "$is_explained" ] || say "Check that these names resolve and that their ports are open. To list the required names and addresses: $(sides_command hosts)"
 }
 
 # One iteration of a wait. Every 20 s it looks for the cause, and prints it if it has changed.

@@ -29,7 +29,7 @@ TEXT
 }
 
 choose_names_action() { # ACTION
-    [ "${names_action:-$1}" = "$1" ] || usage_error "give only one of --keep, --remove, --addresses, --services and --sets."
+    [ "${names_action:-$1}" = "$1" ] || usage_error "use only one of --keep, --remove, --addresses, --services and --sets."
     names_action=$1
 }
 
@@ -43,7 +43,7 @@ names_flag() { # FLAG VALUE
 }
 
 check_names_flags() {
-    case $owner in *[!0-9]*) usage_error "--while takes the ID of a process." ;; esac
+    case $owner in *[!0-9]*) usage_error "--while takes a process ID." ;; esac
     case $output/$names_action in
         json/keep) usage_error "--keep has no JSON output: it runs until it is stopped." ;;
         json/*-services) usage_error "--services has no JSON output: it prints YAML for kubectl apply, with warnings in its comments." ;;
@@ -62,7 +62,7 @@ print_source_addresses() {
     result="{\"ok\":true,\"pods\":[$list]}"
 }
 
-say_names_are_left() { say "Stopped: the names are no longer updated. To resume: $(same_command)" >&2; }
+say_names_are_left() { say "Stopped: the DNS names are no longer updated. To resume: $(same_command)" >&2; }
 
 keep_names_until_stopped() {
     renew
@@ -75,13 +75,13 @@ keep_names_until_stopped() {
 
 names_command() {
     check_names_flags
-    state="The names may be incomplete. To finish: $(same_command)"
+    state="The DNS names may be incomplete. To finish: $(same_command)"
     case $names_action in sets | addresses | *-services) state='Nothing was changed.' ;; esac
-    progress "reading the names and addresses of both sides"
+    progress "reading the names and addresses of the source and the target"
     if [ "$names_action" = remove ]; then
         progress "deleting the DNS names"
-        { remove_names new "${from_named:+$from_set}" && remove_names old "${to_named:+$to_set}"; } || fail "cannot delete the names. $state"
-        say "Deleted the names in $from and $to."
+        { remove_names new "${from_named:+$from_set}" && remove_names old "${to_named:+$to_set}"; } || fail "cannot delete the DNS names. $state"
+        say "Deleted the DNS names in contexts $from and $to."
         return
     fi
     detect_sets

@@ -23,7 +23,7 @@ addresses() { # SIDE SERVICE SET
         while read -r name address kind; do
             resolved=$address
             [ "$kind" != hostname ] || resolved=$(resolve_host "$address") ||
-                fail "the load balancer of $name in $(context_of "$1") has the host name $(plain <<<"$address"), which does not resolve on this machine. A new one needs a few minutes"
+                fail "the load balancer of $name in $(context_of "$1") has the host name $(plain <<<"$address"), which does not resolve on this machine. A new load balancer can take a few minutes to appear in DNS"
             for address in $resolved; do say "$name $address $kind"; done
         done
 }
@@ -34,9 +34,9 @@ unmaintained_names() { # SIDE
     read -r kind refresh <<<"$("$1" get services -l "$label" --request-timeout=10s \
         -o 'jsonpath={range .items[*]}{.metadata.annotations.etcd-usher\.io/addresses} {.metadata.annotations.etcd-usher\.io/refresh}{"\n"}{end}' 2>/dev/null </dev/null | sort -r | plain)"
     case $kind in
-        pod) say "the DNS names of this migration point to pod addresses, and only a running \`kubectl usher move\` or \`names --keep\` updates them." \
-            "A pod that restarts is cut off from the other side, and a few restarts lose the quorum. After any restart, run: $refresh" ;;
-        hostname) say "the DNS names of this migration hold copies of the load balancers' addresses, and only a running \`kubectl usher move\` or" \
+        pod) say "the DNS names of this migration point to pod addresses, and only a running \`kubectl usher migrate\` or \`names --keep\` updates them." \
+            "A pod that restarts becomes unreachable from the other site, and after a few restarts the cluster loses its quorum. After any restart, run: $refresh" ;;
+        hostname) say "the DNS names of this migration hold copies of the load balancers' addresses, and only a running \`kubectl usher migrate\` or" \
             "\`names --keep\` updates them. If those addresses change (AWS Network Load Balancers keep theirs), run: $refresh" ;;
     esac
 }
@@ -46,7 +46,7 @@ pod_services() { # SIDE
     local set count number start
     set=$(set_of "$1")
     { count=$({ get old '{.spec.replicas}{"\n"}' && get "$1" '{.spec.replicas}{"\n"}'; } | sort -n | tail -n 1) && start=$(get "$1" '{.spec.ordinals.start}'); } ||
-        fail "the StatefulSets cannot be read: kubectl says why"
+        fail "cannot read the StatefulSets; see kubectl's error above"
     warn "WARNING: these Services expose etcd. They are internal on AWS, Azure, Google Cloud and Yandex Cloud, and may be PUBLIC elsewhere"
     say "# WARNING: with another provider, add its annotation for internal load balancers or spec.loadBalancerSourceRanges."
     say "# After the migration: $(line_of "$1" delete services -l "etcd-usher.io/exposes=$set")"

@@ -24,7 +24,7 @@ detect_sets() {
             [ "${from_set:-$follows}" = "$follows" ] || continue
             count=$((count + 1)) found="$found${found:+, }$name" to_set=$name
         done <<<"$(new get statefulsets -o 'jsonpath={range .items[*]}{.metadata.name} {.metadata.annotations.etcd-usher\.io/from-set}{"\n"}{end}' 2>/dev/null)"
-        [ "$count" -le 1 ] || fail "several StatefulSets of $to were made to follow another one: name one with --to-set ($found)" 3
+        [ "$count" -le 1 ] || fail "several StatefulSets in context $to are migration targets: select one with --to-set ($found)" 3
         to_set=${to_set:-etcd}
     fi
     [ -n "$from_set" ] || from_set=$(new get statefulset "$to_set" --ignore-not-found -o 'jsonpath={.metadata.annotations.etcd-usher\.io/from-set}' 2>/dev/null)
@@ -33,8 +33,8 @@ detect_sets() {
 
 read_side() { # SIDE SET: prints NAMESPACE/SERVICE
     local found
-    found=$("$1" get statefulset "$2" --ignore-not-found -o 'jsonpath={.metadata.namespace}/{.spec.serviceName}') || fail "$(context_of "$1") cannot be read: kubectl says why"
-    [ -n "$found" ] || fail "there is no StatefulSet $2 in $(context_of "$1")" 3
+    found=$("$1" get statefulset "$2" --ignore-not-found -o 'jsonpath={.metadata.namespace}/{.spec.serviceName}') || fail "cannot read the StatefulSet $2 in context $(context_of "$1"); see kubectl's error above"
+    [ -n "$found" ] || fail "there is no StatefulSet $2 in context $(context_of "$1")" 3
     printf %s "$found"
 }
 
@@ -84,9 +84,9 @@ apply_names() { # SIDE NAMESPACE SERVICE SET ADDRESSES
     local side=$1 error
     shift
     name_objects "$@" | at "$side" apply -f - >/dev/null ||
-        { last_error="no names were made in $(context_of "$side"): kubectl says why. \`kubectl usher names --help\` lists the permissions"; warn "$last_error"; return 1; }
+        { last_error="cannot publish the DNS names in context $(context_of "$side"); see kubectl's error above. \`kubectl usher names --help\` lists the required permissions"; warn "$last_error"; return 1; }
     error=$(endpoints_object "$@" | at "$side" apply -f - 2>&1 >/dev/null) ||
-        warn "the names in $(context_of "$side") work with CoreDNS, but not with kube-dns, because Endpoints cannot be written: $(tail -n 1 <<<"$error" | plain)"
+        warn "the DNS names in context $(context_of "$side") work with CoreDNS, but not with kube-dns, because Endpoints cannot be written: $(tail -n 1 <<<"$error" | plain)"
 }
 
 # ours: there is none, or one that we made; foreign: somebody else's; same: that of the pods themselves, since both contexts lead to one cluster.
@@ -112,8 +112,8 @@ publish_names() { # SIDE ITS-NAMESPACE OTHER SET NAMESPACE/SERVICE ADDRESSES
             same) return 0 ;;
             foreign)
                 [ "$space" = "$far" ] || continue
-                last_error="$(context_of "$side") has a Service $space/$service of its own, so no names were made there for the members of $(context_of "$other")"
-                say "$last_error: fine where others lead to them; else see docs/migrate-between-clusters.md, \"Names\""
+                last_error="context $(context_of "$side") already has a Service $space/$service, so the DNS names of the members in $(context_of "$other") were not published there"
+                say "$last_error. This is harmless if their URLs resolve by other means; otherwise see docs/migrate-between-clusters.md"
                 return 4
                 ;;
             *) return 1 ;;
@@ -144,8 +144,8 @@ keep_renewing() {
         status=$?
         case $last/$status in
             */4) exit 4 ;;
-            0/[!0]*) warn "cannot update the names, and keeps trying. This shows the cause: $(sides_command names)" ;;
-            [!0]*/0) say "The names are current again." ;;
+            0/[!0]*) warn "cannot update the DNS names; retrying. To see the cause, run: $(sides_command names)" ;;
+            [!0]*/0) say "The DNS names are current again." ;;
         esac
         last=$status
         sleep 2 &

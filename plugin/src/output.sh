@@ -45,6 +45,6 @@ ask_yes_no() { # QUESTION
 # Returns if the user agrees or has passed --yes, and exits otherwise.
 confirm() { # QUESTION
     [ -z "$yes" ] || return 0
-    [ -t 0 ] || fail "there is no terminal to confirm on: add --yes. Nothing was changed." 2
+    [ -t 0 ] || fail "cannot ask for confirmation without a terminal: add --yes. Nothing was changed." 2
     ask_yes_no "$1" || fail "not confirmed. Nothing was changed."
 }

@@ -88,8 +88,8 @@ has_rejoined() {
 
 explain_slow_rejoin() { # STAGE
     case $1 in
-        terminating) say "$subject is still terminating. If its node is gone for good, delete that node: kubectl delete node NODE" ;;
-        pending) say "$subject does not start: $(line_of new describe pod "$subject")"
+        terminating) say "$subject is still terminating. Only if its node is permanently shut down, delete the node: kubectl delete node NODE" ;;
+        pending) say "$subject has not started. Check the pod: $(line_of new describe pod "$subject")"
             [ -n "$new_volume" ] || say "If its volume was lost with its node: $(own_command replace "$subject" --new-volume)" ;;
         *) show_log_of "$subject" ;;
     esac
@@ -121,8 +121,8 @@ await_rejoin() { # OLD-POD-UID
 }
 
 confirm_replacement() {
-    say "The pod $subject in $(namespace_text) is deleted, and joins as a new member."
-    if [ -n "$claims" ]; then say "These PersistentVolumeClaims are deleted, with all data on them: $(claim_names)"; else say "No PersistentVolumeClaim is deleted."; fi
+    say "The pod $subject in $(namespace_text) will be deleted, and will rejoin as a new member."
+    if [ -n "$claims" ]; then say "These PersistentVolumeClaims will be deleted, with all data on them: $(claim_names)"; else say "No PersistentVolumeClaim will be deleted."; fi
     [ -z "$dry" ] || { result=$answer; say "This was a dry run: nothing was changed."; exit 0; }
     confirm "Replace $subject?"
 }
@@ -148,12 +148,12 @@ remove_and_delete() {
     call_agent replace "$subject" --dry-run --timeout=15s </dev/null || agent_failed "$state"
     plan=$(json_field "$answer" plan) old_member=$(json_field "$answer" member)
     [ -z "$new_volume" ] || find_claims
-    delete_subject --dry-run=server || fail "you cannot delete the pod or its claims, so the replacement could not be finished. $state" 3
+    delete_subject --dry-run=server || fail "a dry run of deleting the pod or its PersistentVolumeClaims failed, so the replacement was not started. $state" 3
     confirm_replacement
     remove_member "$plan"
     state="The member of $subject was removed, but the pod may not be deleted yet. To continue: $(same_command)"
     progress "deleting the pod $subject"
-    delete_subject || fail "cannot delete the pod or its claims. $state"
+    delete_subject || fail "cannot delete the pod or its PersistentVolumeClaims. $state"
     say "Deleted the pod $subject${claims:+ and $(claim_names)}."
     await_rejoin "$pod_uid"
 }

@@ -77,11 +77,11 @@ ask_agent() { # FLAGS...
         fi
         next=$(field_of pod)
         { [ "$(field_of step)" = elsewhere ] && [ -z "$redirected" ]; } || return 0
-        enter "$next" || fail "cannot run a command in $next. If its volume is lost for good, add --gone=$next" 3
+        enter "$next" || fail "cannot run a command in $next. Only if its volume is permanently lost, add --gone=$next" 3
         redirected=yes
         say "continuing in $pod"
     done
-    fail "no answer from etcd-usher in $pod. $state"
+    fail "no response from etcd-usher in $pod. $state"
 }
 
 # Exits unless the agent's answer lets the restore go on.
@@ -90,8 +90,8 @@ heed_answer() {
         confirm | wait | pause | done) ;;
         fail) exit 1 ;;
         *)
-            [ "${what#file:}" = "$what" ] || [ ! -f "${what#file:}" ] || say "If you mean the file on this machine, leave out \"file:\"."
-            fail "refused ($(field_of reason)). Nothing was changed." 3
+            [ "${what#file:}" = "$what" ] || [ ! -f "${what#file:}" ] || say "To restore the local file of that name, omit \"file:\"."
+            fail "the $command was refused ($(field_of reason)). Nothing was changed." 3
             ;;
     esac
 }
@@ -117,7 +117,7 @@ follow() {
         progress "waiting for the restore to complete"
         until call_restore </dev/null; do sleep 1; await_restore_pod; done
         request=${request:-$(field_of request)}
-        case $(field_of request) in '' | "$request") ;; *) fail "another restore request has replaced this one: $(own_set_command restore --wait)" ;; esac
+        case $(field_of request) in '' | "$request") ;; *) fail "another restore request has replaced this one. To follow it: $(own_set_command restore --wait)" ;; esac
     done
     heed_answer
     [ "$(field_of step)" != "done" ] || [ -n "$dry" ] || say "Done."
@@ -130,20 +130,20 @@ wake() {
     whole=$(cut -d: -f2 <<<"$counts")
     [ "${counts%%:*}" -eq 0 ] || return 0
     { [ "$whole" -gt 0 ] && [ -z "$dry" ]; } ||
-        fail "$to_set has no pods, and only they can read its volumes. Scale it up first: $(line_of new scale statefulset "$to_set" --replicas=N)" 3
-    do_it new scale statefulset "$to_set" --replicas="$whole" || fail "kubectl says why"
+        fail "$to_set has no pods, and the $command needs them to access the volumes. Scale it up first: $(line_of new scale statefulset "$to_set" --replicas=N)" 3
+    do_it new scale statefulset "$to_set" --replicas="$whole" || fail "cannot scale $to_set; see kubectl's error above"
     state="$to_set was scaled up to $whole; nothing else was changed."
 }
 
 # No pod runs: a temporary one with the same settings checks the snapshot, before anything is scaled or deleted for it.
 check_in_errand() {
-    say "No pod of $to_set runs: checking the snapshot in the temporary pod $errand."
+    say "No pod of $to_set is running: checking the snapshot in a temporary pod."
     start_errand
     container=usher pod=$errand
     if ! is_first_release; then
-        ask_with_source --dry-run >/dev/null || fail "no answer from etcd-usher in $pod: $told"
-        [ "$(field_of snapshot_ok)" = true ] || { say "$told"; fail "refused ($(field_of reason)). Nothing was changed." 3; }
-        say "The snapshot is intact, and this etcd can restore it. The members are checked when their pods run."
+        ask_with_source --dry-run >/dev/null || fail "no response from etcd-usher in $pod: $told"
+        [ "$(field_of snapshot_ok)" = true ] || { say "$told"; fail "the $command was refused ($(field_of reason)). Nothing was changed." 3; }
+        say "The snapshot is intact, and this etcd version can restore it. The members will be checked once their pods run."
     fi
     end_errand
     [ -z "$dry" ] || { say "This was a dry run: nothing was changed."; exit 0; }
@@ -159,7 +159,7 @@ set_restore_result() {
 require_set() {
     local found
     found=$(get new '{.spec.replicas}') || fail "cannot read the StatefulSet $to_set in $(namespace_text). $state"
-    [ -n "$found" ] || fail "there is no StatefulSet $to_set in $(namespace_text). Name it with --set and -n. $state" 3
+    [ -n "$found" ] || fail "there is no StatefulSet $to_set in $(namespace_text). Select it with --set and -n. $state" 3
 }
 
 restore_command() {
@@ -179,7 +179,7 @@ restore_command() {
     ! is_first_release || { restore_old_pods; return; }
     case $action in
         --wait) answer='{"step":"wait"}' dry=''; follow; return ;;
-        --cancel) [ -n "$dry" ] || state="The request may have been withdrawn. To make sure: $(same_command)"; ask_agent ${dry:+--dry-run}; heed_answer; return ;;
+        --cancel) [ -n "$dry" ] || state="The restore may have been cancelled. To make sure, run: $(same_command)"; ask_agent ${dry:+--dry-run}; heed_answer; return ;;
     esac
     if [ -z "$yes" ] || [ -n "$dry" ]; then
         ask_agent ${dry:+--dry-run}

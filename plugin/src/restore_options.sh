@@ -66,16 +66,16 @@ restore_flag() { # FLAG VALUE
 
 rescue_unlisted_flags() { say '  --from SNAPSHOT   (only for restore)'; }
 rescue_flag() {
-    [ "$1" != --from ] || fail "rescue finds out by itself what to take; \`kubectl usher restore --from\` takes a snapshot" 2
+    [ "$1" != --from ] || fail "rescue selects the newest volume automatically. To restore a snapshot, use \`kubectl usher restore --from\`" 2
     restore_flag "$@"
 }
 
 check_restore_flags() {
     case $command/${what:+from}/$action in
-        restore//) fail "--from is needed: a file here, s3://BUCKET/PREFIX, or file:PATH in the pods" 2 ;;
+        restore//) fail "--from is required: a local file, s3://BUCKET/PREFIX, or file:/PATH in the pods" 2 ;;
         restore/from/ | rescue// | *//--join | *//--wait | *//--cancel) ;;
-        *) fail "give only one of --from, --join, --wait and --cancel" 2 ;;
+        *) fail "use only one of --from, --join, --wait and --cancel" 2 ;;
     esac
-    case $what in '' | s3://* | file:/*) ;; *) [ -f "$what" ] || fail "$what: no such file here. Name a snapshot file on this machine, s3://BUCKET/PREFIX, or file:/PATH in the pods" 2 ;; esac
+    case $what in '' | s3://* | file:/*) ;; *) [ -f "$what" ] || fail "$what: no such file. Specify a local snapshot file, s3://BUCKET/PREFIX, or file:/PATH in the pods" 2 ;; esac
     to=$(current_context) || exit
 }

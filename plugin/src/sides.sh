@@ -4,6 +4,7 @@ from='' to='' from_space='' to_space='' from_set=etcd to_set=etcd
 old() { kubectl --context "$from" ${from_space:+--namespace "$from_space"} "$@"; }
 new() { kubectl --context "$to" ${to_space:+--namespace "$to_space"} "$@"; }
 set_of() { [ "$1" = old ] && printf %s "$from_set" || printf %s "$to_set"; }
+role_of() { [ "$1" = old ] && printf source || printf target; }
 line_of() { # the line of kubectl as a person types it
     local side=$1 context=$from space=$from_space
     shift
@@ -20,8 +21,8 @@ get() { "$1" get statefulset "$(set_of "$1")" --ignore-not-found -o "jsonpath=$2
 side() {
     local side=$1 answer replicas whole names kind=plain
     answer=$(get "$side" '{.spec.replicas} {.metadata.annotations.etcd-usher\.io/members} / {.spec.template.spec.containers[*].name} {.spec.template.spec.initContainers[*].name}') ||
-        fail "the $side side cannot be read: kubectl says why. Nothing was changed" 1
-    [ -n "$answer" ] || fail "the $side side has no StatefulSet $(set_of "$side"). $(missing "$side")" 3
+        fail "cannot read the StatefulSet $(set_of "$side") in context $(context_of "$side"); see kubectl's error above." 1
+    [ -n "$answer" ] || fail "the $(role_of "$side") StatefulSet $(set_of "$side") does not exist. $(missing "$side")" 3
     names=" ${answer#* / } "
     read -r replicas whole <<TEXT
 ${answer%% / *}
@@ -31,9 +32,9 @@ TEXT
 }
 missing() {
     if [ "$1" = new ]; then
-        say "Install it first, with 0 members and the old side's endpoints: docs/migrate-between-clusters.md, \"The new side\""
+        say "Install it first, with the output of \`kubectl usher values\` (docs/migrate-between-clusters.md), or select it with --to-set"
     else
-        say "Name it with --from-set"
+        say "Select it with --from-set"
     fi
 }
 

@@ -33,6 +33,6 @@ choose_contexts() {
         from=$(current_context) || exit
         to=$from
     fi
-    { [ -n "$from" ] && [ -n "$to" ]; } || fail "--from and --to are needed: contexts of kubectl, as \`kubectl config get-contexts\` lists them" 2
+    { [ -n "$from" ] && [ -n "$to" ]; } || fail "--from and --to are required: the kubectl contexts of the source and the target (see \`kubectl config get-contexts\`)" 2
     [ "$from" = "$to" ] || refuse_single_cluster_flags
 }

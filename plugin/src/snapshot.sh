@@ -48,7 +48,7 @@ snapshot_command() {
     case $1/$location in
         save/*) save_to_file "$location" ;;
         */) "${1}_in_location" ;;
-        list/*) usage_error "\"$location\" is no location: s3://BUCKET/PREFIX, or file:DIR in the pods." ;;
+        list/*) usage_error "\"$location\" is not a backup location: use s3://BUCKET/PREFIX, or file:DIR in the pods." ;;
         *) verify_file "$location" ;;
     esac
 }
@@ -81,7 +81,7 @@ save_to_file() { # FILE, or nothing
 }
 
 verify_file() { # FILE
-    { [ -f "$1" ] && [ -r "$1" ]; } || fail "$1: no such file here, or it cannot be read." 2
+    { [ -f "$1" ] && [ -r "$1" ]; } || fail "$1: no such file, or it cannot be read." 2
     progress "reading $1"
     is_whole "$1" || fail "$1 is incomplete, damaged or not a snapshot: its last 32 bytes are not the SHA-256 of the rest." 3
     say "The checksum of $1 is correct. \`kubectl usher restore --from FILE --dry-run\` also checks its database."
@@ -90,10 +90,10 @@ verify_file() { # FILE
 
 save_in_location() {
     enter_target
-    state="The snapshot may still be completed; it appears in $location only then."
+    state="The snapshot may still be in progress. It appears in $location once it is complete."
     progress "saving a snapshot to $location from $pod"
     is_first_release && { save_in_old_pod "$location"; return; }
-    call_agent snapshot "$location" </dev/null || agent_failed "No snapshot is known to have been saved."
+    call_agent snapshot "$location" </dev/null || agent_failed "The snapshot may not have been saved."
     result=$answer
     say "Saved $(json_field "$answer" place): $(json_field "$answer" bytes) bytes, revision $(json_field "$answer" revision)."
 }
@@ -101,7 +101,7 @@ save_in_location() {
 enter_for_location() {
     enter_target
     [ -n "$location" ] || location=$(of_usher 'env[?(@.name=="USHER_SNAPSHOT_TO")].value')
-    [ -n "$location" ] || usage_error "$to_set takes no scheduled snapshots, so name the location."
+    [ -n "$location" ] || usage_error "$to_set has no backup location configured: specify one."
     progress "reading $location from $pod"
 }
 
@@ -142,9 +142,9 @@ verify_in_location() {
     say "$(json_field "$answer" place): $(json_field "$answer" bytes) bytes, SHA-256 $(json_field "$answer" sha256)"
     case $(json_field "$answer" reason) in
         snapshot-verified) say "The snapshot is intact." ;;
-        *) say "warning: it was read completely, but its database could not be verified ($(json_field "$answer" reason))." ;;
+        *) say "warning: the snapshot was read completely, but its database could not be verified ($(json_field "$answer" reason))." ;;
     esac
-    [ "$(json_field "$answer" bare_database)" != true ] || say "warning: this is a bare database. It has no checksum, and lacks writes that were only in the WAL."
+    [ "$(json_field "$answer" bare_database)" != true ] || say "warning: this is a copy of a database file, not a snapshot. It has no checksum, and lacks writes that were only in the WAL."
     warning=$(json_field "$answer" space_warning)
     [ -z "$warning" ] || say "warning: $warning"
 }

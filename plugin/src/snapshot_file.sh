@@ -26,7 +26,7 @@ take_snapshot() { # FILE [MEMBER FLAG]
     at_exit remove_partial_file
     for try in 1 2 3; do
         usher snapshot - "$@" >"$file.part" && is_whole "$file.part" && mv "$file.part" "$file" && return
-        [ "$try" = 3 ] || say "  the snapshot did not come whole; trying again"
+        [ "$try" = 3 ] || say "  the snapshot download is incomplete; retrying"
     done
     return 1
 }

@@ -68,11 +68,11 @@ summarize_context() { # FILE of status_pods
         pods=$(grep ' usher ' "$1" | grep "^${status_set:-[^/]*}/")
         ready=$(grep -c '/Running/True/' <<<"$pods") total=$(grep -c . <<<"$pods")
         text="$ready of $total pods ready"
-        [ -n "$pods" ] || text="no pod with an etcd-usher${status_set:+ in the StatefulSet $status_set}${to_space:+ in the namespace $to_space}"
+        [ -n "$pods" ] || text="no pod runs etcd-usher${status_set:+ in the StatefulSet $status_set}${to_space:+ in the namespace $to_space}"
         fetch_report "$pods"
     else
         error=$(tail -n 1 "$1.error" | plain)
-        text="its API does not answer: $error"
+        text="cannot list the pods: $error"
     fi
     summary="$summary$to: $text"$'\n'
     summary_json="$summary_json${summary_json:+,}{\"name\":$(json_string "$to"),\"pods\":$total,\"ready\":$ready,\"error\":$(json_string "$error")}"
@@ -108,5 +108,5 @@ status_command() {
         result="{\"ok\":false,\"contexts\":[$summary_json]}"
     fi
     [ -z "$warning" ] || say "WARNING: $warning" >&2
-    [ -n "$report" ] || fail "no etcd-usher answered in any of them: the cluster may serve all the same"
+    [ -n "$report" ] || fail "no agent responded in any of these contexts. etcd itself may still be serving clients"
 }

@@ -44,12 +44,12 @@ find_target() {
     found=$(usher_pods) || fail "cannot list the pods in $(namespace_text). Nothing was changed."
     sets=$(cut -d' ' -f1 <<<"$found" | sort -u | paste -sd, -)
     case $target_named/$sets in
-        /) fail "no pod in $(namespace_text) runs etcd-usher. Name the namespace with -n." 3 ;;
-        /*,*) fail "several StatefulSets in $(namespace_text) run etcd-usher: name one with --set (${sets//,/, })." 2 ;;
+        /) fail "no pod in $(namespace_text) runs etcd-usher. Select another namespace with -n." 3 ;;
+        /*,*) fail "several StatefulSets in $(namespace_text) run etcd-usher: select one with --set (${sets//,/, })." 2 ;;
         /*) to_set=$sets ;;
     esac
     target_pods=$(awk -v set="$to_set" '$1 == set { print $2 }' <<<"$found")
-    [ -n "$target_pods" ] || fail "no pod of a StatefulSet \"$to_set\" in $(namespace_text) runs etcd-usher.${sets:+ These do: ${sets//,/, }.}" 3
+    [ -n "$target_pods" ] || fail "no pod of the StatefulSet \"$to_set\" in $(namespace_text) runs etcd-usher.${sets:+ StatefulSets that do: ${sets//,/, }.}" 3
 }
 
 # For a command whose only operand is a pod. Sets `subject` to its name, and finds its StatefulSet.
@@ -70,7 +70,7 @@ enter_any() { # POD...
     done
     # The probes were silent. This shows kubectl's error, such as a missing permission for pods/exec.
     new exec "$1" -c usher -- etcd-usher version >/dev/null </dev/null
-    fail "cannot run etcd-usher in any pod of $to_set: $(line_of new get pods -o wide)"
+    fail "cannot run etcd-usher in any pod of $to_set. Check the pods: $(line_of new get pods -o wide)"
 }
 
 # shellcheck disable=SC2086 # one word for each pod
@@ -97,6 +97,6 @@ agent_text() {
 agent_failed() { # CONSEQUENCE
     result=$answer
     case $agent_exit in 2 | 3 | 4) ;; *) agent_exit=1 ;; esac
-    [ -n "$answer" ] || fail "no complete answer from etcd-usher in $pod. $1" "$agent_exit"
-    fail "$command did not succeed ($(json_field "$answer" reason)). $1" "$agent_exit"
+    [ -n "$answer" ] || fail "etcd-usher in $pod returned no complete result. $1" "$agent_exit"
+    fail "$command failed ($(json_field "$answer" reason)). $1" "$agent_exit"
 }
