@@ -38,7 +38,7 @@ def test_one_after_another(bed, network, request):
         writer.start()
         for machine in machines:
             walk = Walk(GUIDE, {"10.0.0.1": machine})
-            walk.run("etcd 3.2 goes to 3.3 first", machine)
+            walk.run("Upgrade etcd 3.2 to 3.3 first", machine)
             assert version(machine) == "3.3.27"
         writer.stop()
         print(f"{len(writer.acknowledged)} writes, {writer.failures} refused, the longest gap {writer.longest_gap:.3f} s")

@@ -111,10 +111,10 @@ def prepare(old, new):
     """The guide up to its third step."""
     walk = Walk(GUIDE, {f"10.0.0.{i + 1}": node for i, node in enumerate(old)} | {f"10.0.0.{i + 11}": node for i, node in enumerate(new)})
     walk.run("Before you begin", old[0])
-    walk.run("1. Certificates", old[0])
+    walk.run("1. Issue certificates", old[0])
     Walk(INSTALL, {}).run("Install", *new, folder=ROOT)
     for i, machine in enumerate(new):
-        walk.run("2. Settings", machine, **{"name=a": f"name={machine.name}", "ip=10.0.0.11": f"ip=10.0.0.{i + 11}"})
+        walk.run("2. Configure the new machines", machine, **{"name=a": f"name={machine.name}", "ip=10.0.0.11": f"ip=10.0.0.{i + 11}"})
     return walk
 
 
@@ -150,17 +150,17 @@ def test_the_whole_way(sides):
     old, new = sides
     writer = write_through(old)
     walk = prepare(old, new)
-    walk.run("3. Look first, and make a snapshot", *new)
-    walk.run("3. Look first, and make a snapshot / The snapshot", new[0])
-    walk.run("4. The new machines join", *new)
-    walk.run("5. The API servers move", *old)
-    walk.run("5. The API servers move / Tell kubeadm", old[0])
-    walk.run("6. The old members leave", new[0])
-    walk.run("6. The old members leave / This does it", new[0])
-    walk.run("6. The old members leave / Now, and not before", *old)
-    walk.run("7. Afterwards / Compare", new[0])
-    walk.run("7. Afterwards / Settings", *new)
-    walk.run("7. Afterwards / The API servers' certificate", *old)
+    walk.run("3. Run the preflight checks", *new)
+    walk.run("3. Run the preflight checks / Take a snapshot", new[0])
+    walk.run("4. Join the new machines", *new)
+    walk.run("5. Switch the API servers", *old)
+    walk.run("5. Switch the API servers / Update kubeadm-config", old[0])
+    walk.run("6. Remove the old members", new[0])
+    walk.run("6. Remove the old members / Remove the members", new[0])
+    walk.run("6. Remove the old members / Remove the static pods", *old)
+    walk.run("7. After the migration / Verify", new[0])
+    walk.run("7. After the migration / Update the endpoints", *new)
+    walk.run("7. After the migration / Renew the API server's client certificate", *old)
     endpoints = [f"https://{machine.client}" for machine in new]
     wanted = yaml.safe_load(CLUSTER_CONFIGURATION)
     assert kubeadm_config(old) == {**wanted, "etcd": {"external": {
@@ -176,7 +176,7 @@ def test_the_whole_way(sides):
 def mistakes_are_named(walk, old, machine):
     """What a person gets wrong in the second step, and is told in the third: ("a finding", "what it names")."""
     subprocess.run(["cp", "-r", old[0].folder / "etc/kubernetes/pki/etcd", machine.folder / "home/of-cp1"], check=True, timeout=60)
-    typed = "\n".join(walk.guide.block("3. Look first, and make a snapshot").lines)
+    typed = "\n".join(walk.guide.block("3. Run the preflight checks").lines)
     for settings, finding, named in (
             ("ETCD_PEER_CERT_FILE=~/of-cp1/healthcheck-client.crt ETCD_PEER_KEY_FILE=~/of-cp1/healthcheck-client.key", "certificate-for-clients",
              "healthcheck-client.crt"),
@@ -195,11 +195,11 @@ def test_mistakes_and_the_way_back(sides):
     writer = write_through(old)
     walk = prepare(old, new)
     mistakes_are_named(walk, old, new[0])
-    walk.run("4. The new machines join", *new[:2])
-    walk.run("5. The API servers move", *old)
-    walk.run("5. The API servers move / Tell kubeadm", old[0])
-    walk.run("5. The API servers move / Back", *old)
-    walk.run("5. The API servers move / Tell it back", old[0])
-    walk.run("4. The new machines join / Back", *new[:2])
+    walk.run("4. Join the new machines", *new[:2])
+    walk.run("5. Switch the API servers", *old)
+    walk.run("5. Switch the API servers / Update kubeadm-config", old[0])
+    walk.run("5. Switch the API servers / Roll back", *old)
+    walk.run("5. Switch the API servers / Restore kubeadm-config", old[0])
+    walk.run("4. Join the new machines / Roll back", *new[:2])
     assert kubeadm_config(old) == yaml.safe_load(CLUSTER_CONFIGURATION)
     check(old, writer)

@@ -50,19 +50,19 @@ def test_from_old_machines_to_new_ones(sides):
     writer.start()
     walk = Walk(GUIDE, {f"10.0.1.{i + 1}": machine for i, machine in enumerate(old)} | {f"10.0.0.{i + 1}": machine for i, machine in enumerate(new)})
     new[0].type_well("install -d -o etcd -m 700 /var/lib/etcd /var/lib/etcd/default && systemctl start etcd")  # as Debian's package does
-    walk.run("From old machines to new ones / The new machines", new[0])
+    walk.run("Migrate to new machines / Prepare the new machines", new[0])
     walk.run("Install", *new, folder=ROOT)
     for i, machine in enumerate(new):
         # The file that was installed has the guide's own address in it.
         machine.type_well(f"sed -i 's/10.0.0.1:/{new[0].ip}:/' /etc/etcd.env")
-        walk.run("From old machines to new ones / Settings", machine, **{"name=a": f"name={machine.name}", "ip=10.0.0.1": f"ip=10.0.0.{i + 1}"})
-    walk.run("From old machines to new ones / Look first", *new)
-    walk.run("From old machines to new ones / Join", *new)
+        walk.run("Migrate to new machines / Configure", machine, **{"name=a": f"name={machine.name}", "ip=10.0.0.1": f"ip=10.0.0.{i + 1}"})
+    walk.run("Migrate to new machines / Check and take a snapshot", *new)
+    walk.run("Migrate to new machines / Join", *new)
     clients[:] = new
-    walk.run("From old machines to new ones / The plan", new[1])
-    walk.run("From old machines to new ones / They leave", new[1])
-    walk.run("From old machines to new ones / The old units", *old)
-    walk.run("From old machines to new ones / The settings", *new)
+    walk.run("Migrate to new machines / Preview the removal", new[1])
+    walk.run("Migrate to new machines / Remove the old members", new[1])
+    walk.run("Migrate to new machines / Disable the old units", *old)
+    walk.run("Migrate to new machines / Update the endpoints", *new)
     assert not [machine.name for machine in old if machine.type("pgrep -x etcd").stdout]
     check(new, writer)
 
@@ -100,19 +100,19 @@ def test_found_leave_and_restore(machines):
     walk.run("Install", *machines, folder=ROOT)
     for machine in machines:
         fill_in(machine, machines)
-        walk.run("Install / Start", machine)
+        walk.run("Bootstrap the cluster", machine)
     wait_ready(*machines)
     put(machines[0], "early")
-    walk.run("Leave, and come back", machines[2])
+    walk.run("Remove and rejoin a member (leave, and come back)", machines[2])
     assert names(machines[0]) == ["a", "b"]
-    walk.run("Leave, and come back / Come back", machines[2])
+    walk.run("Remove and rejoin a member (leave, and come back) / Rejoin", machines[2])
     wait_ready(machines[2])
     assert names(machines[0]) == ["a", "b", "c"]
     walk.run("Restore", machines[0])
     put(machines[1], "late")
-    walk.run("Restore / On all machines", *machines)
-    walk.run("Restore / On `a`", machines[0])
-    walk.run("Restore / On the others", *machines[1:])
+    walk.run("Restore without a set record / On all machines", *machines)
+    walk.run("Restore without a set record / On `a`", machines[0])
+    walk.run("Restore without a set record / On the others", *machines[1:])
     wait_ready(*machines)
     assert names(machines[2]) == ["a", "b", "c"]
     assert read_keys(machines[2].client) == {"early"}

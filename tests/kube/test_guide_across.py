@@ -57,22 +57,22 @@ def test_the_guide(labs, tmp_path):
     walk, (west, east, north) = walk_in("db", tmp_path, all_three)
     walk.run("Install")
     events = Events(walk, east.write([west, north]))
-    events.run("Install / Now let west join, too", "settings of the first side")
-    walk.run("Install / Look")
-    events.run("Every day / Grow", "1+1+1 to 2+2+1")
+    events.run("Install / Disable bootstrapping", "settings of the first side")
+    walk.run("Install / Check the status")
+    events.run("Routine operations / Scale up", "1+1+1 to 2+2+1")
     assert len(east.members()) == 5
-    assert events.run("Every day / Restart or upgrade", "all restarted at once") < 5
-    events.run("Every day / Shrink", "back to 1+1+1")
+    assert events.run("Routine operations / Restart or upgrade", "all restarted at once") < 5
+    events.run("Routine operations / Scale down", "back to 1+1+1")
     east.check(1, others=[west, north])
 
     ways = [link for pair, link in links.items() if all_three[2] in pair]
-    assert events.run("A cluster is lost", "a cluster is lost", lambda: [way.cut() for way in ways]) < 15
+    assert events.run("Recover from the loss of a site", "a cluster is lost", lambda: [way.cut() for way in ways]) < 15
     assert len(east.members(east.addresses())) == 2
     for way in ways:
         way.mend()
-    events.run("A cluster is lost / If the old cluster comes back", "it comes back")
+    events.run("Recover from the loss of a site / If the site returns", "it comes back")
     east.check(1, others=[west, north])
-    events.run("Take a cluster away", "a cluster is taken away")
+    events.run("Remove a site", "a cluster is taken away")
     print("\n".join(events.rows))
     east.check(1, events.writer, others=[west])
 
@@ -82,7 +82,7 @@ def test_worse_days(labs, tmp_path):
     all_three, _ = labs
     walk, (west, east, north) = walk_in("shop", tmp_path, all_three)
     walk.run("Install")
-    walk.run("Install / Now let west join, too")
+    walk.run("Install / Disable bootstrapping")
     events = Events(walk, west.write([east, north]))
 
     def typed(line):
@@ -109,7 +109,7 @@ def test_worse_days(labs, tmp_path):
 
     def burnt_down():
         north.lab.down()
-        walk.run("A cluster is lost")
+        walk.run("Recover from the loss of a site")
 
     events.see("a side is lost with its control plane", burnt_down)
     print("\n".join(events.rows))

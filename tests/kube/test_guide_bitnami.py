@@ -40,10 +40,10 @@ def test_the_guide(town, walk):
     old = old_set(town, walk)
     new = Release(town, old.namespace)
     writer = new.write([old])
-    walk.run("The new set")
-    walk.run("The move")
+    walk.run("Install the target")
+    walk.run("Migrate")
     assert voters(old) == 6
-    walk.run("The move / The old name leads to the new members")
+    walk.run("Migrate / Redirect the Service")
     new.check(3, writer)
     assert not old.pods() and writer.longest_gap < 10
     wanted = {pod["status"]["podIP"] for pod in new.pods().values()}
@@ -59,10 +59,10 @@ def test_with_a_password(town, walk):
     for words in (("put", "key", "value"), ("user", "add", "root:pass word"), ("user", "grant-role", "root", "root"), ("auth", "enable")):
         old.kubectl(*etcdctl, *words)
     old.kubectl("create", "secret", "generic", "db-etcd", "--from-literal=etcd-root-password=pass word")
-    walk.run("The new set / With a password")
+    walk.run("Install the target / With authentication")
     flags = re.search(r"add `(--set auth[^`]+)`", walk.guide.text).group(1)
-    walk.guide.block("The new set").lines[0] += f" {flags}"
-    walk.run("The new set")
+    walk.guide.block("Install the target").lines[0] += f" {flags}"
+    walk.run("Install the target")
     done = walk.shell(walk.filled("kubectl usher move -n NAMESPACE --from-set OLD --to-set etcd --clients=moved --snapshot=none"))
     print(done.stdout, done.stderr)
     assert done.returncode == 0 and "pass word" not in done.stdout + done.stderr
@@ -74,7 +74,7 @@ def test_with_a_password(town, walk):
 @pytest.mark.slow
 def test_a_part_of_another_chart(town, walk):
     """The drop-in's values reach etcd when they stand under the parent's key for it."""
-    walk.run("Switch the old chart off / A parent that takes no other etcd")
+    walk.run("Parent charts without an external etcd option")
     own = yaml.safe_load((ROOT / "charts/dropins/bitnami-8-10/values.yaml").read_text(encoding="utf-8"))
     assert yaml.safe_load((walk.folder / "usher-values.yaml").read_text(encoding="utf-8")) == {"etcd": own}
     parent = walk.folder / "parent"

@@ -67,15 +67,15 @@ def start(sides, tmp_path, source, plain):
 
 
 def look(walk, west):
-    walk.run("1. Look at the source")
-    walk.run("1. Look at the source / Make it small")
-    walk.run("1. Look at the source / Make a snapshot")
+    walk.run("1. Check the source")
+    walk.run("1. Check the source / Compact and defragment")
+    walk.run("1. Check the source / Take a snapshot")
     assert voters(west) == 3
 
 
 def under_usher(walk, west, before, domain):
     """Step 2 was done: the same members under their new names."""
-    walk.run("2. Put the source under etcd-usher / Wait")
+    walk.run("2. Add the agent to the source / Wait")
     west.wait_ready(3)
     assert west.ids() == before
     west.lab.wait(lambda: sorted(member["peerURLs"][0] for member in west.members()) ==
@@ -83,35 +83,35 @@ def under_usher(walk, west, before, domain):
 
 
 def stretch(walk, west, east):
-    walk.run("3. Install the target as joiners")
+    walk.run("3. Install the target")
     walk.run("4. Wait for six voters")
     assert voters(west) == 6 and len(east.ready()) == 3 and leads(west)
 
 
 def unstretch(walk, west, east):
-    walk.run("3. Install the target as joiners / Back, at any moment up to step 5")
+    walk.run("3. Install the target / Roll back")
     assert voters(west) == 3 and leads(west) and not east.pods()
 
 
 def shrink_to_one(walk, west, east):
-    walk.run("6. Shrink the source / To one")
+    walk.run("6. Scale down the source / Scale to one")
     assert voters(east) == 4 and list(west.pods()) == ["etcd-0"]
 
 
 def shrink_to_none(walk, west, east):
-    walk.run("6. Shrink the source / To none")
+    walk.run("6. Scale down the source / Scale to zero")
     assert voters(east) == 3 and leads(east) and not west.pods()
 
 
 def grow_back(walk, west, east):
-    walk.run("6. Shrink the source / Back")
+    walk.run("6. Scale down the source / Roll back")
     assert voters(east) == 6 and len(west.ready()) == 3
 
 
 def stand_alone(walk, west, east, link, writer):
     before = east.ids()
-    walk.run("7. Switch the source off / East stands alone")
-    walk.run("7. Switch the source off / Back")
+    walk.run("7. Delete the source / Detach the target")
+    walk.run("7. Delete the source / Clean up")
     west.lab.power_off(1)
     link.cut()
     east.check(3, writer)
@@ -134,19 +134,19 @@ def test_from_a_set_of_ones_own(sides, tmp_path):
     look(walk, west)
 
     domain = walk.words["WEST-DOMAIN"]
-    walk.run("2. Put the source under etcd-usher / A StatefulSet of your own")
+    walk.run("2. Add the agent to the source / Your own StatefulSet")
     under_usher(walk, west, before, domain)
-    walk.run("2. Put the source under etcd-usher / Back, StatefulSet")
+    walk.run("2. Add the agent to the source / Roll back a StatefulSet")
     west.wait_ready(3)
     assert west.ids() == before and "initContainers" not in west.pods()["etcd-0"]["spec"]
-    walk.run("2. Put the source under etcd-usher / A StatefulSet of your own")
+    walk.run("2. Add the agent to the source / Your own StatefulSet")
     under_usher(walk, west, before, domain)
 
     stretch(walk, west, east)
     unstretch(walk, west, east)
     assert west.ids() == before
     stretch(walk, west, east)
-    walk.run("5. Move clients")
+    walk.run("5. Move the clients")
     shrink_to_one(walk, west, east)
     grow_back(walk, west, east)
     shrink_to_one(walk, west, east)
@@ -156,7 +156,7 @@ def test_from_a_set_of_ones_own(sides, tmp_path):
     stretch(walk, west, east)
     shrink_to_one(walk, west, east)
     shrink_to_none(walk, west, east)
-    walk.run("7. Switch the source off / A StatefulSet of your own")
+    walk.run("7. Delete the source / Your own StatefulSet")
     others.remove(west)
     stand_alone(walk, west, east, link, writer)
 
@@ -172,16 +172,16 @@ def test_from_a_release(sides, tmp_path):
     others = [west]
     writer = east.write(others)
     look(walk, west)
-    walk.run("2. Put the source under etcd-usher / A release of charts/etcd")
+    walk.run("2. Add the agent to the source / A release of charts/etcd")
     under_usher(walk, west, before, walk.words["WEST-DOMAIN"])
-    walk.run("2. Put the source under etcd-usher / Back, release")
+    walk.run("2. Add the agent to the source / Roll back a release")
     west.wait_ready(3)
-    walk.run("2. Put the source under etcd-usher / A release of charts/etcd")
+    walk.run("2. Add the agent to the source / A release of charts/etcd")
     under_usher(walk, west, before, walk.words["WEST-DOMAIN"])
     stretch(walk, west, east)
-    walk.run("5. Move clients")
+    walk.run("5. Move the clients")
     shrink_to_one(walk, west, east)
     shrink_to_none(walk, west, east)
-    walk.run("7. Switch the source off / A release of charts/etcd")
+    walk.run("7. Delete the source / A release of charts/etcd")
     others.remove(west)
     stand_alone(walk, west, east, link, writer)

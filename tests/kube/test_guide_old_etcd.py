@@ -84,9 +84,9 @@ def test_the_way_back(town, machines, tmp_path):
     before = call(where[0], "/v3beta/cluster/member/list")["members"]
     writer = Writer(lambda: where, api="/v3beta")
     writer.start()
-    walk.run("Three pods join")
+    walk.run("Join the pods")
     assert len(call(where[0], "/v3beta/cluster/member/list")["members"]) == 6
-    walk.run("Three pods join / Back")
+    walk.run("Join the pods / Roll back")
     release = Release(town, "back")
     town.wait(lambda: not release.pods(), "the pods end", 60)
     writer.stop()
@@ -104,13 +104,13 @@ def test_the_page(town, machines, tmp_path):
     where = [f"{address}:2379" for address in machines]
     writer = Writer(lambda: where, api="/v3beta")
     writer.start()
-    walk.run("Before")
+    walk.run("Before you begin")
     walk.run("Keys of the v2 API")
-    walk.run("Three pods join")
+    walk.run("Join the pods")
     where[:] = release.addresses()
     writer.addresses = release.addresses_now()
-    walk.run("The machines leave")
-    walk.run("Up to today's version")
+    walk.run("Remove the old members")
+    walk.run("Upgrade to a current version")
     writer.stop()
     release.check(3)
     assert {call(address, "/v3/maintenance/status")["version"] for address in release.addresses()} == {"3.6.18"}
