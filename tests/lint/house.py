@@ -175,7 +175,7 @@ def whitespace():
 def headings(path):
     """As a link names them."""
     plain = (re.sub(r"[^\w -]", "", heading.strip().lower()) for heading in re.findall(r"^#+ (.*)$", read(path), re.M))
-    return {heading.replace(" ", "-") for heading in plain}
+    return {heading.replace(" ", "-") for heading in plain} | set(re.findall(r'<a id="([^"]+)">', read(path)))
 
 
 def names():
