@@ -13,7 +13,7 @@ static const struct reason_row rows[] = {
 #undef X
 };
 
-static const struct reason_row unknown_row = {REASON_UNKNOWN, "unknown", "-", "no decision has been taken", "nothing"};
+static const struct reason_row unknown_row = {REASON_UNKNOWN, "unknown", "-", "the agent has not made a decision yet", "nothing"};
 
 static const struct reason_row *find(enum reason reason)
 {

@@ -6,7 +6,11 @@
 #define USHER_CORE_REASON_H
 
 /* OrderedReady: the controller replaces no pod that is not ready, be its template corrected or not. */
-#define ROLL_OUT_WAITS ". If the StatefulSet was corrected since, delete the pod: the roll-out waits for it"
+#define ROLL_OUT_WAITS ". If you have already corrected the StatefulSet, delete the pod: a rollout does not replace an unready pod"
+
+#define REJOIN_AFTER_REMOVAL                                                                                                               \
+    "to rejoin as a new member, delete the pod (without Kubernetes: empty --plan-dir and run `etcd-usher init` again). If the removal "    \
+    "was intended, scale the StatefulSet down"
 
 #include "usher/core/cluster/etcd_releases.h"
 #include "usher/core/cluster/reason_access.h"
@@ -61,8 +65,8 @@ enum { REASON_SENTENCE_BYTES = 90 };
     USHER_REASONS_STORE(X)                                                                                                                 \
     USHER_REASONS_SCHEDULE(X)                                                                                                              \
     USHER_REASONS_IMPORT(X)                                                                                                                \
-    X(700, CALL_AMBIGUOUS, "call-ambiguous", "I8",                                                                                         \
-      "a change was sent and its answer is not known: reading the list again before anything else", "nothing")
+    X(700, CALL_AMBIGUOUS, "call-ambiguous", "I8", "the outcome of a membership change is unknown: reading the member list again",         \
+      "nothing")
 
 enum reason {
     REASON_UNKNOWN = 0,

@@ -3,31 +3,33 @@
 #define USHER_CORE_REASON_ACCESS_H
 
 #define USHER_REASONS_ACCESS(X)                                                                                                            \
-    X(800, ACCESS_NO_USER, "no-user", "J15", "etcd's authentication is on, and etcd-usher has no user",                                    \
-      "give --user and --password-file of an etcd user with the role root: without one no member can be added, promoted or removed")       \
-    X(801, ACCESS_LOGIN, "login-refused", "J15", "etcd's authentication is on, and etcd-usher is not logged in",                           \
-      "correct --user and --password-file: etcd's own words are beside it")                                                                \
-    X(802, ACCESS_NOT_ROOT, "not-root", "J15", "our etcd user lacks the role root: etcd-usher can add, promote and remove no member",      \
-      "`etcdctl user grant-role USER root`, or give another --user")                                                                       \
-    X(803, ACCESS_THEIR_CERTIFICATE, "etcd-is-not-trusted", "J15", "etcd shows a certificate that we do not trust",                        \
-      "give --cacert the authority that signed etcd's server certificate. That certificate must contain the name or address in the URL")   \
-    X(804, ACCESS_OUR_CERTIFICATE, "we-are-not-trusted", "J15", "etcd does not trust our client certificate",                              \
-      "give a --cert and --key whose authority is in etcd's --trusted-ca-file, which etcd reads only when it starts. If the authority "    \
-      "was exchanged: bring the former certificates back, put both authorities into that file, restart one member after another, and "     \
-      "only then exchange the certificates")                                                                                               \
-    X(805, ACCESS_NO_GATEWAY, "no-gateway", "J15", "this port has neither etcd's gRPC nor its JSON gateway",                               \
-      "correct the URL: it must lead to etcd's client port. A proxy in between must pass HTTP/2 on, or etcd must have its gateway "        \
-      "(--enable-grpc-gateway)")                                                                                                           \
+    X(800, ACCESS_NO_USER, "no-user", "J15", "etcd requires authentication, but the agent has no credentials",                             \
+      "set --user and --password-file to an etcd user with the root role; without one the agent cannot add, promote or remove members")    \
+    X(801, ACCESS_LOGIN, "login-refused", "J15", "the agent could not authenticate to etcd",                                               \
+      "check etcd's error, and correct --user or --password-file")                                                                         \
+    X(802, ACCESS_NOT_ROOT, "not-root", "J15", "the agent's etcd user lacks the root role, so it cannot add, promote or remove members",   \
+      "run `etcdctl user grant-role USER root`, or set --user to a user with that role")                                                   \
+    X(803, ACCESS_THEIR_CERTIFICATE, "etcd-is-not-trusted", "J15", "the agent cannot verify etcd's server certificate",                    \
+      "set --cacert to the CA that signed etcd's server certificate, and check that the certificate includes the host name or IP address " \
+      "in the URL")                                                                                                                        \
+    X(804, ACCESS_OUR_CERTIFICATE, "we-are-not-trusted", "J15", "etcd rejects the agent's client certificate",                             \
+      "set --cert and --key to a certificate signed by a CA in etcd's --trusted-ca-file, which etcd reads only at startup. If you "        \
+      "replaced the CA: restore the previous certificates, put both CAs in that file, restart the members one at a time, and only then "   \
+      "replace the certificates")                                                                                                          \
+    X(805, ACCESS_NO_GATEWAY, "no-gateway", "J15", "this port serves neither etcd's gRPC API nor its JSON gateway",                        \
+      "check that the URL points to etcd's client port. If a proxy is in between, it must forward HTTP/2, or etcd must run with "          \
+      "--enable-grpc-gateway")                                                                                                             \
     X(806, ACCESS_COMMON_NAME, "common-name", "J15",                                                                                       \
-      "etcd's gateway refuses client certificates with a common name while authentication is on",                                          \
-      "let the proxy in between pass HTTP/2 on, so that etcd-usher can speak gRPC; or give --cert a certificate without a CN, and --user") \
-    X(807, ACCESS_WANTS_TLS, "wants-tls", "J15", "etcd wants TLS at a URL that was given with http",                                       \
-      "write https there, and give --cacert. If etcd wants certificates of its clients, give --cert and --key, too")                       \
-    X(808, ACCESS_WITHOUT_TLS, "speaks-no-tls", "J15", "etcd speaks no TLS at a URL that was given with https",                            \
-      "write http there; or give etcd a certificate, and https in its own client URLs")                                                    \
-    X(809, ACCESS_OUT_OF_TIME, "certificate-out-of-time", "J15", "a certificate has ended, or does not hold yet",                          \
-      "renew it. If its dates are right, set the clock of this machine")                                                                   \
-    X(810, ACCESS_PROXY, "grpc-proxy", "J15", "an etcd gRPC proxy answers here, which tells of no members",                                \
-      "name the client URLs of the members themselves in --endpoints")
+      "with authentication enabled, etcd's JSON gateway rejects client certificates with a CN",                                            \
+      "let the proxy in front of etcd forward HTTP/2, so that the agent can use gRPC. Or set --cert to a certificate without a common "    \
+      "name (CN), and set --user")                                                                                                         \
+    X(807, ACCESS_WANTS_TLS, "wants-tls", "J15", "etcd requires TLS, but the configured URL uses http",                                    \
+      "change the URL to https and set --cacert. If etcd requires client certificates, also set --cert and --key")                         \
+    X(808, ACCESS_WITHOUT_TLS, "speaks-no-tls", "J15", "etcd does not serve TLS, but the configured URL uses https",                       \
+      "change the URL to http, or enable TLS on etcd's client URLs (docs/tls.md)")                                                         \
+    X(809, ACCESS_OUT_OF_TIME, "certificate-out-of-time", "J15", "a TLS certificate has expired or is not yet valid",                      \
+      "renew the certificate. If its dates are correct, correct this machine's clock")                                                     \
+    X(810, ACCESS_PROXY, "grpc-proxy", "J15", "this endpoint is an etcd gRPC proxy, which does not report the cluster's members",          \
+      "set --endpoints to the client URLs of the members themselves")
 
 #endif

@@ -3,15 +3,18 @@
 #define USHER_CORE_REASON_KEEP_H
 
 #define USHER_REASONS_KEEP(X)                                                                                                              \
-    X(950, SNAPSHOT_READ, "snapshot-read", "Orders", "a member's database is read", "nothing")                                             \
-    X(951, SNAPSHOT_NO_QUORUM, "snapshot-no-quorum", "Orders", "no quorum answers: nobody knows who has the newest keys",                  \
-      "bring the voters back; or name the member to read from, by its ID or URL: its snapshot may lack the last writes")                   \
-    X(952, SNAPSHOT_LEARNER, "snapshot-learner", "Orders", "a learner may lack keys", "name a voter, or nobody")                           \
-    X(953, SNAPSHOT_NOT_FIT, "snapshot-not-fit", "Orders", "that member does not answer, or lags behind: a copy of it would lack keys",    \
-      "bring it back, or name another member")                                                                                             \
-    X(954, SNAPSHOT_NOBODY_FIT, "snapshot-nobody-fit", "Orders", "no voter is healthy and caught up: a copy would lack keys",              \
-      "bring a voter back")                                                                                                                \
-    X(955, SNAPSHOT_CORRUPT, "snapshot-corrupt", "Orders", "a CORRUPT alarm is active, so no snapshot counts as a backup",                 \
+    X(950, SNAPSHOT_READ, "snapshot-read", "Orders", "reading a snapshot from a member", "nothing")                                        \
+    X(951, SNAPSHOT_NO_QUORUM, "snapshot-no-quorum", "Orders",                                                                             \
+      "no quorum is reachable, so it is unknown which member has the newest data",                                                         \
+      "start the voters that are down. Or name a member by its ID or URL (`etcd-usher snapshot FILE MEMBER`); its snapshot may lack the "  \
+      "latest writes")                                                                                                                     \
+    X(952, SNAPSHOT_LEARNER, "snapshot-learner", "Orders", "cannot take a snapshot from a learner: its data may be incomplete",            \
+      "name a voter, or omit the member to let the agent choose")                                                                          \
+    X(953, SNAPSHOT_NOT_FIT, "snapshot-not-fit", "Orders", "cannot take a snapshot from that member: it is unreachable or lagging",        \
+      "wait until it is healthy and has caught up, or name another voter")                                                                 \
+    X(954, SNAPSHOT_NOBODY_FIT, "snapshot-nobody-fit", "Orders", "cannot take a snapshot: no voter is healthy and caught up",              \
+      "start or repair a voter")                                                                                                           \
+    X(955, SNAPSHOT_CORRUPT, "snapshot-corrupt", "Orders", "refusing to take a backup while a CORRUPT alarm is active",                    \
       "run `etcd-usher verify`, replace the member that differs, then `etcdctl alarm disarm`. For an emergency copy, name a file and a "   \
       "member: `etcd-usher snapshot FILE MEMBER`")                                                                                         \
     X(956, SNAPSHOT_SAVED, "snapshot-saved", "Snapshots", "the snapshot was verified and saved", "nothing")                                \
@@ -19,41 +22,48 @@
       "read the warning for the cause, and keep the older snapshots")                                                                      \
     X(958, SNAPSHOT_DAMAGED, "snapshot-member-damaged", "Snapshots", "this member's database is damaged, so its snapshot was discarded",   \
       "take one from another member (`etcd-usher snapshot FILE MEMBER`), then replace this member with an empty volume")                   \
-    X(959, COMMAND_FAILED, "command-failed", "Orders", "the command failed before or outside a decision",                                  \
+    X(959, COMMAND_FAILED, "command-failed", "Orders", "the command failed",                                                               \
       "correct the cause that the message names, and run the command again")                                                               \
     X(960, VERIFY_SAME, "verify-same", "Orders", "all voters hold the same keys and the same member list", "nothing")                      \
-    X(961, VERIFY_ONE_DIFFERS, "verify-one-differs", "Orders", "a member's data is corrupt: it holds other keys than most",                \
-      "make a snapshot from another member; then give this one an empty volume: `etcd-usher leave` in its pod, and delete the pod, which " \
-      "joins anew; without Kubernetes as in docs/without-kubernetes.md, Leave, and come back")                                             \
-    X(962, VERIFY_KEYS_DIFFER, "verify-keys-differ", "Orders", "the members hold different keys, and no majority says which are right",    \
-      "stop your writers, make a snapshot from each member (`etcd-usher snapshot FILE MEMBER`), and compare them before anybody leaves")   \
-    X(963, VERIFY_TWO_CLUSTERS, "verify-two-clusters", "Orders", "not all endpoints lead to one cluster",                                  \
-      "find out which cluster your clients write to, and correct the endpoints and names that lead elsewhere")                             \
-    X(964, VERIFY_LISTS_DIFFER, "verify-lists-differ", "Orders", "a member has another member list than the quorum",                       \
-      "restart its etcd; if it stays so, let it leave and join anew with an empty volume")                                                 \
-    X(965, VERIFY_ALARM, "verify-alarm", "Orders", "an alarm stands, and etcd takes no writes",                                            \
-      "NOSPACE: compact, defragment, then `etcdctl alarm disarm`. CORRUPT, and all keys are the same: `etcdctl alarm disarm`")             \
-    X(966, VERIFY_SILENT, "verify-silent", "Orders", "a voter does not answer: nobody knows what it holds", "bring it back, ask again")    \
-    X(967, VERIFY_BEHIND, "verify-behind", "Orders", "a voter lacks what another one had when the asking began",                           \
-      "ask again; if it lasts, look at that member's disk and network")                                                                    \
-    X(968, VERIFY_NOT_OFFERED, "verify-not-offered", "Orders", "the keys were not compared: a member tells no hash of them",               \
-      "etcd 3.2 has none: upgrade it to 3.3. With a newer one, name the members' own client URLs (--endpoints): a proxy in between "       \
-      "speaks only HTTP/1.1, and stops gRPC")                                                                                              \
-    X(969, VERIFY_NOT_READ, "verify-not-read", "Orders", "the keys were not compared: no hash, or no two of the same history",             \
-      "ask again after the next write: a compaction in between does that")                                                                 \
+    X(961, VERIFY_ONE_DIFFERS, "verify-one-differs", "Orders", "a member's data is corrupt: its keys differ from those of the majority",   \
+      "take a snapshot from another member, then replace this one with `kubectl usher replace POD` (docs/disaster-recovery.md). Without "  \
+      "Kubernetes, run `etcd-usher leave` on it and let it join again (docs/without-kubernetes.md)")                                       \
+    X(962, VERIFY_KEYS_DIFFER, "verify-keys-differ", "Orders", "the members have different keys, and no majority agrees on one version",   \
+      "stop all writers, take a snapshot from each member (`etcd-usher snapshot FILE MEMBER`), and compare them before you remove any "    \
+      "member (docs/disaster-recovery.md)")                                                                                                \
+    X(963, VERIFY_TWO_CLUSTERS, "verify-two-clusters", "Orders", "the endpoints belong to more than one cluster",                          \
+      "find out which cluster your clients write to, and correct the endpoints or DNS names that point to another one "                    \
+      "(docs/disaster-recovery.md)")                                                                                                       \
+    X(964, VERIFY_LISTS_DIFFER, "verify-lists-differ", "Orders", "one member's copy of the member list differs from the quorum's",         \
+      "restart its etcd. If the difference remains, replace that member (docs/storage.md)")                                                \
+    X(965, VERIFY_ALARM, "verify-alarm", "Orders", "an alarm is active, and etcd rejects writes",                                          \
+      "for NOSPACE: compact and defragment (`etcd-usher defrag --keep=0`), then run `etcdctl alarm disarm`. For CORRUPT: run `etcdctl "    \
+      "alarm disarm` only if all members have the same keys")                                                                              \
+    X(966, VERIFY_SILENT, "verify-silent", "Orders", "a voter does not respond, so its data could not be compared",                        \
+      "start that voter, then run the command again")                                                                                      \
+    X(967, VERIFY_BEHIND, "verify-behind", "Orders", "a voter is lagging: it has not reached the revision at which the check began",       \
+      "run the command again. If this persists, check that member's disk and network")                                                     \
+    X(968, VERIFY_NOT_OFFERED, "verify-not-offered", "Orders", "the keys were not compared: a member does not offer etcd's HashKV call",   \
+      "if it runs etcd 3.2, upgrade it to 3.3. Otherwise set --endpoints to the members' own client URLs: a proxy that supports only "     \
+      "HTTP/1.1 blocks gRPC")                                                                                                              \
+    X(969, VERIFY_NOT_READ, "verify-not-read", "Orders",                                                                                   \
+      "the keys were not compared: a hash is missing, or the members' compact revisions differ",                                           \
+      "run the command again after the next write; this happens when a compaction runs during the check")                                  \
     X(970, RESCUE_NEWEST, "rescue-newest", "Orders", "its volume has the newest data that is left",                                        \
-      "`kubectl usher rescue` makes a cluster of it; without Kubernetes as in docs/without-kubernetes.md, Restore")                        \
+      "run `kubectl usher rescue` to restore the cluster from this volume (docs/disaster-recovery.md). Without Kubernetes, see "           \
+      "docs/without-kubernetes.md")                                                                                                        \
     X(971, RESCUE_NOT_NEEDED, "rescue-not-needed", "Orders",                                                                               \
-      "no rescue is needed: a quorum answers, or the volumes of a quorum still exist",                                                     \
-      "start what does not run: `etcd-usher status` beside each etcd, and its log, say what keeps it from serving. If an etcd will never " \
-      "serve again, add --gone=MEMBER: what its volume holds still counts")                                                                \
-    X(972, RESCUE_MAY_RETURN, "rescue-may-return", "Orders", "nobody tells what its volume holds, and that may be newer",                  \
-      "start its pod or machine, with its etcd-usher. If that volume is gone for good, say so: --gone=MEMBER, several with commas")        \
-    X(973, RESCUE_NOTHING_LEFT, "rescue-nothing-left", "Orders", "no volume with data was heard of",                                       \
-      "start the pods or machines that still have one, and ask again: each etcd-usher tells of its own after 10 s. Only if none is left, " \
-      "restore the last snapshot (docs/operations.md, Restore)")                                                                           \
-    X(974, RESCUE_UNREAD, "rescue-unread", "Orders", "its etcd-usher answers, and does not tell how new its volume is",                    \
-      "`etcd-usher status` there says what is wrong with it. An older release never tells: replace it with this one. To give that data "   \
-      "up: --gone=MEMBER")
+      "no rescue is needed: the cluster has a quorum, or enough volumes remain to form one",                                               \
+      "start the members that are down; `etcd-usher status` and the log of each show why it does not serve. If a member will never run "   \
+      "again, add --gone=MEMBER: the data on its volume is still considered")                                                              \
+    X(972, RESCUE_MAY_RETURN, "rescue-may-return", "Orders", "this member's agent is unreachable, and its volume may have newer data",     \
+      "start its pod or machine, including the agent. If its volume is permanently lost, add --gone=MEMBER (separate several with "        \
+      "commas)")                                                                                                                           \
+    X(973, RESCUE_NOTHING_LEFT, "rescue-nothing-left", "Orders", "no reachable agent reports a volume with data",                          \
+      "start the pods or machines that still have data, wait 10 s, and run the command again. Only if no volume is left, restore the "     \
+      "last snapshot (docs/backup-restore.md)")                                                                                            \
+    X(974, RESCUE_UNREAD, "rescue-unread", "Orders", "this member's agent responds, but does not report how recent its data is",           \
+      "run `etcd-usher status` there to see the cause. If that agent is an older release, upgrade it. To give up its data, add "           \
+      "--gone=MEMBER")
 
 #endif

@@ -3,22 +3,23 @@
 #define USHER_CORE_REASON_ORDER_H
 
 #define USHER_REASONS_ORDER(X)                                                                                                             \
-    X(900, ORDER_NO_QUORUM, "order-no-quorum", "Orders", "no quorum answers: nothing was changed",                                         \
-      "bring the voters back, or name endpoints that reach them (--endpoints)")                                                            \
-    X(901, ORDER_NO_LEADER, "order-no-leader", "Orders",                                                                                   \
-      "nobody says that it leads: an election goes on, or the leader cannot be reached",                                                   \
-      "wait; if it lasts, name an endpoint that reaches the leader")                                                                       \
+    X(900, ORDER_NO_QUORUM, "order-no-quorum", "Orders", "no quorum is reachable, so nothing was changed",                                 \
+      "start the voters that are down, or set --endpoints to URLs that reach them")                                                        \
+    X(901, ORDER_NO_LEADER, "order-no-leader", "Orders", "no leader was found: an election is in progress, or the leader is unreachable",  \
+      "wait and try again. If this persists, add the leader's client URL to --endpoints")                                                  \
     X(902, ORDER_NO_SUCH_MEMBER, "order-no-such-member", "Orders", "the cluster has no such member",                                       \
-      "take a name or an ID of `etcdctl member list`")                                                                                     \
-    X(910, HANDOVER_DONE, "handover-done", "Orders", "the leadership is where it was wanted", "nothing")                                   \
-    X(911, HANDOVER_MOVE, "handover-move", "Orders", "the leadership moves", "nothing")                                                    \
-    X(912, HANDOVER_LEARNER, "handover-learner", "Orders", "a learner cannot lead", "wait until it is a voter, or name another member")    \
-    X(913, HANDOVER_NOT_FIT, "handover-not-fit", "Orders", "that member does not answer, or lags behind: the leadership stays",            \
-      "bring it back, or name another member: clients would wait for this one")                                                            \
-    X(914, HANDOVER_NOBODY_FIT, "handover-nobody-fit", "Orders", "no other voter is healthy and caught up: the leadership stays",          \
-      "bring another voter back")                                                                                                          \
-    X(915, HANDOVER_TOO_OLD, "handover-too-old", "Orders", "etcd older than 3.3 cannot hand its leadership over",                          \
-      "upgrade that member to 3.3, or restart its etcd, while all others are healthy: one of them takes over; then give the same order "   \
-      "again")
+      "use a name or ID from `etcdctl member list`")                                                                                       \
+    X(910, HANDOVER_DONE, "handover-done", "Orders", "the leadership transfer is complete", "nothing")                                     \
+    X(911, HANDOVER_MOVE, "handover-move", "Orders", "transferring the leadership", "nothing")                                             \
+    X(912, HANDOVER_LEARNER, "handover-learner", "Orders", "cannot transfer the leadership to a learner",                                  \
+      "wait until it is promoted, or name a voter")                                                                                        \
+    X(913, HANDOVER_NOT_FIT, "handover-not-fit", "Orders", "cannot transfer the leadership: that member is unreachable or lagging",        \
+      "wait until it is healthy and has caught up, or name another voter")                                                                 \
+    X(914, HANDOVER_NOBODY_FIT, "handover-nobody-fit", "Orders",                                                                           \
+      "cannot transfer the leadership: no other voter is healthy and caught up", "start or repair another voter")                          \
+    X(915, HANDOVER_TOO_OLD, "handover-too-old", "Orders",                                                                                 \
+      "the leader runs an etcd older than 3.3, which does not support leadership transfer",                                                \
+      "upgrade that member to 3.3, or restart its etcd while all other members are healthy, so that one of them is elected. Then run the " \
+      "command again")
 
 #endif

@@ -7,11 +7,11 @@
     X(1501, REPLACEMENT_REMOVED, "replacement-removed", "Replacing a member",                                                              \
       "the pod has no member, and joins as a new one when it is recreated", "nothing")                                                     \
     X(1502, REPLACEMENT_UNIDENTIFIED, "replacement-unidentified", "Replacing a member",                                                    \
-      "the set record does not say which member belongs to this pod",                                                                      \
+      "the set record does not identify this pod's member",                                                                                \
       "if a pod is joining, try again when it is ready. If this pod has never joined, read its log: there is no member to replace")        \
     X(1503, REPLACEMENT_NOT_WANTED, "replacement-not-wanted", "Replacing a member",                                                        \
       "the StatefulSet would not recreate this pod, or cannot be read",                                                                    \
-      "check the pod's name and the StatefulSet's replicas. To remove a dead member for good, use `etcd-usher retire`")                    \
+      "check the pod's name and the StatefulSet's replicas. To remove a dead member permanently, use `etcd-usher remove-member`")          \
     X(1504, REPLACEMENT_LAST_VOTER, "replacement-last-voter", "Replacing a member",                                                        \
       "this member is the only voter: removing it would destroy the cluster", "add members first, or restore a snapshot")                  \
     X(1505, REPLACEMENT_DEGRADED, "replacement-degraded", "Replacing a member",                                                            \
@@ -27,7 +27,8 @@
     X(1509, REPLACEMENT_OTHER_SITE, "replacement-other-site", "Replacing a member",                                                        \
       "only one voter would remain, and it belongs to another site",                                                                       \
       "if a member of a third site is being replaced, wait until it has joined. Otherwise add a member first")                             \
-    X(1510, REPLACEMENT_LOCK, "replacement-lock", "Replacing a member", "take the lock that lets only one replacement begin at a time",    \
-      "wait until the other `etcd-usher replace` or `shrink` has finished")
+    X(1510, REPLACEMENT_LOCK, "replacement-lock", "Replacing a member",                                                                    \
+      "acquiring the maintenance lock, so that only one member is replaced at a time",                                                     \
+      "wait until the other `etcd-usher replace` or `defrag` has finished")
 
 #endif

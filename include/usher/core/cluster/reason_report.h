@@ -15,19 +15,20 @@
       "use a name that `etcd-usher archives` lists")                                                                                       \
     X(654, ARCHIVES_FAILED, "archives-failed", "I5", "the archives could not be read or deleted",                                          \
       "check --data-dir, --wal-dir and their permissions, and run the command again")                                                      \
-    X(655, ALARMS_INHERITED, "alarms-inherited", "HTTP", "alarms that came with the snapshot may still be active",                         \
-      "they are cleared automatically. If this lasts, check that --user has the role root in the restored data, or run `etcdctl alarm "    \
-      "disarm`")                                                                                                                           \
-    X(656, ALARM_CLEARED, "alarm-cleared", "HTTP", "cleared an alarm that came with the snapshot", "nothing")                              \
-    X(657, ALARM_NO_SPACE, "alarm-active", "Room", "alarm NOSPACE: etcd takes no writes", ROOM_BY_HAND "; then `etcdctl alarm disarm`")    \
-    X(658, ALARM_OUTDATED, "alarm-outdated", "Room", "alarm NOSPACE: etcd takes no writes, although the database is below its quota",      \
-      "run `etcdctl alarm disarm`: etcd keeps the alarm after the quota was raised, space was freed or the member left")                   \
+    X(655, ALARMS_INHERITED, "alarms-inherited", "HTTP", "alarms restored from the snapshot may still be active",                          \
+      "the agent clears them automatically. If this persists, check that --user has the root role in the restored data, or run `etcdctl "  \
+      "alarm disarm`")                                                                                                                     \
+    X(656, ALARM_CLEARED, "alarm-cleared", "HTTP", "cleared an alarm that was restored from the snapshot", "nothing")                      \
+    X(657, ALARM_NO_SPACE, "alarm-active", "Room", "a NOSPACE alarm is active (database space exceeded): etcd rejects writes",             \
+      ROOM_BY_HAND ". Then run `etcdctl alarm disarm` (docs/maintenance.md)")                                                              \
+    X(658, ALARM_OUTDATED, "alarm-outdated", "Room", "a NOSPACE alarm still blocks writes, although the database is below its quota",      \
+      "run `etcdctl alarm disarm`: etcd does not clear the alarm when the quota is raised, space is freed or the member leaves")           \
     X(659, OTHER_CLUSTER_MEMBER, "other-cluster-member", "J16",                                                                            \
       "a member of another cluster is running; it has no quorum and accepts no writes",                                                    \
       "do not start more of its members: with a quorum this becomes a split brain. Stop it, or let its site join this cluster "            \
-      "(docs/operations.md, Two clusters)")                                                                                                \
+      "(docs/disaster-recovery.md)")                                                                                                       \
     X(660, AUTH_DISABLED, "auth-disabled", "J15", "etcd's authentication is disabled: every client can read and write all keys",           \
-      "set --enable-auth (chart: auth.autoEnable). Or run `etcdctl user add root`, `etcdctl user grant-role root root` and `etcdctl auth " \
-      "enable`; if --user is not root, first add that user in the same way, with the agent's password")
+      "give your clients credentials, then run the agent with --enable-auth, --user and --password-file (chart: auth.enabled, "            \
+      "auth.autoEnable and auth.existingSecret). It creates the user and enables authentication (docs/security.md)")
 
 #endif

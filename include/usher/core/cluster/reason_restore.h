@@ -8,11 +8,11 @@
     X(241, RESTORE_STOPPING, "restore-stopping", "Restore", "a restore was requested: waiting for all members to stop",                    \
       "if a member does not stop, delete its pod or restart its etcd. If its node is lost, run the same restore command with "             \
       "--gone=POD. To continue with the old data instead: `kubectl usher restore --cancel`")                                               \
-    X(242, RESTORE_OLDER, "restore-older", "Restore", "newer data exists than the source chosen for this restore",                         \
+    X(242, RESTORE_OLDER, "restore-older", "Restore", "the source chosen for this restore is older than other available data",             \
       "restore the newest source instead. To give up the newer writes, run the same command with --allow-older")                           \
     X(243, RESTORE_UNREACHABLE, "restore-member-unreachable", "Restore",                                                                   \
       "a member's state is unknown: it may still be running, or hold newer data",                                                          \
-      "start its pod or machine. Only if it is down and its volume is lost for good, run the same command with --gone")                    \
+      "start its pod or machine. Only if it is down and its volume is permanently lost, run the same command with --gone")                 \
     X(244, RESTORE_OLD_AGENT, "restore-old-agent", "Restore",                                                                              \
       "a member runs an etcd-usher release that does not support restore requests",                                                        \
       "use `kubectl usher restore`, which can restore such pods, or upgrade etcd-usher on every member")                                   \
@@ -31,7 +31,7 @@
       "`kubectl usher restore --wait` verifies that restore. To restore once more, from what the source holds now, run the same command "  \
       "with --again")                                                                                                                      \
     X(251, RESTORE_AWAITS_SITE, "restore-awaits-site", "Restore",                                                                          \
-      "all members of this site have stopped, and wait for the restored cluster",                                                          \
+      "all members of this site have stopped, and are waiting for the restored cluster",                                                   \
       "run the restore at the site that has the snapshot; then `kubectl usher restore --wait` here verifies that the members have "        \
       "joined. If they keep waiting, add the restored site to --endpoints (chart: join.endpoints). To continue with the old data "         \
       "instead: `kubectl usher restore --cancel`")                                                                                         \
@@ -46,7 +46,7 @@
       "restart all clients that watch keys. Check that the etcdutl in etcd's image is 3.5.10 or later, and that the data is the one you "  \
       "chose")                                                                                                                             \
     X(257, RESTORE_NO_SPACE, "restore-no-space", "Restore", "a member has too little free space to join the restored cluster",             \
-      "enlarge its volume, or delete old archives there (`etcd-usher archives`). To restore all the same, name it with --gone")            \
+      "expand its volume, or delete old archives there (`etcd-usher archives`). To restore anyway, name it with --gone")                   \
     X(258, RESTORE_NO_SITE, "restore-no-other-site", "Restore", "this cluster has no other site, and none has restored it",                \
       "--join is for the other sites of a cluster that spans several. Here, restore a snapshot with --from")                               \
     X(259, RESTORE_CHANGED, "restore-changed", "Restore", "the snapshot, the cluster or its quorum has changed since the confirmation",    \
@@ -56,6 +56,6 @@
       "follow it with `kubectl usher restore --wait`. If another site requested it and is still stopping, cancel it there first. The old " \
       "data stays on each volume")                                                                                                         \
     X(255, RESTORE_ADVICE, "restore-advice", "Restore", "the cluster has no quorum, and may need a restore",                               \
-      "bring the missing members back if you can: that loses nothing. Otherwise run the command that the message names")
+      "start the missing members if you can: that loses no data. Otherwise run the command that the message names")
 
 #endif

@@ -3,28 +3,32 @@
 #define USHER_CORE_REASON_RETIRE_H
 
 #define USHER_REASONS_RETIRE(X)                                                                                                            \
-    X(920, RETIRE_DONE, "retire-done", "Orders", "who was to go is out of the cluster",                                                    \
-      "stop what starts that etcd again (a systemd unit, a StatefulSet, a static pod): its data is dead, and it ends each time")           \
-    X(921, RETIRE_REMOVE, "retire-remove", "Quorum rule", "a member is taken out of the cluster", "nothing")                               \
+    X(920, RETIRE_DONE, "retire-done", "Orders", "who was to go is out: the selected members have been removed from the cluster",          \
+      "disable whatever restarts their etcd (a systemd unit, StatefulSet or static pod): a removed member exits on every start")           \
+    X(921, RETIRE_REMOVE, "retire-remove", "Quorum rule", "removing a member from the cluster", "nothing")                                 \
     X(922, RETIRE_HAS_AGENT, "retire-has-agent", "Orders",                                                                                 \
-      "an etcd-usher looks after it, or it is of this pod's own set and not proven dead",                                                  \
-      "scale its set down (`kubectl scale statefulset NAME --replicas=N`): removed from here, it would join again. Without Kubernetes, "   \
-      "run `etcd-usher leave` on its machine")                                                                                             \
-    X(923, RETIRE_SIDE_UNKNOWN, "retire-side-unknown", "Orders", "nobody can tell whether it is of this pod's own set",                    \
-      "it joins just now, or has a name like ours. Find out whose it is, then name the members that shall go by their IDs")                \
-    X(924, RETIRE_NO_RECORD, "retire-no-record", "Orders", "no set record of this cluster could be read",                                  \
-      "give the command in a pod of the set that stays, with its settings: only the record tells our own members from others. If there "   \
-      "is no set record, name the members that shall go")                                                                                  \
-    X(925, RETIRE_NOBODY_STAYS, "retire-nobody-stays", "I3", "no voter would stay", "let the new members join first")                      \
-    X(926, RETIRE_TOO_FEW_STAY, "retire-too-few-stay", "Orders", "more voters would go than stay, and fewer than three would stay",        \
-      "let the new members join first; if so few shall stay, name one member at a time")                                                   \
-    X(927, RETIRE_LEARNER_FIRST, "retire-learner-first", "Orders", "a learner that stays has to become a voter first",                     \
-      "look at that learner: `etcd-usher status` beside its etcd says what it waits for")                                                  \
-    X(928, RETIRE_QUORUM, "retire-quorum", "Quorum rule", "of the voters that stay too few are healthy to carry the cluster alone",        \
-      "bring them back")                                                                                                                   \
+      "this member is managed by an agent and not known to be dead, so it would join again",                                               \
+      "scale its StatefulSet down instead (`kubectl scale statefulset NAME --replicas=N`). Without Kubernetes, run `etcd-usher leave` on " \
+      "its machine")                                                                                                                       \
+    X(923, RETIRE_SIDE_UNKNOWN, "retire-side-unknown", "Orders", "cannot determine whether this member belongs to this pod's StatefulSet", \
+      "it is still joining, or is named like a pod of this StatefulSet. Check where it runs, then name the members to remove by their "    \
+      "IDs")                                                                                                                               \
+    X(924, RETIRE_NO_RECORD, "retire-no-record", "Orders",                                                                                 \
+      "cannot read this cluster's set record, which identifies the members that must stay",                                                \
+      "run the command in a pod of the StatefulSet that stays, with that pod's settings. If there is no set record (--set-record), name "  \
+      "the members to remove")                                                                                                             \
+    X(925, RETIRE_NOBODY_STAYS, "retire-nobody-stays", "I3", "removing these members would leave the cluster without a voter",             \
+      "add the new members first")                                                                                                         \
+    X(926, RETIRE_TOO_FEW_STAY, "retire-too-few-stay", "Orders", "this would remove most of the voters, and leave fewer than three",       \
+      "add the new members first. If you want a cluster this small, remove one member at a time")                                          \
+    X(927, RETIRE_LEARNER_FIRST, "retire-learner-first", "Orders",                                                                         \
+      "a remaining learner must be promoted before these voters can be removed",                                                           \
+      "run `etcd-usher status` in that learner's pod to see what it is waiting for")                                                       \
+    X(928, RETIRE_QUORUM, "retire-quorum", "Quorum rule", "too few of the remaining voters are healthy to form a quorum",                  \
+      "start or repair the remaining voters")                                                                                              \
     X(929, RETIRE_NEWER_SIDE, "retire-newer-side", "Orders",                                                                               \
-      "the other side may be the new one: it came later, or an etcd-usher looks after it",                                                 \
-      "give the command in a pod of the side that stays. If these members shall go all the same, run `etcd-usher leave` beside each, or "  \
-      "name them by their IDs where no etcd-usher is")
+      "the members to remove may be the migration's target: they joined later, or have an agent",                                          \
+      "run the command in a pod of the site that stays. To remove these members anyway, run `etcd-usher leave` on each, or name those "    \
+      "without an agent by their IDs")
 
 #endif

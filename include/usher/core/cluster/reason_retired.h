@@ -3,7 +3,7 @@
 #define USHER_CORE_REASON_RETIRED_H
 
 #define USHER_REASONS_RETIRED(X)                                                                                                           \
-    X(201, CLAIM, "claim", "-", "given up to 0.1: this pod claims the founding; now part of `found`", "nothing")                           \
-    X(206, CLAIM_WITHOUT_NONCE, "claim-without-nonce", "-", "given up to 0.1: now `claimed-by-other`", "nothing")
+    X(201, CLAIM, "claim", "-", "no longer used: replaced by `found`", "nothing")                                                          \
+    X(206, CLAIM_WITHOUT_NONCE, "claim-without-nonce", "-", "no longer used: replaced by `claimed-by-other`", "nothing")
 
 #endif

@@ -4,22 +4,22 @@
 
 #define USHER_REASONS_SEATS(X)                                                                                                             \
     X(500, GHOST_WAIT, "ghost-wait", "Dead members",                                                                                       \
-      "a silent member's seat was given up: it is removed when that lasts and its pod is gone", "nothing")                                 \
+      "an unreachable member was scaled down, and will be removed some time after its pod is gone", "nothing")                             \
     X(501, GHOST_QUORUM, "ghost-quorum", "Quorum rule",                                                                                    \
-      "a dead member of our set stays for now: without it too few healthy voters would be left", "bring the other voters back first")      \
-    X(502, GHOST_REMOVE, "ghost-remove", "Dead members",                                                                                   \
-      "a dead member of our set, whose seat was given up and whose pod is gone, is taken out", "nothing")                                  \
-    X(503, JANITOR_WAIT, "janitor-wait", "Dead members", "a member answers nobody: the janitor removes it when that has lasted",           \
-      "start it again, if it shall stay")                                                                                                  \
-    X(504, JANITOR_QUORUM, "janitor-quorum", "Quorum rule",                                                                                \
-      "a dead member stays for now: without it too few healthy voters would be left", "bring the other voters back first")                 \
-    X(505, JANITOR_REMOVE, "janitor-remove", "Dead members", "a member that has been dead for as long as --janitor-after is taken out",    \
+      "cannot remove a dead, scaled-down member yet: too few healthy voters would remain", "start the other voters that are down")         \
+    X(502, GHOST_REMOVE, "ghost-remove", "Dead members", "removing a dead member that was scaled down and whose pod no longer exists",     \
       "nothing")                                                                                                                           \
-    X(506, SEATS_MISSING, "seats-missing", "Dead members", "the quorum needs voters whose pods the StatefulSet does not want",             \
-      "scale it up as the message says. When the quorum is back, scale it down again: then the members leave")                             \
+    X(503, JANITOR_WAIT, "janitor-wait", "Dead members",                                                                                   \
+      "a member is unreachable, and will be removed if it stays so for --janitor-after", "to keep that member, start it again")            \
+    X(504, JANITOR_QUORUM, "janitor-quorum", "Quorum rule", "cannot remove a dead member yet: too few healthy voters would remain",        \
+      "start the other voters that are down")                                                                                              \
+    X(505, JANITOR_REMOVE, "janitor-remove", "Dead members",                                                                               \
+      "removing a member that has been unreachable for longer than --janitor-after", "nothing")                                            \
+    X(506, SEATS_MISSING, "seats-missing", "Dead members",                                                                                 \
+      "no quorum: the StatefulSet was scaled down, but the removed pods are still voters",                                                 \
+      "scale the StatefulSet up until those pods exist. When the quorum is back, scale it down again: the members then leave cleanly")     \
     X(507, PODS_WAIT_FOR_US, "pods-wait-for-us", "Dead members",                                                                           \
-      "this pod waits for a quorum, and the next pods of its set wait for this one",                                                       \
-      "if the missing voters are among them, make the StatefulSet anew with podManagementPolicy Parallel (docs/kubernetes.md, "            \
-      "OrderedReady)")
+      "this pod needs a quorum to become ready, but OrderedReady holds back the next pods",                                                \
+      "if those pods are the missing voters, recreate the StatefulSet with podManagementPolicy Parallel (docs/kubernetes.md)")
 
 #endif

@@ -14,7 +14,8 @@
     X(1204, STORE_INCOMPLETE, "snapshot-incomplete", "Snapshots", "the snapshot is truncated, or its checksum does not match",             \
       "transfer it again, or use another snapshot")                                                                                        \
     X(1205, STORE_UNSUPPORTED, "snapshot-format-unsupported", "Snapshots",                                                                 \
-      "the snapshot is packed in a format that etcd-usher does not read", "unpack it with the command that the message names")             \
+      "the snapshot is compressed or archived in a format that etcd-usher cannot read",                                                    \
+      "unpack it with the command that the message names")                                                                                 \
     X(1206, STORE_DAMAGED, "snapshot-database-damaged", "Snapshots", "the snapshot is complete, but the database in it is corrupt",        \
       "use an earlier snapshot, or take a new one from another member")                                                                    \
     X(1207, STORE_NO_SPACE, "snapshot-no-space", "Snapshots", "the volume has too little free space for the snapshot",                     \
