@@ -118,7 +118,7 @@ static void describe_corrupt(struct memory *memory, const struct turn *turn)
 
     memory->corrupt_text[0] = '\0';
     if (names[0] != '\0')
-        snprintf(memory->corrupt_text, sizeof memory->corrupt_text, "alarm CORRUPT about member %s" TEXT_NEXT "%s", names,
+        snprintf(memory->corrupt_text, sizeof memory->corrupt_text, "a CORRUPT alarm is active for member %s" TEXT_NEXT "%s", names,
                  all_have_left ? "run `etcd-usher verify`. If the remaining members agree, run `etcdctl alarm disarm`"
                                : reason_remedy(REASON_UNREADY_CORRUPT));
 }

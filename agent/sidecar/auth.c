@@ -43,11 +43,11 @@ static enum tri enable(const struct turn *turn, struct usher_error *problem)
         usher_error_set(problem, "not all voters are known to belong to this StatefulSet");
         return TRI_NO;
     }
-    usher_error_set(problem, "it was disabled again");
+    usher_error_set(problem, "authentication was disabled again right after it was enabled");
     is_done = usher->world->enable_auth(usher->world->self, usher->settings->local_endpoint, deadline_in_ms(ENABLE_MS), problem);
     is_enabled = check(usher);
     if (is_done && is_enabled == TRI_YES) {
-        log_info("enabled etcd's authentication; the user %s has the role root", usher->settings->tls.user);
+        log_info("enabled etcd's authentication; the user %s has the root role", usher->settings->tls.user);
         usher_event(usher, false, "AuthEnabled", "etcd's authentication was enabled");
     }
     return is_enabled;
@@ -58,7 +58,7 @@ static void warn(struct memory *memory, const struct usher *usher, const struct 
     snprintf(memory->warning, sizeof memory->warning, "%s" TEXT_SEEN "--user is %.100s%s%.300s" TEXT_NEXT "%s",
              reason_sentence(REASON_AUTH_DISABLED), usher->settings->tls.user,
              usher->settings->enables_auth ? "; --enable-auth has not succeeded, and is retried: " : "", problem->text,
-             usher->settings->enables_auth ? "correct that cause, or enable authentication with etcdctl"
+             usher->settings->enables_auth ? "correct that cause; the agent keeps retrying (docs/security.md)"
                                            : reason_remedy(REASON_AUTH_DISABLED));
     usher_warn(usher, REASON_AUTH_DISABLED, "AuthDisabled", memory->warning);
 }

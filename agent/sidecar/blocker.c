@@ -29,8 +29,9 @@ static void take_turn(void *own, const struct turn *turn)
     usher_describe_learner(usher, text, sizeof text);
     id_to_hex(watch->id.value, hex);
     snprintf(line, sizeof line,
-             "a learner that never started blocks the next join" TEXT_SEEN "%s" TEXT_NEXT "start its pod, or `etcd-usher retire %s`", text,
-             hex);
+             "a learner that never started blocks new members from joining" TEXT_SEEN "%s" TEXT_NEXT
+             "start its pod, or remove it with `etcd-usher remove-member %s`",
+             text, hex);
     log_warn("%s", line);
     if (member_id_equals(turn->own.leader, turn->id))
         usher_event(usher, true, "LearnerBlocks", line);

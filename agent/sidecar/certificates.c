@@ -24,7 +24,7 @@ struct memory {
     char text[TEXT_BYTES];
 };
 
-#define NEXT TEXT_NEXT "renew it: from then on members and clients are shut out"
+#define NEXT TEXT_NEXT "renew it: members and clients cannot connect with an invalid certificate (docs/security.md)"
 
 /* The one that ends first is what matters. */
 static void take(struct memory *memory, const struct certificate_times *times, const char *whose, const char *where)
@@ -41,9 +41,9 @@ static void take(struct memory *memory, const struct certificate_times *times, c
     snprintf(name, sizeof name, "%s (%.250s)", whose, where);
     certificate_write_time(times->until_s, until);
     if (certificate_is_in_time(times, "it", dates))
-        snprintf(memory->text, sizeof memory->text, "%s ends on %s" NEXT, name, until);
+        snprintf(memory->text, sizeof memory->text, "%s expires on %s" NEXT, name, until);
     else
-        snprintf(memory->text, sizeof memory->text, "%s is out of time: %s" NEXT, name, dates);
+        snprintf(memory->text, sizeof memory->text, "%s is not valid: %s" NEXT, name, dates);
 }
 
 static void look(struct memory *memory, const struct turn *turn)
@@ -51,8 +51,7 @@ static void look(struct memory *memory, const struct turn *turn)
     const struct settings *settings = turn->usher->settings;
     const struct world *world = turn->usher->world;
     const char *urls[SHOWN] = {settings->local_endpoint, settings->join.peer_urls.url[0]};
-    static const char *const whose[SHOWN] = {"the certificate that etcd shows to clients",
-                                             "the certificate that etcd shows to other members"};
+    static const char *const whose[SHOWN] = {"etcd's server certificate", "etcd's peer certificate"};
     const char *const files[FILES] = {settings->tls.cert, settings->tls.cacert};
     struct certificate_times shown[SHOWN] = {{0, 0}};
 
@@ -67,7 +66,7 @@ static void look(struct memory *memory, const struct turn *turn)
         if (files[i][0] != '\0')
             certificate_read(files[i], "", &facts);
         if (facts.state == CERTIFICATE_READ)
-            take(memory, &facts.times, "a certificate that etcd-usher uses", files[i]);
+            take(memory, &facts.times, "a certificate that the agent uses", files[i]);
     }
 }
 

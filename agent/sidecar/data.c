@@ -53,13 +53,13 @@ static void describe(const struct memory *memory, const struct usher *usher, cha
     char room[64] = "";
 
     if (usher->facts.free_bytes >= 0 && usher->facts.free_bytes < LITTLE_ROOM_BYTES)
-        snprintf(room, sizeof room, "%lld KB are free on its volume; ", (long long)(usher->facts.free_bytes / 1000));
+        snprintf(room, sizeof room, "only %lld KB are free on the volume; ", (long long)(usher->facts.free_bytes / 1000));
     if (memory->health == DATA_DAMAGED)
         snprintf(out, out_bytes, TEXT_SEEN "%.400s", memory->what.text);
     else if (memory->words[0] != '\0')
-        snprintf(out, out_bytes, TEXT_SEEN "%setcd's last words are: %s", room, memory->words);
+        snprintf(out, out_bytes, TEXT_SEEN "%setcd's last log output: %s", room, memory->words);
     else
-        snprintf(out, out_bytes, TEXT_SEEN "%sits last words stand in etcd's own log", room);
+        snprintf(out, out_bytes, TEXT_SEEN "%sno output was captured; see etcd's log", room);
 }
 
 static void say(struct memory *memory, const struct turn *turn, const struct join_decision *decision, const char words[LAST_WORDS_BYTES])
@@ -71,8 +71,8 @@ static void say(struct memory *memory, const struct turn *turn, const struct joi
     memcpy(memory->words, words, LAST_WORDS_BYTES);
     describe(memory, turn->usher, seen, sizeof seen);
     id_to_hex(decision->target.value, hex);
-    snprintf(text, sizeof text, "%s%s" TEXT_NEXT "%s (ID is %s)", reason_sentence(decision->reason), seen, reason_remedy(decision->reason),
-             hex);
+    snprintf(text, sizeof text, "%s%s" TEXT_NEXT "%s. The member ID is %s", reason_sentence(decision->reason), seen,
+             reason_remedy(decision->reason), hex);
     question_publish(turn->usher, decision, text);
     if (is_repeated)
         return;
@@ -87,7 +87,7 @@ static void carry_out(struct memory *memory, const struct turn *turn, const stru
     int64_t again_in_ms = 0;
 
     if (apply_join(turn->usher, decision, &again_in_ms, &err) != APPLY_DONE) {
-        log_warn("the data was not moved aside: %s", err.text);
+        log_warn("cannot archive the data: %s", err.text);
         return;
     }
     memory->is_down = false;

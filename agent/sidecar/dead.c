@@ -69,7 +69,7 @@ static void remove_dead(struct dead_care *care, const struct dead_kind *kind, co
     id_to_hex(target.value, hex);
     world->remove(world->self, usher->settings->local_endpoint, target, deadline_in_ms(WRITE_CALL_MS), &answer);
     if (answer.outcome != CALL_OK) {
-        log_line(LOG_LEVEL_INFO, reason_name(kind->remove), "member remove of %s: %s", hex, answer.message);
+        log_line(LOG_LEVEL_INFO, reason_name(kind->remove), "removing member %s failed: %s", hex, answer.message);
         if (answer.outcome == CALL_UNKNOWN) {
             care->asked = target;
             memcpy(care->asked_name, name, sizeof name);

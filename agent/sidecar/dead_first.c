@@ -35,7 +35,8 @@ static void remove_dead(const struct turn *turn, struct member_id dead, const ch
     id_to_hex(dead.value, hex);
     usher->world->remove(usher->world->self, address, dead, deadline_in_ms(WRITE_CALL_MS), &answer);
     if (answer.outcome != CALL_OK) {
-        log_line(LOG_LEVEL_INFO, reason_name(REASON_LEAVE_DEAD_FIRST), "member remove of %s (%.200s): %s", hex, pod_name, answer.message);
+        log_line(LOG_LEVEL_INFO, reason_name(REASON_LEAVE_DEAD_FIRST), "removing member %s (%.200s) failed: %s", hex, pod_name,
+                 answer.message);
         return;
     }
     usher->counters.removals++;

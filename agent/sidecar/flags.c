@@ -17,7 +17,7 @@ struct memory {
 
 static void add_difference(struct bounded_text *text, const char *whose, const char *flag, const char *theirs, const char *ours)
 {
-    bounded_text_printf(text, "%s%s has --%s=%s, here it is %s", text->length_bytes > 0 ? "; " : "", whose, flag, theirs, ours);
+    bounded_text_printf(text, "%s%s has --%s=%s, but this member has %s", text->length_bytes > 0 ? "; " : "", whose, flag, theirs, ours);
 }
 
 static void compare(const struct started_how *ours, const struct started_how *theirs, const char *whose, struct bounded_text *text)
@@ -42,11 +42,11 @@ static void tell(const struct turn *turn, const struct bounded_text *differences
     struct bounded_text text;
 
     bounded_text_init(&text, TEXT_BYTES);
-    bounded_text_printf(
-        &text,
-        "etcd here has other flags than a member that was there before" TEXT_SEEN "%s" TEXT_NEXT
-        "start all members with the same: the smallest quota counts for all, and what else differs depends on whom a client asks",
-        bounded_text_c(differences));
+    bounded_text_printf(&text,
+                        "this member's etcd flags differ from those of an existing member" TEXT_SEEN "%s" TEXT_NEXT
+                        "use the same flags on all members: the smallest quota limits the whole cluster, and other differences make its "
+                        "behaviour depend on the member that a client connects to",
+                        bounded_text_c(differences));
     log_warn("%s", bounded_text_c(&text));
     usher_event(turn->usher, true, "FlagsDiffer", bounded_text_c(&text));
     bounded_text_done(&text);

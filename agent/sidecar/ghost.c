@@ -40,7 +40,7 @@ static struct member_id ask_api(struct memory *memory, const struct turn *turn, 
     if (facts->own_pod.answer == API_FOUND && facts->own_pod.set_name[0] != '\0')
         world->read_set(world->self, facts->own_pod.set_name, deadline_in_ms(API_MS), &facts->set, &err);
     if (facts->own_pod.answer == API_UNKNOWN || facts->set.answer == API_UNKNOWN) {
-        log_debug("asking the Kubernetes API about seats that were given up: %s", err.text);
+        log_debug("cannot check for scaled-down members in the Kubernetes API: %s", err.text);
         return memory->care.watch.target; /* not known: the time goes on for a while, and nothing is done */
     }
     target = ghost_choose(facts, &ordinal);
@@ -62,9 +62,9 @@ static struct dead_decision tell_suspect(struct memory *memory, const struct tur
 
     id_to_hex(target.value, hex);
     snprintf(text, sizeof text,
-             "member %s is dead, and nothing proves that it was ours" TEXT_SEEN
-             "its name is that of %.200s, which this set does not want" TEXT_NEXT
-             "leave it if another set has that pod, such as the other side of a move. Only if none does: `etcd-usher retire %s`",
+             "member %s is down, and is not removed automatically because it may belong to another StatefulSet" TEXT_SEEN
+             "it is named like the scaled-down pod %.200s, but the set record does not have its ID" TEXT_NEXT
+             "keep it if another site has a pod of that name, as in a migration. Otherwise run `etcd-usher remove-member %s`",
              hex, memory->slot, hex);
     log_warn("%s", text);
     usher_event(turn->usher, true, "GhostUnproven", text);
@@ -117,7 +117,7 @@ static void take_turn(void *own, const struct turn *turn)
         .read_again = turn_read_record,
         .look = look,
         .name = name_slot,
-        .why = "its seat was given up, and its pod is gone",
+        .why = "it was scaled down, and its pod no longer exists",
         .event = "GhostRemoved",
         .remove = REASON_GHOST_REMOVE,
         .after_ms = turn->usher->settings->ghost_after_ms,

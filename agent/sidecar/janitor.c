@@ -81,7 +81,7 @@ static void take_turn(void *own, const struct turn *turn)
         .read_again = nothing_more,
         .look = look,
         .name = name_member,
-        .why = "dead for as long as --janitor-after",
+        .why = "it was unreachable for longer than --janitor-after",
         .event = "DeadMemberRemoved",
         .remove = REASON_JANITOR_REMOVE,
         .after_ms = turn->usher->settings->janitor_after_ms,

@@ -62,12 +62,12 @@ static void turn_to_removed(const struct turn *turn)
     usher->notes.left.cluster = turn->cluster;
     usher->notes.left.member = turn->id;
     if (!apply_notes(usher, &err)) {
-        log_error("the data could not be marked as dead: %s", err.text);
+        log_error("cannot mark the removed member's data as stale: %s", err.text);
         return;
     }
     snprintf(text, sizeof text, "%s%s%s", reason_sentence(reason), remedy[0] == '\0' ? "" : TEXT_NEXT, remedy);
     if (!apply_hold(usher, PLAN_REMOVED, reason, text, &err) || (!was_before && !plan_remember_removed(usher->settings, &err))) {
-        log_error("the plan could not be changed to removed: %s", err.text);
+        log_error("cannot update the start plan to keep the removed member's etcd stopped: %s", err.text);
         return;
     }
     turn_change(turn, by_us ? STANDING_LEFT : was_before ? STANDING_REMOVED_BEFORE : STANDING_REMOVED);
@@ -102,7 +102,7 @@ static void settle_start(const struct turn *turn)
     usher->notes.nonce_was_used |= marks_nonce;
     usher->message[0] = '\0';
     if ((marks_nonce && !apply_notes(usher, &err)) || !apply_plan(usher, &decision, &err)) {
-        log_warn("the plan stays as it is for now: %s", err.text);
+        log_warn("cannot update the start plan, will retry: %s", err.text);
         return;
     }
     turn_change(turn, STANDING_START_SETTLED);
@@ -141,7 +141,7 @@ static bool keep_notes(const struct turn *turn)
     notes->was_voter = turn->membership == MEMBERSHIP_VOTER && (notes->was_voter || notes->nonce[0] == '\0' || turn->standing.is_recorded);
     if (apply_notes(usher, &err))
         return true;
-    log_warn("ignoring for now: %s", err.text);
+    log_warn("cannot update usher.json, will retry: %s", err.text);
     return false;
 }
 
@@ -160,7 +160,7 @@ static void refuse_founding(const struct turn *turn)
     snprintf(message, sizeof message, "%s" TEXT_NEXT "%s", reason_sentence(REASON_OTHER_CLUSTER_RECORDED),
              reason_remedy(REASON_OTHER_CLUSTER_RECORDED));
     if (!apply_hold(turn->usher, PLAN_REFUSED, REASON_OTHER_CLUSTER_RECORDED, message, &err))
-        log_error("the plan could not be changed to refused: %s", err.text);
+        log_error("cannot update the start plan to keep etcd stopped: %s", err.text);
     else
         turn_change(turn, STANDING_START_OPEN);
 }
@@ -178,7 +178,7 @@ static bool end_replaced(struct memory *memory, const struct turn *turn)
         return false;
     if (turn->plan == PLAN_START &&
         !apply_hold(usher, PLAN_REFUSED, REASON_ARCHIVE_REPLACED, reason_sentence(REASON_ARCHIVE_REPLACED), &err))
-        log_error("the plan could not be changed to refused: %s", err.text);
+        log_error("cannot update the start plan to keep etcd stopped: %s", err.text);
     turn_change(turn, STANDING_START_OPEN);
     if (turn->plan == PLAN_START || turn->own.port_accepts != TRI_NO) /* once etcd is held back, the join decision says what happens */
         turn_say(turn, "refuse", REASON_ARCHIVE_REPLACED, "");
@@ -191,8 +191,8 @@ static void say_other_cluster(const struct turn *turn)
 
     id_to_hex(turn->usher->record.cluster.value, recorded);
     id_to_hex(turn->cluster.value, ours);
-    snprintf(text, sizeof text, "%s" TEXT_SEEN "recorded: %s, ours: %s" TEXT_NEXT "%s", reason_sentence(REASON_OTHER_CLUSTER_RECORDED),
-             recorded, ours, reason_remedy(REASON_OTHER_CLUSTER_RECORDED));
+    snprintf(text, sizeof text, "%s" TEXT_SEEN "the set record has cluster %s, this member has cluster %s" TEXT_NEXT "%s",
+             reason_sentence(REASON_OTHER_CLUSTER_RECORDED), recorded, ours, reason_remedy(REASON_OTHER_CLUSTER_RECORDED));
     turn_say(turn, "refuse", REASON_OTHER_CLUSTER_RECORDED, text);
 }
 
@@ -229,7 +229,7 @@ static void read_and_write_record(struct memory *memory, const struct turn *turn
         return;
     }
     if (!apply_record_adopt(usher, turn->cluster, turn->id, &usher->view.list, deadline_never(), &err)) {
-        log_warn("the set record will be written later: %s", err.text);
+        log_warn("cannot write the set record, will retry: %s", err.text);
         return;
     }
     turn_change(turn, STANDING_RECORDED);
@@ -269,7 +269,7 @@ static void keep_archives(struct memory *memory, const struct turn *turn)
     memory->archives_are_thin = true;
     if (!data_dir_thin_archives(turn->usher->settings->data_dir, turn->usher->settings->wal_dir, turn->usher->settings->keep_archives,
                                 &err))
-        log_warn("old archives stay: %s", err.text);
+        log_warn("cannot delete old archives: %s", err.text);
 }
 
 /* Our member serves: nobody needs the snapshot any more that it may have come from. What a person sent goes once it was restored, not before. */
@@ -286,7 +286,7 @@ static void discard_restore(struct memory *memory, const struct turn *turn)
     snprintf(sent, sizeof sent, "%s/" RESTORE_SENT, settings->data_dir);
     if ((access(fetched, F_OK) == 0 && !text_file_remove(sent, &err)) ||
         !data_dir_discard_restore(settings->data_dir, settings->wal_dir, &err))
-        log_warn("what a restore left beside the data stays: %s", err.text);
+        log_warn("cannot delete the temporary files of the restore: %s", err.text);
 }
 
 static void take_turn(void *own, const struct turn *turn)

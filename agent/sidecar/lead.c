@@ -60,15 +60,15 @@ static void fetch(const struct turn *turn, struct member_id leader)
     if (answer.outcome == CALL_OK)
         usher->counters.leader_moves++;
     else
-        log_warn("the leadership did not come: %s", answer.message);
+        log_warn("the leadership transfer to this member failed: %s", answer.message);
 }
 
 static void warn(struct memory *memory)
 {
     if (!memory->is_warned)
-        log_warn("the leadership does not come back to this side" TEXT_SEEN
-                 "the etcd-usher beside the leader does not say whether its side is to lead, too" TEXT_NEXT
-                 "open the way from here to the port of its --listen (2383)");
+        log_warn("not transferring the leadership to this site, although --leader-side=ours is set" TEXT_SEEN
+                 "the leader's agent does not report whether its site has the same setting" TEXT_NEXT
+                 "allow connections from here to that agent's --listen port (2383 by default)");
     memory->is_warned = true;
 }
 

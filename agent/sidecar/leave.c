@@ -119,9 +119,9 @@ static void move_leader(struct leaving *leaving, const struct turn *turn, struct
     world->move_leader(world->self, usher->settings->local_endpoint, to, last_word_by(turn), &answer);
     if (answer.outcome == CALL_OK) {
         usher->counters.leader_moves++;
-        usher_event(usher, false, "LeaderMoved", "the leadership was handed on before this member leaves");
+        usher_event(usher, false, "LeaderMoved", "transferred the leadership before this member leaves the cluster");
     } else {
-        log_warn("the leadership was not moved: %s", answer.message);
+        log_warn("the leadership transfer failed: %s", answer.message);
     }
 }
 
@@ -133,7 +133,7 @@ static void mark_as_left(const struct turn *turn)
     turn->usher->notes.left.cluster = turn->cluster;
     turn->usher->notes.left.member = turn->id;
     if (!apply_notes(turn->usher, &err))
-        log_error("the data could not be marked as dead: %s", err.text);
+        log_error("cannot mark the removed member's data as stale: %s", err.text);
 }
 
 /* Through another member, while our own etcd still runs: of two voters there is no second chance. */
@@ -146,7 +146,7 @@ static void remove_ourselves(struct leaving *leaving, const struct turn *turn)
 
     leaving->removals_tried++;
     if (address == NULL) {
-        log_warn("no other voter answers just now; trying again");
+        log_warn("cannot remove this member yet: no other voter responds; retrying");
         return;
     }
     world->remove(world->self, address, turn->id, last_word_by(turn), &answer);
@@ -157,7 +157,8 @@ static void remove_ourselves(struct leaving *leaving, const struct turn *turn)
         leaving->acknowledged_removal = turn->id;
         mark_as_left(turn);
     } else if (answer.refusal == REFUSAL_UNHEALTHY_CLUSTER) {
-        say_progress(leaving, turn, "not yet: etcd wants a quorum that has been connected for 5 s (unhealthy cluster)");
+        say_progress(leaving, turn,
+                     "retrying the removal: etcd requires a quorum that has been connected for 5 s (etcdserver: unhealthy cluster)");
     } else {
         say_progress(leaving, turn, answer.message);
     }
@@ -237,7 +238,7 @@ static bool note_moved(struct leaving *leaving, const struct turn *turn)
         return true;
     leaving->moved_was_noted = turn_read_record(turn) && apply_record_moved(turn->usher, last_word_by(turn), &err);
     if (!leaving->moved_was_noted)
-        log_warn("the set record does not say yet that this set has moved away: %s", err.text);
+        log_warn("cannot note in the set record that the cluster has migrated to another site: %s", err.text);
     return leaving->moved_was_noted || is_deadline_over(turn);
 }
 
@@ -248,7 +249,7 @@ static void finish_gone(struct leaving *leaving, const struct turn *turn)
         return;
     finish(leaving, turn, USHER_EXIT_DONE, REASON_LEFT, turn->standing.has_left); /* who was removed by others may join again */
     if (!leaving->leaving_was_told)
-        usher_event(turn->usher, false, "Left", "this member left the cluster; its data directory is marked");
+        usher_event(turn->usher, false, "Left", "this member left the cluster; its data is marked as stale");
     leaving->leaving_was_told = true;
 }
 

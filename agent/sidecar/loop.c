@@ -58,7 +58,7 @@ static const struct {
     {&duty_leave, WHEN_ASKED},    /* may our member leave, and may our etcd stop now? */
 };
 enum { DUTIES = sizeof duties / sizeof duties[0] };
-_Static_assert(sizeof duties / sizeof duties[0] <= DUTIES_MAX, "the sidecar has no room for the memory of so many duties");
+_Static_assert(sizeof duties / sizeof duties[0] <= DUTIES_MAX, "DUTIES_MAX is too small");
 
 bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, const struct world *world,
                   const struct record_store *store_or_null, const struct leave_door *door, struct usher_error *err)
@@ -255,10 +255,10 @@ static enum leave_asked who_asks(struct sidecar *sidecar)
         grace_begin_stop(&sidecar->turn, usher->world->now_ms(usher->world->self));
         sidecar->look.seeds_again_at_ms = 0;
         if (waits_for_etcd(usher->settings))
-            log_info("told to stop; serving until etcd's client port closes, %lld s at most",
+            log_info("received a stop signal; running until etcd's client port closes, for at most %lld s",
                      (long long)(sidecar->turn.leave_limit_ms / 1000));
         else
-            log_info("told to stop; etcd goes on without it, and the member keeps its seat");
+            log_info("received a stop signal; only the agent stops: etcd keeps running and stays a member");
     }
     if (!sidecar->door.is_asked(sidecar->door.self, &how) && sidecar->turn.is_stopping && waits_for_etcd(usher->settings))
         how = LEAVE_ASKED_SIGNAL;

@@ -63,9 +63,9 @@ static void describe(const struct turn *turn, const struct no_space_facts *facts
     const char *name = member == NULL ? "" : usher_name_of(usher, member);
 
     if (member == NULL)
-        snprintf(out, SEEN_BYTES, "no file is large, and the alarm is back");
+        snprintf(out, SEEN_BYTES, "the alarm was raised again, although no database is close to its quota");
     else if (decision->reason == REASON_ROOM_HELD_UP || endpoint == NULL)
-        snprintf(out, SEEN_BYTES, "%.100s %s", name, member->is_learner ? "joins" : "does not answer, lags behind or is corrupt");
+        snprintf(out, SEEN_BYTES, "%.100s %s", name, member->is_learner ? "is still a learner" : "is unreachable, lagging or corrupt");
     else
         snprintf(out, SEEN_BYTES, "%.100s has %.1f MB on disk, %.1f MB of them in use, and a quota of %.1f MB%s", name,
                  MB(endpoint->db_size_bytes), MB(endpoint->db_in_use_bytes), MB(facts->quota_bytes[member - usher->view.list.members]),
@@ -102,7 +102,7 @@ static void disarm(struct no_space_memory *memory, const struct turn *turn, int6
                              deadline_in_ms(WRITE_MS), &answer);
     if (answer.outcome != CALL_OK) {
         memory->again_at_ms = now_ms + REFUSED_AGAIN_MS;
-        log_warn("the alarm NOSPACE could not be taken off: %s", answer.message);
+        log_warn("cannot disarm the NOSPACE alarm: %s", answer.message);
         return;
     }
     for (size_t i = 0; i < usher->view.endpoint_count; i++)
@@ -110,7 +110,7 @@ static void disarm(struct no_space_memory *memory, const struct turn *turn, int6
             largest_bytes = usher->view.endpoints[i].db_size_bytes;
     memory->disarmed_at_ms = now_ms;
     memory->text[0] = '\0';
-    snprintf(text, sizeof text, "%s" TEXT_SEEN "%.1f MB on disk at most; the alarm NOSPACE was taken off",
+    snprintf(text, sizeof text, "%s" TEXT_SEEN "the largest database is %.1f MB; the NOSPACE alarm was disarmed",
              reason_sentence(REASON_ROOM_MADE), MB(largest_bytes));
     log_line(LOG_LEVEL_INFO, reason_name(REASON_ROOM_MADE), "%s", text);
     usher_event(usher, false, "RoomMade", text);

@@ -25,9 +25,9 @@ static void promote(const struct memory *memory, const struct turn *turn, struct
     progress_promote(turn, &memory->leader, orphan, &answer);
     if (answer.outcome == CALL_OK) {
         usher->counters.promotions++;
-        log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE_ORPHAN), "learner %s of our set was promoted", hex);
+        log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE_ORPHAN), "promoted learner %s, which its own agent had not promoted", hex);
     } else {
-        log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE_ORPHAN), "member promote of %s: %s", hex, answer.message);
+        log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE_ORPHAN), "promoting learner %s failed: %s", hex, answer.message);
     }
 }
 

@@ -88,7 +88,7 @@ static bool tell_lost_quorum(struct memory *memory, const struct turn *turn)
     if (memory->voters.may_be_more || !quorum_is_lost(&turn->usher->record, NULL, memory->voters.ids, memory->voters.count, &lost))
         return false;
     advice = restore_advice(turn->usher);
-    snprintf(text, sizeof text, "%zu of %zu voters came up with empty volumes: no quorum comes back by itself" TEXT_NEXT "%s", lost,
+    snprintf(text, sizeof text, "the quorum is permanently lost: %zu of %zu voters restarted with empty volumes" TEXT_NEXT "%s", lost,
              memory->voters.count, advice[0] != '\0' ? advice : reason_remedy(REASON_QUORUM_LOST));
     tell(memory, turn, LOG_LEVEL_ERROR, REASON_QUORUM_LOST, text);
     return true;
@@ -118,9 +118,10 @@ static void tell_missing_seats(struct memory *memory, const struct turn *turn, c
     if (seats.start != set->start)
         snprintf(start, sizeof start, " with ordinals.start %lld", (long long)seats.start);
     snprintf(text, sizeof text,
-             "no quorum, and waiting brings none" TEXT_NEXT "scale to at least %lld%s: the volume%s of %s hold%s the missing voter%s%s",
+             "no quorum: the StatefulSet was scaled down, but the removed pods are still voters" TEXT_NEXT
+             "scale the StatefulSet to at least %lld%s: the volume%s of %s hold%s the missing voter%s%s",
              (long long)seats.replicas, start, seats.count == 1 ? "" : "s", pods, seats.count == 1 ? "s" : "", seats.count == 1 ? "" : "s",
-             seats.is_guess ? " (by name; look first that no other set has a pod of that name)" : "");
+             seats.is_guess ? " (matched by name only: first check that no other site has a pod of that name)" : "");
     tell(memory, turn, LOG_LEVEL_WARN, REASON_SEATS_MISSING, text);
 }
 

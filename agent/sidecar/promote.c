@@ -62,7 +62,7 @@ static void nudge(struct memory *memory, const struct turn *turn, int64_t now_ms
         return;
     memory->nudge_at_ms = now_ms + (idle_ms > NUDGE_EVERY_MS ? idle_ms : NUDGE_EVERY_MS); /* ever more rarely: it may be something else */
     world->nudge(world->self, address, deadline_in_ms(STATUS_MS), &answer);
-    log_debug("our learner makes no progress: a list of the alarms at %s gives raft's log its next entry (%s)", address,
+    log_debug("this learner is not progressing: listing the alarms at %s to append a Raft entry (%s)", address,
               answer.outcome == CALL_OK ? "done" : answer.message);
 }
 
@@ -86,7 +86,7 @@ static void say_stall(struct memory *memory, const struct turn *turn)
     id_to_hex(turn->id.value, hex);
     if (!last->is_stalled) {
         if (turn->membership == MEMBERSHIP_LEARNER)
-            log_line(LOG_LEVEL_INFO, reason_name(last->reason), "learner %s makes progress again", hex);
+            log_line(LOG_LEVEL_INFO, reason_name(last->reason), "learner %s is making progress again", hex);
         return;
     }
     if (etcd_runs(turn)) /* whom nobody reaches gets no data */
@@ -96,10 +96,10 @@ static void say_stall(struct memory *memory, const struct turn *turn)
              "learner %s (%.100s) has made no progress for %lld s" TEXT_SEEN "%u %%, %llu entries to go; %s%s%s%s%s" TEXT_NEXT "%s", hex,
              turn->usher->settings->join.name, (long long)(last->idle_ms / 1000), last->percent, (unsigned long long)last->entries_to_go,
              reason_sentence(last->reason), denied[0] != '\0' ? "; " : "", denied[0] != '\0' ? memory->reached.url : "",
-             denied[0] != '\0' ? " is not reached from " : "", denied,
+             denied[0] != '\0' ? " is unreachable from " : "", denied,
              denied[0] != '\0'                ? reason_remedy(REASON_LEARNER_UNREACHED)
              : strcmp(remedy, "nothing") != 0 ? remedy
-                                              : "look at etcd's logs of this pod and of the leader");
+                                              : "check the etcd logs of this pod and of the leader");
     usher_warn(turn->usher, last->reason, "LearnerStalled", text);
 }
 
@@ -135,12 +135,13 @@ static void promote_now(const struct memory *memory, const struct turn *turn)
     progress_promote(turn, &memory->leader, turn->id, &answer);
     if (answer.outcome == CALL_OK) {
         usher->counters.promotions++;
-        log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE), "our learner was promoted");
-        usher_event(usher, false, "Promoted", "this member is a voter now");
+        log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE), "this learner was promoted to a voter");
+        usher_event(usher, false, "Promoted", "this learner was promoted to a voter");
         if (wait_until_it_votes(turn))
             turn_ask_ourselves(turn);
     } else {
-        log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE), "member promote: %s; reading the list again", answer.message);
+        log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE), "promoting this learner failed: %s; reading the member list again",
+                 answer.message);
     }
     turn_again_in(turn, answer.outcome == CALL_OK ? 1 : PROMOTE_NEAR_MS);
 }

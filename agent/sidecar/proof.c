@@ -128,7 +128,7 @@ void leaving_read_proof(struct leaving *leaving, const struct turn *turn)
         leaving->api_may_say = false;
         leaving->proof_read_at_ms = now_ms(turn);
     } else {
-        log_warn("asking the Kubernetes API about our seat: %s", err.text);
+        log_warn("cannot check in the Kubernetes API whether this pod was scaled down: %s", err.text);
         let_it_rest(leaving, turn);
     }
     leaving->api_problem = err;

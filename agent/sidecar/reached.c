@@ -145,17 +145,17 @@ static const char *reach_words(enum reach reach)
 {
     switch (reach) {
     case REACH_NO_NAME:
-        return "there is no such name";
+        return "the host name does not resolve";
     case REACH_REFUSED:
-        return "nothing listens there";
+        return "the connection is refused";
     case REACH_SILENT:
-        return "nobody answers there";
+        return "the connection times out";
     case REACH_ACCEPTS:
-        return "a connection is taken";
+        return "the connection succeeds";
     case REACH_UNKNOWN:
         break;
     }
-    return "it could not be tried";
+    return "the connection was not tested";
 }
 
 void reached_name_denied(const struct reached *reached, const struct turn *turn, char *out, size_t out_bytes)
@@ -180,10 +180,8 @@ void reached_describe(const struct reached *reached, const struct turn *turn, en
     char denied[DENIED_BYTES];
 
     reached_name_denied(reached, turn, denied, sizeof denied);
-    snprintf(out, out_bytes,
-             "%s" TEXT_SEEN "%zu of the %zu other voters that it counts on reach this member at %.300s; as seen from here, %s%s%s" TEXT_NEXT
-             "%s",
+    snprintf(out, out_bytes, "%s" TEXT_SEEN "%zu of the %zu required voters can connect to %.300s; from this pod, %s%s%s" TEXT_NEXT "%s",
              reason_sentence(reason), reached->reached_count < reached->needed ? reached->reached_count : reached->needed, reached->needed,
-             reached->url, reach_words(reached->from_here), denied[0] != '\0' ? "; it is not reached from " : "", denied,
+             reached->url, reach_words(reached->from_here), denied[0] != '\0' ? "; it is unreachable from " : "", denied,
              reason_remedy(reason));
 }

@@ -54,7 +54,7 @@ static void move_leader(struct leaving *leaving, const struct turn *turn, const 
     if (answer.outcome == CALL_OK)
         usher->counters.leader_moves++;
     else
-        log_warn("the leadership was not moved: %s", answer.message);
+        log_warn("the leadership transfer failed: %s", answer.message);
 }
 
 /* etcd refuses the member list to an agent without valid credentials, but serves its metrics. The voters that were last seen, and our etcd's
@@ -163,7 +163,7 @@ static void say_released(const struct turn *turn, const struct restart_care *car
         log_line(LOG_LEVEL_WARN, reason_name(care->said_for), "%s", expired);
         usher_event(turn->usher, true, "RestartHoldExpired", expired);
     } else {
-        log_info("this restart is held back no longer");
+        log_info("this restart is no longer delayed");
     }
 }
 

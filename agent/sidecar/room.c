@@ -39,10 +39,10 @@ static void follow(struct memory *memory, const struct turn *turn)
         return;
     memory->is_shrinking = false;
     if (is_done == TRI_YES) {
-        log_info("the databases were made small");
+        log_info("defragmentation finished");
         return;
     }
-    snprintf(text, sizeof text, "the databases could not be made small: %.1500s", err.text);
+    snprintf(text, sizeof text, "defragmentation failed: %.1500s", err.text);
     log_warn("%s", text);
     usher_event(turn->usher, true, "ShrinkFailed", text);
 }
@@ -55,9 +55,9 @@ static void begin(struct memory *memory, const struct turn *turn, int64_t now_ms
     memory->began_at_ms = now_ms;
     memory->is_shrinking = world->begin_shrink(world->self, deadline_in_ms(LIMIT_MS), &err);
     if (memory->is_shrinking)
-        log_info("all databases are written anew, one after the other");
+        log_info("defragmenting all members, one at a time");
     else
-        log_warn("the databases cannot be made small: %s", err.text);
+        log_warn("defragmentation failed to start: %s", err.text);
 }
 
 static int64_t read_quota(const struct usher *usher)

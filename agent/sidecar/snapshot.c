@@ -84,7 +84,7 @@ static void write_record(struct memory *memory, const struct turn *turn, int64_t
     if (world->api_gives_way != NULL)
         world->api_gives_way(world->self, false);
     if (memory->is_unwritten)
-        log_debug("the set record hears of the last snapshot later: %s", err.text);
+        log_debug("cannot write the last snapshot to the set record, will retry: %s", err.text);
 }
 
 /* --- our own ------------------------------------------------------------------------------------------------------------------------------- */
@@ -114,15 +114,15 @@ static void note_success(struct memory *memory, const struct turn *turn, int64_t
     memory->last.cluster = turn->cluster;
     memory->taken_count++;
     memory->failure[0] = '\0';
-    log_info("a snapshot was taken: %s, %llu bytes, revision %llu", taken->place, (unsigned long long)taken->bytes,
+    log_info("saved a snapshot: %s, %llu bytes, revision %llu", taken->place, (unsigned long long)taken->bytes,
              (unsigned long long)taken->revision);
     if (turn->usher->record_store.read != NULL)
         write_record(memory, turn, now_ms);
 }
 
 #define STOOD_STILL                                                                                                                        \
-    "our etcd answered nobody" TEXT_SEEN "no quorum read for 10 s while it was read from" TEXT_NEXT                                        \
-    "nothing, if it was being defragmented, which waits for every reader; else read its log"
+    "the local etcd stopped responding" TEXT_SEEN "no linearizable read succeeded for 10 s during the snapshot" TEXT_NEXT                  \
+    "nothing if etcd was being defragmented, which blocks until all reads finish. Otherwise check etcd's log"
 
 /* An etcd that stops waits for who reads from it, and so does one that defragments. */
 static void let_go(struct memory *memory, const struct turn *turn, int64_t now_ms)
@@ -150,7 +150,7 @@ static void follow(struct memory *memory, const struct turn *turn, int64_t now_m
     if (progress == SNAPSHOT_DONE)
         note_success(memory, turn, now_ms, &taken);
     else if (memory->etcd_stops)
-        log_info("the snapshot was given up, since our etcd is about to stop; another member takes it");
+        log_info("cancelled the snapshot because the local etcd is about to stop; another member will take it");
     else
         note_failure(memory, turn, now_ms, memory->etcd_stood_still ? STOOD_STILL : err.text);
 }
@@ -162,8 +162,7 @@ static void begin(struct memory *memory, const struct turn *turn, int64_t now_ms
     int64_t limit_ms = settings->snapshot_every_ms > LIMIT_LEAST_MS ? settings->snapshot_every_ms : LIMIT_LEAST_MS;
     struct usher_error err = {0};
 
-    log_line(LOG_LEVEL_INFO, reason_name(REASON_SCHEDULE_OURS), "%s: it goes to %s", reason_sentence(REASON_SCHEDULE_OURS),
-             settings->snapshot_to);
+    log_line(LOG_LEVEL_INFO, reason_name(REASON_SCHEDULE_OURS), "%s, to %s", reason_sentence(REASON_SCHEDULE_OURS), settings->snapshot_to);
     memory->etcd_stops = memory->etcd_stood_still = false;
     memory->is_taking = world->begin_snapshot(world->self, turn->id, deadline_in_ms(limit_ms), &err);
     if (!memory->is_taking)

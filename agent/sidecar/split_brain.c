@@ -213,8 +213,8 @@ static void set_found(struct memory *memory, const struct turn *turn, int64_t no
     memory->seen_at_ms = now_ms;
     id_to_hex(other->id.value, theirs);
     id_to_hex(turn->cluster.value, ours);
-    snprintf(text, sizeof text, "%s" TEXT_SEEN "%s: %s, ours: %s" TEXT_NEXT "%s", reason_sentence(reason), other->address, theirs, ours,
-             reason_remedy(reason));
+    snprintf(text, sizeof text, "%s" TEXT_SEEN "%s belongs to cluster %s, this member to cluster %s" TEXT_NEXT "%s",
+             reason_sentence(reason), other->address, theirs, ours, reason_remedy(reason));
     text_parts_fit(text, memory->warning, sizeof memory->warning);
     if (!is_new && now_ms < memory->event_at_ms)
         return;

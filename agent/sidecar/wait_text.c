@@ -221,7 +221,7 @@ static void add_missing_voters(struct bounded_text *text, const struct turn *tur
     bounded_text_printf(text,
                         TEXT_NEXT
                         "member %s is not in the set record, so it is not removed automatically. If it belongs to another site, start "
-                        "it. If it was this StatefulSet's pod %.100s, run `etcd-usher retire %s`",
+                        "it. If it was this StatefulSet's pod %.100s, run `etcd-usher remove-member %s`",
                         hex, unproven->name, hex);
 }
 
