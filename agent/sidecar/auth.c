@@ -2,6 +2,7 @@
  * data, so restoring a snapshot from before `auth enable` opens the cluster to every client. */
 #include <stdio.h>
 
+#include "usher/core/keep/auth_decision.h"
 #include "usher/host/log.h"
 #include "usher/host/text_parts.h"
 #include "usher/sidecar/duty.h"
@@ -15,18 +16,6 @@ struct memory {
     char warning[1024];
 };
 
-/* The members and clients of another site, such as the source of a migration, may have no credentials. Without a set record, any other
- * voter may belong to one. */
-static bool has_only_our_voters(const struct usher *usher)
-{
-    const struct member_list *list = &usher->view.list;
-
-    for (size_t i = 0; member_list_voter_count(list) > 1 && i < list->count; i++)
-        if (!list->members[i].is_learner && !set_record_has_id(&usher->record, list->members[i].id))
-            return false;
-    return usher->view.live == LIVE_REACHABLE;
-}
-
 static enum tri check(const struct usher *usher)
 {
     return usher->world->auth_is_enabled(usher->world->self, usher->settings->local_endpoint, deadline_in_ms(CALL_MS));
@@ -39,10 +28,6 @@ static enum tri enable(const struct turn *turn, struct usher_error *problem)
     bool is_done;
     enum tri is_enabled;
 
-    if (!has_only_our_voters(usher) && !(usher->record_store.read != NULL && turn_read_record(turn) && has_only_our_voters(usher))) {
-        usher_error_set(problem, "not all voters are known to belong to this StatefulSet");
-        return TRI_NO;
-    }
     usher_error_set(problem, "authentication was disabled again right after it was enabled");
     is_done = usher->world->enable_auth(usher->world->self, usher->settings->local_endpoint, deadline_in_ms(ENABLE_MS), problem);
     is_enabled = check(usher);
@@ -51,6 +36,18 @@ static enum tri enable(const struct turn *turn, struct usher_error *problem)
         usher_event(usher, false, "AuthEnabled", "etcd's authentication was enabled");
     }
     return is_enabled;
+}
+
+/* Returns the state afterwards. If --enable-auth leaves it at TRI_NO, `problem` says why. */
+static enum tri decide_and_act(const struct turn *turn, const struct auth_facts *facts, struct usher_error *problem)
+{
+    enum auth_action action = auth_decide(facts);
+
+    if (action == AUTH_POSTPONE && turn->usher->record_store.read != NULL && turn_read_record(turn))
+        action = auth_decide(facts);
+    if (action == AUTH_POSTPONE)
+        usher_error_set(problem, "not all voters are known to belong to this StatefulSet");
+    return action == AUTH_ENABLE ? enable(turn, problem) : facts->is_enabled;
 }
 
 static void warn(struct memory *memory, const struct usher *usher, const struct usher_error *problem)
@@ -69,16 +66,22 @@ static void take_turn(void *own, const struct turn *turn)
     const struct usher *usher = turn->usher;
     int64_t now_ms = usher->world->now_ms(usher->world->self);
     struct usher_error problem = {0};
+    struct auth_facts facts = {
+        .has_credentials = usher->settings->tls.user[0] != '\0',
+        .may_enable = usher->settings->enables_auth,
+        .is_voter = turn->membership == MEMBERSHIP_VOTER,
+        .has_quorum = turn->own.has_quorum,
+        .view = &usher->view,
+        .record = &usher->record,
+    };
     enum tri is_enabled;
 
-    if (usher->settings->tls.user[0] == '\0' || usher->world->auth_is_enabled == NULL || turn->membership != MEMBERSHIP_VOTER ||
-        !turn->own.has_quorum)
+    if (usher->world->auth_is_enabled == NULL || !auth_is_monitored(&facts))
         return;
     if (now_ms < memory->check_at_ms && cluster_id_equals(memory->cluster, turn->cluster))
         return;
-    is_enabled = check(usher);
-    if (is_enabled == TRI_NO && usher->settings->enables_auth)
-        is_enabled = enable(turn, &problem);
+    facts.is_enabled = check(usher);
+    is_enabled = decide_and_act(turn, &facts, &problem);
     memory->cluster = turn->cluster;
     memory->check_at_ms = now_ms + (is_enabled == TRI_YES ? CHECK_EVERY_MS : CHECK_SOON_MS);
     if (is_enabled == TRI_UNKNOWN || is_enabled == memory->is_enabled)

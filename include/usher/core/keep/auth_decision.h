@@ -1,0 +1,30 @@
+/* Whether the agent enables etcd's authentication (--enable-auth). */
+#ifndef USHER_CORE_AUTH_DECISION_H
+#define USHER_CORE_AUTH_DECISION_H
+
+#include "usher/core/cluster/cluster_view.h"
+#include "usher/core/cluster/set_record.h"
+
+struct auth_facts {
+    bool has_credentials; /* --user */
+    bool may_enable;      /* --enable-auth */
+    bool is_voter;        /* the local member */
+    bool has_quorum;      /* through the local etcd */
+    enum tri is_enabled;  /* as etcd has just reported it */
+    const struct cluster_view *view;
+    const struct set_record *record;
+};
+
+enum auth_action {
+    AUTH_NOTHING = 0,
+    AUTH_WARN,     /* disabled, and the agent may not enable it */
+    AUTH_POSTPONE, /* disabled, but not all voters are known to belong to this StatefulSet; a newer set record may change that */
+    AUTH_ENABLE,
+};
+
+/* Whether to ask etcd for the state of its authentication at all. Ignores `is_enabled`. */
+bool auth_is_monitored(const struct auth_facts *facts);
+
+enum auth_action auth_decide(const struct auth_facts *facts);
+
+#endif
