@@ -1,40 +1,16 @@
-/* Restarts a learner's etcd that has missed its own announcement (docs/design.md, Promote).
- *
- * A new etcd publishes its name through Raft, and serves once it has applied that entry. If the entry reaches it inside the leader's snapshot,
- * it never applies it, and waits for a timeout of 5 s plus two election timeouts. A restarted etcd publishes again at once. */
+/* Restarts a learner's etcd that has missed its own publish entry (core/promote/missed_publish_decision.h). */
+#include "usher/core/promote/missed_publish_decision.h"
 #include "usher/host/data_dir.h"
 #include "usher/host/data_health.h"
 #include "usher/host/log.h"
 #include "usher/join/etcd_stop.h"
 #include "usher/sidecar/duty.h"
 
-/* A larger database may still be loading, and would take about as long to reopen as the timeout takes. */
-enum { DATABASE_BYTES_MAX = 64 * 1024 * 1024, ANSWER_MS = 200, WATCH_MS = 2000 };
+enum { ANSWER_MS = 200, WATCH_MS = 2000 };
 
 struct memory {
     int64_t watch_until_ms; /* 0 = etcd has not been seen yet */
 };
-
-/* By this turn's linearizable read: a voter is never restarted. */
-static bool is_learner_now(const struct turn *turn)
-{
-    const struct cluster_view *view = &turn->usher->view;
-
-    return turn->membership == MEMBERSHIP_LEARNER && view->live == LIVE_REACHABLE && cluster_id_equals(view->cluster, turn->cluster);
-}
-
-/* The database lists our member only after the leader's snapshot has replaced the empty one, or the log was applied that far. */
-static bool has_received_its_data(const struct turn *turn)
-{
-    const char *data_dir = turn->usher->settings->data_dir;
-    struct database_facts database;
-    bool is_listed = false;
-
-    data_read_past(data_dir, &database);
-    for (size_t i = 0; i < database.member_count; i++)
-        is_listed |= member_id_equals(database.known[i], turn->id);
-    return is_listed && data_dir_snap_bytes(data_dir) <= DATABASE_BYTES_MAX;
-}
 
 /* An etcd that refuses the request, or the connection, answers before the deadline. */
 static bool is_still_silent(const struct turn *turn)
@@ -50,31 +26,45 @@ static bool is_still_silent(const struct turn *turn)
 }
 
 /* A small database arrives within moments, so the first turn waits for it. Later turns check once. */
-static bool is_silent_with_data(struct memory *memory, const struct turn *turn)
+static bool needs_restart(struct memory *memory, const struct turn *turn, struct missed_publish_facts facts)
 {
     const struct world *world = turn->usher->world;
-    bool has_data;
+    const char *data_dir = turn->usher->settings->data_dir;
+    struct database_facts database;
+    enum missed_publish_action action;
 
     if (memory->watch_until_ms == 0)
         memory->watch_until_ms = world->now_ms(world->self) + WATCH_MS;
+    facts.database = &database;
     do {
-        has_data = has_received_its_data(turn);
-        if (!has_data && world->now_ms(world->self) >= memory->watch_until_ms)
-            return false;
-        if (!is_still_silent(turn))
-            return false;
-    } while (!has_data);
-    return true;
+        data_read_past(data_dir, &database);
+        facts.database_bytes = data_dir_snap_bytes(data_dir);
+        facts.watch_is_over = world->now_ms(world->self) >= memory->watch_until_ms;
+        facts.is_silent = TRI_UNKNOWN;
+        if (missed_publish_decide(&facts) == MISSED_PUBLISH_PROBE)
+            facts.is_silent = is_still_silent(turn) ? TRI_YES : TRI_NO;
+        action = missed_publish_decide(&facts);
+    } while (action == MISSED_PUBLISH_READ_AGAIN);
+    return action == MISSED_PUBLISH_RESTART;
 }
 
 static void take_turn(void *memory, const struct turn *turn)
 {
     const char *plan_dir = turn->usher->settings->plan_dir;
+    const struct missed_publish_facts facts = {
+        .view = &turn->usher->view,
+        .cluster = turn->cluster,
+        .ours = turn->id,
+        .is_learner = turn->membership == MEMBERSHIP_LEARNER,
+        .plan_says_start = turn->plan == PLAN_START,
+        .has_answered = turn->own.answered,
+        .port_accepts = turn->own.port_accepts,
+    };
 
-    if (turn->own.answered || turn->own.port_accepts == TRI_NO || turn->plan != PLAN_START || !is_learner_now(turn))
+    if (!missed_publish_is_suspected(&facts))
         return;
     /* The launcher accepts one request, and then closes its socket. */
-    if (etcd_restart_is_possible(plan_dir) && is_silent_with_data(memory, turn) && etcd_restart_request(plan_dir))
+    if (etcd_restart_is_possible(plan_dir) && needs_restart(memory, turn, facts) && etcd_restart_request(plan_dir))
         log_line(LOG_LEVEL_INFO, reason_name(REASON_LEARNER_NOT_STARTED),
                  "restarting etcd once: the learner has its data and does not serve, probably because it missed its own publish entry");
 }
