@@ -33,7 +33,7 @@ static void say(const struct turn *turn, bool is_warning, enum reason reason, co
     bounded_text_init(&text, TEXT_BYTES);
     bounded_text_add_c(&text, reason_sentence(reason));
     add_urls(&text, TEXT_SEEN "registered: ", former);
-    add_urls(&text, "; now: ", &turn->usher->settings->join.peer_urls);
+    add_urls(&text, "; configured: ", &turn->usher->settings->join.peer_urls);
     if (strcmp(reason_remedy(reason), "nothing") != 0)
         bounded_text_printf(&text, TEXT_NEXT "%s", reason_remedy(reason));
     log_line(is_warning ? LOG_LEVEL_WARN : LOG_LEVEL_INFO, reason_name(reason), "%s", bounded_text_c(&text));
@@ -57,8 +57,8 @@ static void read_reach(const struct turn *turn, const struct url_list *former, s
     memcpy(facts->former_reach, reach + facts->peer_urls->count, former->count * sizeof *reach);
 }
 
-/* Through our own etcd: a lone member has no other. What comes of it the next list shows, whatever the answer was. */
-static void update(const struct turn *turn, const struct url_list *former, bool needs_other_spelling)
+/* The next member list shows whether the update took effect, whatever the answer was. */
+static void update(const struct turn *turn, const char *through, const struct url_list *former, bool needs_other_spelling)
 {
     struct usher *usher = turn->usher;
     const struct world *world = usher->world;
@@ -67,21 +67,26 @@ static void update(const struct turn *turn, const struct url_list *former, bool 
 
     for (size_t i = 0; needs_other_spelling && i < urls.count; i++)
         if (!url_respell(usher->settings->join.peer_urls.url[i], urls.url[i]))
-            log_warn("another member has %s in the list: `etcdctl member update` gives it its own", urls.url[i]);
-    world->update_peer_urls(world->self, usher->settings->local_endpoint, turn->id, &urls, deadline_in_ms(WRITE_CALL_MS), &answer);
+            log_warn("peer URL %s is registered for another member; correct that member with `etcdctl member update`", urls.url[i]);
+    world->update_peer_urls(world->self, through, turn->id, &urls, deadline_in_ms(WRITE_CALL_MS), &answer);
     if (answer.outcome != CALL_OK) {
-        log_warn("member update: %s; reading the list again", answer.message);
+        log_warn("cannot update the peer URLs of this member: %s; retrying", answer.message);
         return;
     }
     usher->counters.url_updates++;
     say(turn, false, REASON_URL_CORRECTED, former);
 }
 
-static void correct_entry(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static struct url_facts facts_of(const struct turn *turn)
+{
+    return (struct url_facts){
+        .view = &turn->usher->view, .cluster = turn->cluster, .ours = turn->id, .peer_urls = &turn->usher->settings->join.peer_urls};
+}
+
+static void correct_entry(struct memory *memory, const struct turn *turn, const char *through, int64_t now_ms)
 {
     struct usher *usher = turn->usher;
-    struct url_facts facts = {
-        .view = &usher->view, .cluster = turn->cluster, .ours = turn->id, .peer_urls = &usher->settings->join.peer_urls};
+    struct url_facts facts = facts_of(turn);
     struct url_decision decision;
     struct url_list former;
 
@@ -99,11 +104,29 @@ static void correct_entry(struct memory *memory, const struct turn *turn, int64_
     facts.holder = observe_url_holder(usher, turn->id, deadline_in_ms(REACH_MS));
     decision = url_decide(&facts);
     if (decision.action == URL_UPDATE)
-        update(turn, &former, decision.needs_other_spelling);
+        update(turn, through, &former, decision.needs_other_spelling);
     else if (decision.action == URL_WAIT && decision.reason != memory->said)
         say(turn, true, decision.reason, &former);
     memory->said = decision.reason;
     memory->leads_nowhere = decision.reason == REASON_URL_UNREACHABLE || decision.reason == REASON_URL_TAKEN;
+}
+
+/* Our etcd serves nothing while it waits for a snapshot that the leader sends to the former URL. */
+static void correct_scheme_through_peer(struct memory *memory, const struct turn *turn, int64_t now_ms)
+{
+    struct url_facts facts = facts_of(turn);
+    const struct cluster_view *view = facts.view;
+    bool is_running = turn->own.answered || turn->usher->facts.etcd_lives_here == TRI_YES;
+    char through[URL_BYTES];
+
+    if (!is_running || !url_scheme_is_stale(&facts))
+        return;
+    for (size_t i = 0; i < view->endpoint_count; i++)
+        if (view->endpoints[i].state == ENDPOINT_SERVING && cluster_id_equals(view->endpoints[i].cluster, turn->cluster)) {
+            memcpy(through, view->endpoints[i].address, sizeof through);
+            correct_entry(memory, turn, through, now_ms);
+            return;
+        }
 }
 
 static bool is_same(const struct url_list *a, const struct url_list *b)
@@ -128,7 +151,7 @@ static void remember_entry(const struct turn *turn)
         return;
     usher->notes.registered = ours->peer_urls;
     if (!apply_notes(usher, &err))
-        log_warn("ignoring for now: %s", err.text);
+        log_warn("cannot save the registered peer URLs: %s", err.text);
 }
 
 /* Nobody finds us, and we find nobody who has moved as well: no time mends that, and no list can be changed. */
@@ -161,9 +184,11 @@ static void take_turn(void *own, const struct turn *turn)
     int64_t now_ms = turn->usher->world->now_ms(turn->usher->world->self);
 
     report_move(memory, turn, now_ms);
-    if (!turn->own.answered || !turn->own.has_quorum)
+    if (!turn->own.answered || !turn->own.has_quorum) {
+        correct_scheme_through_peer(memory, turn, now_ms);
         return;
-    correct_entry(memory, turn, now_ms);
+    }
+    correct_entry(memory, turn, turn->usher->settings->local_endpoint, now_ms);
     remember_entry(turn);
 }
 

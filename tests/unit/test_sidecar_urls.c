@@ -55,6 +55,32 @@ static void a_stale_entry_is_corrected_through_our_own_etcd(void **state)
     assert_int_equal(fake.updates, 2);
 }
 
+static void only_a_stale_scheme_is_corrected_through_another_member(void **state)
+{
+    struct cluster_view *view = &sidecar.usher.view;
+
+    (void)state;
+    sidecar.turn.own = (struct own_etcd){.port_accepts = TRI_YES};
+    view->endpoint_count = 2;
+    view->endpoints[0] = (struct endpoint_view){.address = "http://127.0.0.1:2379", .state = ENDPOINT_UNKNOWN};
+    view->endpoints[1] =
+        (struct endpoint_view){.address = "http://etcd-1.peers:2379", .state = ENDPOINT_SERVING, .cluster = {FAKE_CLUSTER}};
+    sidecar.usher.facts.etcd_lives_here = TRI_YES;
+    snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "https://copy-of-etcd-0:2380");
+    fake_world_take(&sidecar, &duty_urls);
+    assert_int_equal(fake.updates, 0);
+
+    moves();
+    sidecar.usher.facts.etcd_lives_here = TRI_NO;
+    fake_world_take(&sidecar, &duty_urls);
+    assert_int_equal(fake.updates, 0);
+
+    sidecar.usher.facts.etcd_lives_here = TRI_YES;
+    fake_world_take(&sidecar, &duty_urls);
+    assert_int_equal(fake.updates, 1);
+    assert_string_equal(fake.written_to, "http://etcd-1.peers:2379");
+}
+
 static void a_url_that_nobody_reaches_is_not_written(void **state)
 {
     (void)state;
@@ -65,7 +91,8 @@ static void a_url_that_nobody_reaches_is_not_written(void **state)
     assert_int_equal(fake.updates, 0);
     assert_int_equal(fake.events, 1);
     assert_true(sidecar.report.urls_lead_nowhere);
-    assert_non_null(strstr(fake.last_event_text, ". Seen: registered: http://etcd-0.peers:2380; now: https://etcd-0.peers:2380. Next: "));
+    assert_non_null(
+        strstr(fake.last_event_text, ". Seen: registered: http://etcd-0.peers:2380; configured: https://etcd-0.peers:2380. Next: "));
     snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "http://etcd-0.peers:2380"); /* given back */
     fake_world_take(&sidecar, &duty_urls);
     assert_false(sidecar.report.urls_lead_nowhere);
@@ -110,7 +137,7 @@ int main(void)
     static const struct CMUnitTest tests[] = {
         TEST(a_true_entry_costs_nothing_and_is_remembered),       TEST(a_stale_entry_is_corrected_through_our_own_etcd),
         TEST(a_url_that_nobody_reaches_is_not_written),           TEST(without_a_quorum_the_former_url_is_named),
-        TEST(without_a_quorum_and_where_we_were_nothing_is_said),
+        TEST(without_a_quorum_and_where_we_were_nothing_is_said), TEST(only_a_stale_scheme_is_corrected_through_another_member),
     };
     return cmocka_run_group_tests_name("sidecar_urls", tests, NULL, NULL);
 }

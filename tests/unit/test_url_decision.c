@@ -166,9 +166,39 @@ static void a_move_needs_two_known_places(void **state)
     assert_false(url_has_moved(&here, &both));
 }
 
+static void to_tls(struct bench *b) { set_url(&b->peer_urls, 0, "https://old-0:2380"); }
+static void from_tls(struct bench *b) { as_listed(b), set_url(&b->view.list.members[0].peer_urls, 0, "https://old-0:2380"); }
+static void to_tls_on_another_port(struct bench *b) { set_url(&b->peer_urls, 0, "https://old-0:2382"); }
+static void to_tls_with_a_second_address(struct bench *b) { to_tls(b), set_url(&b->view.list.members[0].peer_urls, 1, "http://nat:2380"); }
+static void to_tls_without_quorum(struct bench *b) { to_tls(b), no_quorum(b); }
+
+static void only_the_scheme_is_stale(void **state)
+{
+    static const struct {
+        void (*change)(struct bench *);
+        bool is_stale;
+    } cases[] = {{to_tls, true},
+                 {from_tls, true},
+                 {plain, false},
+                 {zeroed, false},
+                 {as_listed, false},
+                 {to_tls_on_another_port, false},
+                 {to_tls_with_a_second_address, false},
+                 {to_tls_without_quorum, false}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct bench *b = bench_new();
+        cases[i].change(b);
+        if (url_scheme_is_stale(&b->facts) != cases[i].is_stale)
+            fail_msg("case %zu", i);
+        free(b);
+    }
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {cmocka_unit_test(each_row), cmocka_unit_test(a_url_has_another_spelling),
-                                              cmocka_unit_test(a_move_needs_two_known_places)};
+                                              cmocka_unit_test(a_move_needs_two_known_places), cmocka_unit_test(only_the_scheme_is_stale)};
     return cmocka_run_group_tests_name("url_decision", tests, NULL, NULL);
 }

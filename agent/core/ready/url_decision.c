@@ -30,6 +30,22 @@ static bool is_same_place(const char *a, const char *b)
     return host_a != NULL && host_b != NULL && url_equals(host_a, host_b);
 }
 
+bool url_scheme_is_stale(const struct url_facts *facts)
+{
+    const struct member *ours = our_voter(facts);
+
+    if (!url_entry_is_stale(facts))
+        return false;
+    for (size_t i = 0; i < ours->peer_urls.count; i++) {
+        bool is_ours = false;
+        for (size_t k = 0; k < facts->peer_urls->count; k++)
+            is_ours |= is_same_place(ours->peer_urls.url[i], facts->peer_urls->url[k]);
+        if (!is_ours)
+            return false;
+    }
+    return true;
+}
+
 /* etcd's default: each of the others finds itself there. */
 static bool is_local(const char *url)
 {

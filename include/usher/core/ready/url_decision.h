@@ -41,6 +41,11 @@ USHER_MUST_CHECK bool url_respell(const char *url, char out_url[URL_BYTES]);
 /* Does the list name our voter, and none of its URLs? The rest needs to be known only then. */
 bool url_entry_is_stale(const struct url_facts *facts);
 
+/* True if the entry is stale only in its scheme: TLS was switched on or off at the same hosts and ports. The leader then cannot send this member
+ * the snapshot that it may need to catch up, so the entry may be corrected through another member.
+ * That is safe only here: the entry cannot belong to a copy of this member that runs at another address. */
+bool url_scheme_is_stale(const struct url_facts *facts);
+
 struct url_decision url_decide(const struct url_facts *facts);
 
 /* Was this member registered where it no longer is? `registered`: its entry when it last saw one (usher.json); false while nothing is known. */
