@@ -1,0 +1,92 @@
+"""What `helm upgrade` refuses, against a real API server. There is no node, so the tests set the pods' readiness themselves."""
+import json
+
+import pytest
+
+import charts
+from test_api_server import helm, namespace  # noqa: F401 (namespace is a fixture)
+
+
+class Running:
+    def __init__(self, api, space):
+        self.api, self.space = api, space
+
+    def kubectl(self, *words):
+        return self.api.kubectl("-n", self.space, *words)
+
+    def install(self, settings="", replicas=3):
+        helm(self.api, "install", "etcd", charts.CHART, "-n", self.space, "--set",
+             f"replicaCount={replicas},podManagementPolicy=Parallel,updateStrategy.type=OnDelete,tls.generate=true,{settings}")
+        self.api.wait(lambda: self.kubectl("get", "pods", "-l", "app.kubernetes.io/component=etcd", "-o", "name").count("pod/") == replicas, "pods", 60)
+        for number in range(replicas):
+            self.set_ready(f"etcd-{number}")
+        return self
+
+    def set_ready(self, pod):
+        self.kubectl("patch", "pod", pod, "--subresource=status", "-p", json.dumps({"status": {"conditions": [{"type": "Ready", "status": "True"}]}}))
+
+    def restart(self, pod):
+        self.kubectl("delete", "pod", pod, "--wait=false")
+        self.api.wait(lambda: self.kubectl("get", "pod", pod, "--ignore-not-found", "-o", "name"), f"a new {pod}", 60)
+        self.set_ready(pod)
+
+    def upgrade(self, settings):
+        """Helm's error, or an empty string."""
+        done = charts.helm("upgrade", "etcd", charts.CHART, "-n", self.space, "--reuse-values", "--set", settings, kubeconfig=str(self.api.kubeconfig))
+        return done.stderr if done.returncode != 0 else ""
+
+
+@pytest.fixture
+def running(api, namespace):  # noqa: F811
+    return Running(api, namespace)
+
+
+@pytest.mark.parametrize("which", ("peer", "client"))
+def test_tls_takes_two_complete_rollouts(running, which):
+    running.install()
+    assert f'docs/tls.md, "Enable {which} TLS"' in running.upgrade(f"tls.{which}.enabled=true")
+    assert not running.upgrade(f"tls.{which}.enabled=true,tls.{which}.keepPlaintext=true")
+    running.restart("etcd-2")
+    assert "from etcd-0, etcd-1." in running.upgrade(f"tls.{which}.keepPlaintext=false")
+    running.restart("etcd-1")
+    running.restart("etcd-0")
+    assert not running.upgrade(f"tls.{which}.keepPlaintext=false")
+    running.restart("etcd-2")
+    assert f"disabling {which} TLS" in running.upgrade(f"tls.{which}.enabled=false")
+    assert not running.upgrade(f"tls.{which}.keepPlaintext=true")
+
+
+def test_a_single_member_enables_tls_at_once(running):
+    running.install(replicas=1)
+    assert "Enable peer TLS" in running.upgrade("tls.peer.enabled=true,replicaCount=3")
+    assert not running.upgrade("tls.peer.enabled=true,tls.client.enabled=true")
+
+
+def test_a_paused_cluster_keeps_its_peer_urls(running):
+    running.install(replicas=0)
+    assert not running.upgrade("tls.peer.enabled=true"), "it has never had members"
+    running.kubectl("patch", "configmap", "etcd-usher", "--type=merge", "-p", '{"data":{"cluster-id":"cdf818194e3a8c32"}}')
+    assert "scaled to 0" in running.upgrade("tls.peer.keepPlaintext=true")
+    assert not running.upgrade("tls.client.enabled=true")
+
+
+def test_no_version_is_skipped(running):
+    running.install("image.tag=v3.5.25")
+    assert "etcd-0 (3.5.25)" in running.upgrade("image.tag=v3.6.18")
+    assert not running.upgrade("image.tag=v3.5.26")
+    assert "Upgrade etcd" in running.upgrade("image.tag=v3.6.18"), "the rollout has not begun"
+    for number in range(3):
+        running.restart(f"etcd-{number}")
+    assert "Upgrade etcd" in running.upgrade("image.tag=v3.7.5")
+    assert not running.upgrade("image.tag=v3.6.18")
+    assert not running.upgrade("image.tag=v3.5.26")
+
+
+def test_volumes_change_only_with_a_new_statefulset(running):
+    running.install("persistence.size=0.5Gi,persistence.storageClass=-", replicas=0)
+    assert not running.upgrade("persistence.size=512Mi")
+    assert "Grow the volumes" in running.upgrade("persistence.size=1G")
+    assert "Change the storage class" in running.upgrade("persistence.size=512M")
+    assert "Change the storage class" in running.upgrade("persistence.storageClass=fast")
+    running.kubectl("delete", "statefulset", "etcd", "--cascade=orphan")
+    assert not running.upgrade("persistence.size=1G,persistence.storageClass=fast")
