@@ -63,22 +63,3 @@ def serves_as(address, context, name):
             return True
     except OSError:
         return False
-
-
-def test_authentication_is_enabled_on_a_running_cluster(lab, namespace):
-    release = Release(lab, namespace, plain=True).install(3)
-    values = {"auth.enabled": "true", "auth.generatePassword": "true", "etcdctlEnv": "true"}
-    with pytest.raises(RuntimeError, match="First upgrade with auth.autoEnable=false"):
-        release.helm("upgrade", 3, **values, auth__autoEnable="true")
-    writer = release.write()
-    release.helm("upgrade", 3, **values)
-    release.kubectl("rollout", "status", "statefulset/etcd", "--timeout=300s", limit=320)
-    with pytest.raises(RuntimeError):
-        lab.helm("test", "etcd", "-n", namespace)
-    assert "accepted a read without credentials" in release.log("etcd-test", "auth")
-    client.ROOT_PASSWORD.append(release.kubectl("get", "secret", "etcd-auth", "-o", "go-template={{base64decode .data.password}}"))
-    release.helm("upgrade", 3, **values, auth__autoEnable="true")
-    release.kubectl("rollout", "status", "statefulset/etcd", "--timeout=300s", limit=320)
-    release.check(3, writer)
-    lab.helm("test", "etcd", "-n", namespace)
-    print(f"{len(writer.acknowledged)} writes, {writer.failures} failed, longest gap {writer.longest_gap:.1f} s")

@@ -116,6 +116,6 @@ def pod_network(lab, node):
 
 STORAGE_CLASS = {
     "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "provisioner": "usher-lab/folder",
-    "volumeBindingMode": "WaitForFirstConsumer", "metadata": {
+    "volumeBindingMode": "WaitForFirstConsumer", "allowVolumeExpansion": True, "metadata": {
         "name": "folder", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}},
 }

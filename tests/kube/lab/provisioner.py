@@ -59,6 +59,14 @@ def volume_for(claim):
                  "local": {"path": str(VOLUMES / name)}, "nodeAffinity": {"required": {"nodeSelectorTerms": anywhere}}}}
 
 
+def expand(claim):
+    """A folder has no size, so expansion only reports the requested one, as a CSI resizer does when it has finished."""
+    meta, wanted = claim["metadata"], claim["spec"]["resources"]["requests"]
+    if claim["status"].get("capacity") != wanted:
+        claim["status"]["capacity"] = wanted
+        ask("PUT", f"/api/v1/namespaces/{meta['namespace']}/persistentvolumeclaims/{meta['name']}/status", claim)
+
+
 def turn(own_classes):
     for claim in items("persistentvolumeclaims"):
         waits = claim["status"].get("phase") == "Pending" and SELECTED in claim["metadata"].get("annotations", {})
@@ -66,6 +74,8 @@ def turn(own_classes):
             name, volume = volume_for(claim)
             (VOLUMES / name).mkdir(exist_ok=True)
             ask("POST", "/api/v1/persistentvolumes", volume)
+        elif claim["status"].get("phase") == "Bound" and claim["spec"].get("storageClassName") in own_classes:
+            expand(claim)
     for volume in items("persistentvolumes"):
         meta = volume["metadata"]
         if meta.get("annotations", {}).get(OWN) != PROVISIONER or volume["spec"]["persistentVolumeReclaimPolicy"] != "Delete":

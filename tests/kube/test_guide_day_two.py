@@ -1,0 +1,174 @@
+"""The procedures for a running cluster, typed as the manual has them, under a writing client. Run with -s to see the figures."""
+import contextlib
+import json
+import ssl
+import time
+
+import guides
+import pytest
+from bed.bed import etcd_binary, etcd_release
+from counting_writer import CountingWriter
+from lab.config import STORAGE_CLASS
+from lab.image import etcd_image
+from release import ROOT, Release, call, claims, client
+
+pytestmark = pytest.mark.slow
+TLS, STORAGE, UPGRADES = "docs/tls.md", "docs/storage.md", "docs/upgrades.md"
+
+
+class Cluster:
+    """Three members with the production values, except for `settings`, and a user who follows the manual."""
+
+    def __init__(self, lab, namespace, folder):
+        self.release, self.folder = Release(lab, namespace), folder
+        self.env = guides.kubeconfig(folder / "kubeconfig", namespace, town=lab)
+        self.env["PATH"] = f"{ROOT / 'plugin'}:{self.env['PATH']}"
+        self.shell = self.guide(TLS).shell
+
+    def guide(self, name, **words):
+        return guides.Walk(name, self.folder, self.env, words)
+
+    def type(self, line):
+        done = self.shell(line)
+        assert done.returncode == 0, (line, done.stdout, done.stderr)
+
+    def install(self, settings):
+        self.type(f"helm install etcd charts/etcd -f charts/etcd/values-production.yaml --set {settings}")
+        self.release.wait_ready(3)
+        return self
+
+    def use_generated_credentials(self):
+        (self.folder / "ca.crt").write_text(self.secret("etcd-ca", "ca.crt"))
+        self.trust("ca.crt")
+        client.ROOT_PASSWORD[:] = [self.secret("etcd-auth", "password")]
+        return self
+
+    def secret(self, name, key):
+        return self.release.kubectl("get", "secret", name, "-o", f'go-template={{{{index .data "{key}" | base64decode}}}}')
+
+    def trust(self, file):
+        context = ssl.create_default_context(cafile=self.folder / file)
+        context.check_hostname = False  # members are addressed by their pod IPs
+        client.TLS[:] = [context]
+
+    def refuses(self, settings, heading):
+        done = self.shell(f"helm upgrade etcd charts/etcd --reuse-values --set {settings}")
+        assert done.returncode != 0 and f'"{heading}"' in done.stderr, done.stderr
+
+    def urls(self, kind):
+        return {url.split(":")[0] for member in self.release.members() for url in member[kind]}
+
+    @contextlib.contextmanager
+    def writing(self, what, restarts):
+        """A member that stops may drop the one write that it has in flight. No other write may fail."""
+        began, writer = time.monotonic(), CountingWriter(self.release)
+        try:
+            yield
+            seconds = time.monotonic() - began
+            self.release.check(3, writer)
+        finally:
+            writer.stop()
+        print(f"FIGURES {what}: {seconds:.0f} s, {len(writer.acknowledged)} writes, {len(writer.failed)} failed, {writer.reconnects} reconnects, "
+              f"longest gap {writer.longest_gap:.1f} s {writer.failed}")
+        assert len(writer.failed) <= restarts, writer.failed
+        assert writer.longest_gap < 15
+
+
+@pytest.fixture
+def cluster(town, namespace, tmp_path):
+    return Cluster(town, namespace, tmp_path)
+
+
+def test_a_plaintext_cluster_is_secured(cluster):
+    walk, release = cluster.guide(TLS), cluster.release
+    cluster.install("tls.generate=false,tls.client.enabled=false,tls.peer.enabled=false,"
+                    "auth.enabled=false,auth.generatePassword=false,auth.autoEnable=false,etcdctlEnv=false")
+    members = release.ids()
+
+    cluster.refuses("auth.enabled=true,auth.generatePassword=true,auth.autoEnable=true", "Enable authentication")
+    with cluster.writing("enable authentication", restarts=6):
+        walk.run("Enable authentication / Distribute the password")
+        client.ROOT_PASSWORD[:] = [(cluster.folder / "password").read_text()]
+        assert cluster.shell("helm test etcd").returncode != 0
+        assert "without credentials" in release.log("etcd-test", "auth")
+        walk.run("Enable authentication / Require it")
+
+    cluster.refuses("tls.generate=true,tls.peer.enabled=true", "Enable peer TLS")
+    with cluster.writing("enable peer TLS", restarts=6):
+        walk.run("Enable peer TLS / Load the certificates")
+        walk.run("Enable peer TLS / Switch to TLS")
+    assert cluster.urls("peerURLs") == {"https"}
+
+    cluster.refuses("tls.client.enabled=true", "Enable client TLS")
+    with cluster.writing("enable client TLS", restarts=6):
+        walk.run("Enable client TLS / Serve both")
+        cluster.trust("ca.crt")
+        walk.run("Enable client TLS / Close plaintext")
+    assert cluster.urls("clientURLs") == {"https"}
+
+    assert release.ids() == members
+    assert not release.events("RestartHoldExpired")
+    release.scale(4).check(4)
+    client.TLS.clear()
+    for address in release.addresses():
+        with pytest.raises((OSError, RuntimeError)):
+            call(address, "/v3/maintenance/status")
+
+
+def test_the_ca_is_rotated(cluster):
+    walk = cluster.guide(TLS)
+    cluster.install("replicaCount=3").use_generated_credentials()
+    with cluster.writing("rotate the CA", restarts=9):
+        walk.run("Rotate the CA / Trust both CAs")
+        walk.run("Rotate the CA / Trust both CAs")  # as after an interruption
+        walk.run("Rotate the CA / Apply")
+        cluster.trust("both.crt")
+        walk.run("Rotate the CA / Sign with the new CA")
+        walk.run("Rotate the CA / Apply")
+        walk.run("Rotate the CA / Distrust the old CA")
+        walk.run("Rotate the CA / Apply")
+        cluster.trust("new-ca.crt")
+    for name in ("etcd-server-tls", "etcd-peer-tls"):
+        assert cluster.secret(name, "ca.crt") == (cluster.folder / "new-ca.crt").read_text()
+    cluster.release.scale(4).check(4)
+    cluster.trust("ca.crt")
+    with pytest.raises(ssl.SSLCertVerificationError):
+        call(cluster.release.address("etcd-0"), "/v3/maintenance/status")
+
+
+def test_volumes_grow_and_members_are_replaced(cluster):
+    walk, release = cluster.guide(STORAGE, SIZE="16Gi", CLASS="faster"), cluster.release
+    release.kubectl("apply", "-f", "-", input=json.dumps({**STORAGE_CLASS, "metadata": {"name": "faster"}}))
+    cluster.install("persistence.retentionPolicy.whenDeleted=Delete,persistence.retentionPolicy.whenScaled=Retain").use_generated_credentials()
+
+    cluster.refuses("persistence.size=16Gi", "Grow the volumes")
+    pods = release.uids()
+    with cluster.writing("grow the volumes", restarts=0):
+        walk.run("Grow the volumes")
+        walk.run("Grow the volumes")  # as after an interruption
+    assert release.uids() == pods
+    assert not [claim for claim in claims(release).values() if "deletionTimestamp" in claim["metadata"]]
+
+    members = release.ids()
+    with cluster.writing("replace a member", restarts=1):
+        walk.run("Replace a member")
+    assert [pod for pod, member in release.ids().items() if member != members[pod]] == ["etcd-1"]
+
+    cluster.refuses("persistence.storageClass=faster", "Change the storage class")
+    with cluster.writing("change the storage class", restarts=3):
+        walk.run("Change the storage class")
+    volumes = [(claim["spec"]["storageClassName"], claim["status"]["capacity"]["storage"]) for claim in claims(release).values()]
+    assert volumes == [("faster", "16Gi")] * 3
+
+
+def test_etcd_is_upgraded_by_a_minor_version(cluster, town, tmp_path):
+    old, new = etcd_release("3.5"), etcd_release("3.6")
+    town.load_image(etcd_image(etcd_binary("3.5"), town.bin / "etcdctl", f"gcr.io/etcd-development/etcd:v{old}", into=tmp_path))
+    walk, release = cluster.guide(UPGRADES, VERSION=f"v{new}"), cluster.release
+    cluster.install(f"image.tag=v{old}").use_generated_credentials()
+    members = release.ids()
+    cluster.refuses("image.tag=v3.7.0", "Upgrade etcd")
+    with cluster.writing("upgrade etcd", restarts=3):
+        walk.run("Upgrade etcd")
+    assert {call(address, "/v3/maintenance/status")["version"] for address in release.addresses()} == {new}
+    assert release.ids() == members
