@@ -168,13 +168,13 @@ static void the_manual_names_the_same_releases(void **state)
     static char manual[256 * 1024];
 
     (void)state;
-    scratch_read(USHER_TESTS_DIR "/../docs/operations.md", manual, sizeof manual);
+    scratch_read(USHER_TESTS_DIR "/../docs/upgrades.md", manual, sizeof manual);
     for (size_t i = 0; i < sizeof told / sizeof told[0]; i++) {
         char releases[64], row[80];
         releases_with(told[i], releases, sizeof releases);
         snprintf(row, sizeof row, "\n| %s | ", releases);
         if (strstr(manual, row) == NULL)
-            fail_msg("docs/operations.md has no row \"%s\"", releases);
+            fail_msg("docs/upgrades.md has no row \"%s\"", releases);
     }
 }
 

@@ -19,7 +19,7 @@ bool version_is_known(struct etcd_version version);
 /* "3.6.17", or "3.6"; "" for unknown, or when it does not fit. */
 void version_text(struct etcd_version version, char *out, size_t out_bytes);
 
-/* What etcd learnt in one of its releases; the table in version.c says in which, and docs/operations.md tells the same. */
+/* What etcd learnt in one of its releases; the table in version.c says in which, and docs/upgrades.md tells the same. */
 enum etcd_skill {
     ETCD_MOVES_LEADER,     /* hands its leadership over when it is told to */
     ETCD_HASHES_KEYS,      /* tells a hash of all keys at a revision */
