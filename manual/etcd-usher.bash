@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Completion for bash. All that it offers is read from the program's own --help when it is asked, so that the two never disagree.
 
-# What a flag's help allows: "archive | refuse: data of a removed member" two words; "off | how long it is dead" one, or something else.
+# The values in a flag's help: "archive | refuse: what to do" lists two; "off | time after which" lists one, and describes the others.
 _etcd_usher_values() {
     sed -E 's/(: | \().*//; / \| /!d; s/ \| /\n/g' | sed -E '/ /d; s/[A-Z]+$//'
 }
@@ -16,7 +16,7 @@ _etcd_usher() {
         if grep -qE -- "^  $flag [A-Z]" <<<"$help"; then
             offered=$(sed -nE "s/^  $flag [A-Z]+ +//p" <<<"$help" | _etcd_usher_values)
         elif [[ $current == -* ]] || grep -q '\[FLAGS\]$' <<<"$help"; then # else it takes words: members, or a file
-            offered=$(sed -nE 's/^(usage:)? +(etcd-usher [a-z]+ )?(--[a-z0-9-]+).*/\3/p' <<<"$help")
+            offered=$(sed -nE 's/^  (--[a-z0-9-]+).*/\1/p' <<<"$help")
         fi
     fi
     mapfile -t COMPREPLY < <(compgen -W "$offered" -- "$current")

@@ -33,15 +33,9 @@ bool command_settings(enum settings_command command, const char *name, int argc,
 {
     struct usher_error err = {0};
 
-    if (command_wants_help(argc, argv)) {
-        printf("usage: etcd-usher %s [FLAGS]%s\n\nflags (each is also an environment variable):\n", name, settings_words(command));
-        settings_print_help(stdout, command);
-        *out_exit = USHER_EXIT_DONE;
-        return false;
-    }
     if (!settings_read(command, argc, argv, environ, out, &err)) {
         warn_of_typos();
-        *out_exit = command_end(name, err.exit, &err);
+        *out_exit = command_end(argv[0], err.exit, &err);
         return false;
     }
     log_setup(out->log_format, out->log_level, name);

@@ -1,19 +1,17 @@
 /* `etcd-usher errand`: does nothing until it is told to end. The side of a move that has no member yet has no pod in which orders could be given. */
 #include <signal.h>
-#include <stdio.h>
 
 #include "usher/command/commands.h"
-#include "usher/command/common.h"
+#include "usher/command/help.h"
 
 enum usher_exit command_errand(int argc, char *argv[])
 {
     sigset_t ends;
     int number;
 
-    if (command_wants_help(argc, argv) || argc > 1) {
-        puts("usage: etcd-usher errand");
-        return argc > 1 && !command_wants_help(argc, argv) ? USHER_EXIT_USAGE : USHER_EXIT_DONE;
-    }
+    (void)argv;
+    if (argc > 1)
+        return help_usage_error("errand");
     sigemptyset(&ends);
     sigaddset(&ends, SIGTERM);
     sigaddset(&ends, SIGINT);

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "usher/command/commands.h"
-#include "usher/command/common.h"
+#include "usher/command/help.h"
 #include "usher/host/text_file.h"
 #include "usher/host/text_parts.h"
 #include "usher/join/facts_json.h"
@@ -111,16 +111,11 @@ static enum usher_exit explain_file(const char *path)
 
 enum usher_exit command_explain(int argc, char *argv[])
 {
-    bool wants_help = command_wants_help(argc, argv);
-
     if (argc == 2 && strcmp(argv[1], "--reasons") == 0)
         return print_reasons();
-    if (argc == 2 && !wants_help && access(argv[1], F_OK) != 0 && explain_reason(argv[1]))
+    if (argc == 2 && access(argv[1], F_OK) != 0 && explain_reason(argv[1]))
         return USHER_EXIT_DONE;
-    if (argc == 2 && !wants_help && (argv[1][0] != '-' || argv[1][1] == '\0'))
+    if (argc == 2 && (argv[1][0] != '-' || argv[1][1] == '\0'))
         return explain_file(argv[1]);
-    fputs("usage: etcd-usher explain SNAPSHOT.json   (facts.json of the plan directory; - for standard input)\n       etcd-usher explain "
-          "REASON          (its name or number, such as voter-away)\n       etcd-usher explain --reasons\n",
-          wants_help ? stdout : stderr);
-    return wants_help ? USHER_EXIT_DONE : USHER_EXIT_USAGE;
+    return help_usage_error("explain");
 }

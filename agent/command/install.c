@@ -7,6 +7,7 @@
 
 #include "usher/command/commands.h"
 #include "usher/command/common.h"
+#include "usher/command/help.h"
 #include "usher/host/text_file.h"
 
 enum { LAUNCHER_BYTES = 4 * 1024 * 1024, INSTALLED_MODE = 0755 };
@@ -54,14 +55,9 @@ static bool install(const char *directory, struct usher_error *err)
 
 enum usher_exit command_install(int argc, char *argv[])
 {
-    bool wants_help = command_wants_help(argc, argv);
     struct usher_error err = {0};
 
-    if (wants_help || argc != 2 || argv[1][0] == '-') {
-        fputs("usage: etcd-usher install DIR\n\n"
-              "Copies the launcher etcd-usher-exec, which lies beside this program, into DIR: a directory that etcd's\ncontainer shares.\n",
-              wants_help ? stdout : stderr);
-        return wants_help ? USHER_EXIT_DONE : USHER_EXIT_USAGE;
-    }
+    if (argc != 2 || argv[1][0] == '-')
+        return help_usage_error("install");
     return command_end("install", install(argv[1], &err) ? USHER_EXIT_DONE : USHER_EXIT_FAILED, &err);
 }

@@ -76,7 +76,7 @@ static enum usher_exit command(const char *name, enum settings_command which, co
         result = run(parts, kind, &err);
     }
     free(parts);
-    snprintf(before, sizeof before, "etcd-usher %s: ", name);
+    snprintf(before, sizeof before, "etcd-usher %s: ", argv[0]);
     if (result != USHER_EXIT_DONE)
         text_parts_print(stderr, before, err.text, "");
     return result;

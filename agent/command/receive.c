@@ -8,15 +8,11 @@
 
 #include "usher/command/commands.h"
 #include "usher/command/common.h"
+#include "usher/command/help.h"
 #include "usher/core/join/trial_words.h"
 #include "usher/store/result_json.h"
 
 enum { SILENCE_MS = 10 * 60 * 1000 }; /* the sender may be a slow pipeline, or wait for a passphrase */
-
-static const char usage[] =
-    "usage: etcd-usher receive [FILE] [FLAGS] <SNAPSHOT\n\n"
-    "FILE: where to save the snapshot from standard input, once it is verified (default: " RESTORE_SENT " in USHER_DATA_DIR)\n\n"
-    "  --output FORMAT  table | json (default: table)";
 
 struct arguments {
     const char *path; /* NULL = the default */
@@ -78,9 +74,7 @@ enum usher_exit command_receive(int argc, char *argv[])
 {
     struct arguments arguments = {0};
 
-    if (command_wants_help(argc, argv) || !read_arguments(argc, argv, &arguments) || isatty(STDIN_FILENO) == 1) {
-        puts(usage);
-        return command_wants_help(argc, argv) ? USHER_EXIT_DONE : USHER_EXIT_USAGE;
-    }
+    if (!read_arguments(argc, argv, &arguments) || isatty(STDIN_FILENO) == 1)
+        return help_usage_error("receive");
     return receive(&arguments);
 }

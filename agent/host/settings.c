@@ -23,8 +23,8 @@ static const struct {
     [SETTINGS_FOR_RETIRE] = {FOR_ORDER | FOR_RETIRE, ORDER_WORDS_MAX, " [MEMBER...]"},
     [SETTINGS_FOR_REPLACE] = {FOR_ORDER | FOR_REPLACE, 1, " POD"},
     [SETTINGS_FOR_SHRINK] = {FOR_ORDER | FOR_SHRINK, 0, ""},
-    [SETTINGS_FOR_MOVE] = {FOR_ORDER | FOR_MOVE, 8, " source=REPLICAS:WHOLE:agent target=REPLICAS:WHOLE:agent"},
-    [SETTINGS_FOR_SNAPSHOT] = {FOR_READER | FOR_SNAPSHOT, 2, " FILE|PLACE [MEMBER]"},
+    [SETTINGS_FOR_MOVE] = {FOR_ORDER | FOR_MOVE, 8, " source=STATE target=STATE [FACT...]"},
+    [SETTINGS_FOR_SNAPSHOT] = {FOR_READER | FOR_SNAPSHOT, 2, " FILE|LOCATION [MEMBER]"},
     [SETTINGS_FOR_RESCUE] = {FOR_READER | FOR_RESCUE, 0, ""},
     [SETTINGS_FOR_RESTORE] = {FOR_INIT | FOR_RESTORE, 1, " [FILE|LOCATION|-]"},
     [SETTINGS_FOR_IMPORT_V2] = {FOR_READER | FOR_IMPORT, 0, ""},
@@ -35,9 +35,7 @@ static const struct {
     [SETTINGS_FOR_PREFLIGHT] = {FOR_INIT | FOR_PREFLIGHT, 0, ""},
 };
 
-const char *settings_words(enum settings_command command) { return commands[command].words; }
-
-static bool has_row(enum settings_command command, const struct setting *setting)
+bool setting_is_for(enum settings_command command, const struct setting *setting)
 {
     return (setting->commands & commands[command].rows) != 0;
 }
@@ -115,7 +113,7 @@ static const char *only_completion(enum settings_command command, const char *na
     size_t count = 0;
 
     for (size_t i = 0; i < SETTING_COUNT; i++)
-        if (has_row(command, &settings_table[i]) && strncmp(settings_table[i].flag, name, strlen(name)) == 0) {
+        if (setting_is_for(command, &settings_table[i]) && strncmp(settings_table[i].flag, name, strlen(name)) == 0) {
             found = settings_table[i].flag;
             count++;
         }
@@ -131,10 +129,11 @@ static const char *meant_flag(enum settings_command command, const char *word)
     variable_of("ETCD", name, variable);
     for (size_t i = 0; i < SETTING_COUNT; i++) {
         const struct setting *setting = &settings_table[i];
-        if (has_row(command, setting) && (typo_is_of(name, strlen(name), setting->flag) ||
-                                          (setting_alias(setting) != NULL && typo_is_of(name, strlen(name), setting_alias(setting))) ||
-                                          (setting->variables[1] != NULL && strcmp(setting->variables[1], variable) == 0) ||
-                                          (setting->variables[0] != NULL && strcmp(setting->variables[0], variable) == 0)))
+        if (setting_is_for(command, setting) &&
+            (typo_is_of(name, strlen(name), setting->flag) ||
+             (setting_alias(setting) != NULL && typo_is_of(name, strlen(name), setting_alias(setting))) ||
+             (setting->variables[1] != NULL && strcmp(setting->variables[1], variable) == 0) ||
+             (setting->variables[0] != NULL && strcmp(setting->variables[0], variable) == 0)))
             return setting->flag;
     }
     return only_completion(command, name);
@@ -182,7 +181,7 @@ static void take_flag(enum settings_command command, size_t spelling, const char
 
     if (strcspn(word + 2, "=") != strlen(flag)) { /* what is short for one flag today is short for two tomorrow */
         unknown_flag(command, word, setting->flag, problems);
-    } else if (!has_row(command, setting)) {
+    } else if (!setting_is_for(command, setting)) {
         settings_problem(problems, "--%s: not a flag of this command (see --help)", flag);
     } else if (!has_equals && optarg != NULL && strncmp(optarg, "--", 2) == 0) {
         settings_problem(problems, "--%s needs a value", flag);
@@ -309,7 +308,7 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
     for (size_t i = 0; i < SETTING_COUNT; i++) {
         char source[64];
         const char *value;
-        if (!has_row(command, &settings_table[i]))
+        if (!setting_is_for(command, &settings_table[i]))
             continue;
         value = find_value(i, values, environment, source, &problems);
         settings->leaves_by_grace &= value == NULL || !is(i, "leave-timeout");
@@ -331,21 +330,4 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
     if (problems.text[0] != '\0' && err != NULL)
         *err = problems;
     return problems.text[0] == '\0';
-}
-
-void settings_print_help(FILE *to, enum settings_command command)
-{
-    for (size_t i = 0; i < SETTING_COUNT; i++) {
-        char flag[64], variable[64];
-        if (!has_row(command, &settings_table[i]))
-            continue;
-        variable_of("USHER", settings_table[i].flag, variable);
-        snprintf(flag, sizeof flag, "--%s%s%s", settings_table[i].flag, settings_table[i].value_name != NULL ? " " : "",
-                 settings_table[i].value_name != NULL ? settings_table[i].value_name : "");
-        fprintf(to, "  %-30s %s", flag, settings_table[i].help);
-        if (settings_table[i].fallback != NULL && settings_table[i].value_name != NULL)
-            fprintf(to, " (default: %s)", settings_table[i].fallback);
-        fprintf(to, " [%s%s%s]\n", variable, settings_table[i].variables[0] != NULL ? ", " : "",
-                settings_table[i].variables[0] != NULL ? settings_table[i].variables[0] : "");
-    }
 }

@@ -4,7 +4,7 @@
 
 #include "settings_parse.h"
 
-static const struct setting *find(const char *word)
+const struct setting *setting_find(const char *word)
 {
     size_t length = strcspn(word, "=");
 
@@ -20,7 +20,7 @@ static const struct setting *find(const char *word)
 static const char *value_of(const struct settings *settings, int *at, char out_variable[64])
 {
     const char *word = settings->arguments[*at], *equals = strchr(word, '=');
-    const struct setting *setting = strncmp(word, "--", 2) == 0 ? find(word + 2) : NULL;
+    const struct setting *setting = strncmp(word, "--", 2) == 0 ? setting_find(word + 2) : NULL;
 
     if (setting == NULL)
         return NULL;

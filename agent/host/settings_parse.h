@@ -51,7 +51,6 @@ struct setting {
     const char *fallback;   /* as text, parsed like any other; NULL = none */
     const char *value_name; /* NULL: a switch */
     int commands;
-    const char *help;
 };
 
 enum { SETTING_COUNT = 96 };
@@ -61,6 +60,9 @@ const char *setting_alias(const struct setting *setting);
 /* Spelling i is the flag of row i, and spelling SETTING_COUNT + i is its alias, or NULL. */
 enum { SPELLING_COUNT = 2 * SETTING_COUNT };
 const char *spelling_at(size_t i);
+/* By its flag or alias, which may be followed by "=VALUE"; NULL if there is none. */
+const struct setting *setting_find(const char *word);
+bool setting_is_for(enum settings_command command, const struct setting *setting);
 
 /* "snapshot-to" of USHER is USHER_SNAPSHOT_TO. */
 void variable_of(const char *program, const char *flag, char out[64]);

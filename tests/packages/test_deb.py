@@ -32,7 +32,9 @@ def completed(*words):
 
 
 def test_completion_offers_what_the_program_takes():
-    assert {"init", "sidecar", "move", "import-v2"} <= completed("etcd-usher", "")
+    assert {"init", "sidecar", "migrate", "move", "transfer-leader", "handover", "import-v2"} <= completed("etcd-usher", "")
+    assert completed("etcd-usher", "shrink", "--k") == completed("etcd-usher", "defrag", "--k") == {"--keep", "--key"}
+    assert completed("etcd-usher", "sidecar", "--shrink") == {"--shrink-at"} and completed("etcd-usher", "sidecar", "--defrag-at=") == {"off"}
     assert completed("etcd-usher", "sidecar", "--") == set(flags_of("sidecar"))
     assert completed("etcd-usher", "sidecar", "--leave=") == {"proven", "always", "asked", "never"}
     assert completed("etcd-usher", "init", "--bootstrap", "o") == {"once:"}
@@ -47,6 +49,7 @@ def test_the_man_page_has_every_flag():
     page = output_of(ROOT / "manual/page", ETCD_USHER).replace("\\-", "-")
     for command in ("init", "sidecar", "status", "preflight", "retire", "shrink", "snapshot", "receive"):
         assert not [flag for flag in flags_of(command) if f".TP\n\\fB{flag}" not in page]
+    assert ".SH DEFRAG\n" in page and "\\fBshrink\\fR\nalias of defrag" in page
 
 
 def test_what_is_built_with_is_named():

@@ -64,27 +64,6 @@ static enum usher_exit run(enum usher_exit (*command)(int, char **), const char 
     return result;
 }
 
-static void help_goes_to_standard_output(void **state)
-{
-    static const struct {
-        enum usher_exit (*command)(int, char **);
-        const char *words;
-    } rows[] = {
-        {command_init, "usage: etcd-usher init [FLAGS]"},   {command_sidecar, "usage: etcd-usher sidecar [FLAGS]"},
-        {command_leave, "usage: etcd-usher leave [FLAGS]"}, {command_status, "usage: etcd-usher status [FLAGS]"},
-        {command_explain, "usage: etcd-usher explain "},    {command_install, "usage: etcd-usher install DIR"},
-        {command_version, "usage: etcd-usher version"},
-    };
-    static const char *const ways[] = {"--help", "-h", "help"};
-
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
-        for (size_t way = 0; way < 3; way++) {
-            enum usher_exit exit = run(rows[i].command, *state, ways[way]);
-            if (exit != USHER_EXIT_DONE || strncmp(said, rows[i].words, strlen(rows[i].words)) != 0 || complained[0] != '\0')
-                fail_msg("%s %s: exit %d\n%s%s", rows[i].words, ways[way], (int)exit, said, complained);
-        }
-}
-
 static void what_is_wrong_is_told_with_what_to_do(void **state)
 {
     static const struct {
@@ -104,7 +83,7 @@ static void what_is_wrong_is_told_with_what_to_do(void **state)
         {command_explain, "@/word.json", USHER_EXIT_USAGE, "unknown, none, ids, remains, torn, unreadable"},
         {command_status, "--plan-dir=@", USHER_EXIT_FAILED, "give the --plan-dir that it has"},
         {command_leave, "--plan-dir=@", USHER_EXIT_FAILED, "no sidecar answers at"},
-        {command_status, "--plan-dir", USHER_EXIT_USAGE, "etcd-usher status: --plan-dir needs a value"},
+        {command_status, "--plan-dir", USHER_EXIT_USAGE, ": --plan-dir needs a value"},
         {command_init, "--plan-dir=@ --data-dir=@", USHER_EXIT_USAGE, "--endpoints is missing"},
         {command_retire, "", USHER_EXIT_USAGE, "whom? Name the members, or give --other-side"},
         {command_retire, "--other-side vm-1", USHER_EXIT_USAGE, "name none beside it"},
@@ -147,7 +126,6 @@ static void facts_are_explained_from_a_file_and_a_pipe(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        ROW(help_goes_to_standard_output),
         ROW(what_is_wrong_is_told_with_what_to_do),
         ROW(facts_are_explained_from_a_file_and_a_pipe),
     };

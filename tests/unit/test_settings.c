@@ -264,18 +264,21 @@ static void help_shows_every_flag(void **state)
     static const char *const others[] = {"cert",          "key",         "user",           "password-file",        "remote-cert",
                                          "remote-key",    "remote-user", "janitor-after",  "remote-password-file", "promote-orphans",
                                          "render-config", "with-init",   "snapshot-every", "snapshot-to",          "defrag-at",
-                                         "enable-auth"};
+                                         "shrink-at",     "enable-auth"};
     char *text = NULL, *line, *rest;
     size_t length = 0, shown = 0;
     FILE *memory = open_memstream(&text, &length);
 
     (void)state;
     assert_non_null(memory);
-    settings_print_help(memory, SETTINGS_FOR_SIDECAR);
+    settings_print_flags(memory, SETTINGS_FOR_SIDECAR, "");
     fclose(memory);
-    for (line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest), shown++) {
-        char flag[64], variable[64] = "";
+    for (line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
+        char flag[64];
         bool is_known = false;
+        if (strncmp(line, "  --", 4) != 0)
+            continue;
+        shown++;
         assert_int_equal(sscanf(line, "  --%63[a-z0-9-]", flag), 1);
         for (size_t i = 0; i < sizeof rows / sizeof rows[0] && !is_known; i++)
             is_known = strcmp(rows[i].flag, flag) == 0;
@@ -283,8 +286,6 @@ static void help_shows_every_flag(void **state)
             is_known = strcmp(others[i], flag) == 0;
         if (!is_known)
             fail_msg("--%s has no test", flag);
-        assert_int_equal(sscanf(strstr(line, "[USHER_"), "[%63[A-Z0-9_]", variable), 1);
-        assert_int_equal(strlen(variable), strlen(flag) + 6);
     }
     assert_true(shown > 40);
     free(text);

@@ -1,4 +1,4 @@
-/* Settings: ONE table in settings.c holds flag, environment names, parser, default, unit and help (docs/design.md, Settings). Flag > environment >
+/* Settings: ONE table in settings.c holds flag, environment names, parser, default and unit (docs/design.md, Settings). Flag > environment >
  * default; the flag --peer-url is also USHER_PEER_URL; etcd's and etcdctl's own variables serve as they are. All bad
  * settings are reported at once, each with source, value and what is allowed. */
 #ifndef USHER_HOST_SETTINGS_H
@@ -159,8 +159,12 @@ USHER_MUST_CHECK bool settings_read(enum settings_command command, int argc, cha
 char **settings_environment(const struct settings *settings, char *const environment[]);
 /* "USHER_BOOSTRAP=never" is no setting, and one slip away from USHER_BOOTSTRAP. */
 bool settings_is_typo(const char *variable, char out_meant[64]);
-void settings_print_help(FILE *to, enum settings_command command); /* the table, for people */
-const char *settings_words(enum settings_command command);         /* for its usage: " [MEMBER]", or "" */
+
+enum { HELP_COLUMNS = 100 };
+/* The flags of a command for --help: first those in `own` (names separated by spaces), then the others in groups. */
+void settings_print_flags(FILE *to, enum settings_command command, const char *own);
+/* Wraps `text` at HELP_COLUMNS. The cursor is at column `indent`, and further lines start there. */
+void help_print_wrapped(FILE *to, const char *text, size_t indent);
 
 USHER_MUST_CHECK bool duration_parse(const char *text, int64_t *out_ms, struct usher_error *err); /* 250ms, 5s, 2m, 1h; 0 alone */
 
