@@ -87,9 +87,9 @@ programs_of = $(patsubst tests/$(1)/%.c,$(BUILD)/$(1)/%,$(filter tests/$(1)/test
 helpers_of = $(call objects_of,$(filter-out tests/$(1)/test_%.c,$(2)))
 UNIT_TESTS := $(call programs_of,unit,$(UNIT_SOURCES))
 WIRE_TESTS := $(call programs_of,wire,$(WIRE_SOURCES))
-TEST_OBJECTS := $(call objects_of,$(UNIT_SOURCES) $(WIRE_SOURCES) $(MODEL_SOURCES) $(SIM_SOURCES) $(FUZZ_SOURCES))
+TEST_OBJECTS := $(call objects_of,$(UNIT_SOURCES) $(WIRE_SOURCES) $(MODEL_SOURCES) $(SIM_SOURCES) $(FUZZ_SOURCES) tests/tools/sample_metrics.c)
 
-.PHONY: help all plugin install uninstall deb packages deps tools s3-server image demo test check lint format unit model mutants sim wire fuzz fuzz-run launcher-test cluster cluster-full fault \
+.PHONY: help all plugin reference install uninstall deb packages deps tools s3-server image demo test check lint format unit model mutants sim wire fuzz fuzz-run launcher-test cluster cluster-full fault \
 	lab-tools test-kube test-kube-all test-charts asan ubsan tsan valgrind arm64 coverage bench clean test-programs unit-programs c-tests print-flags \
 	print-test-flags print-test-programs FORCE
 .DELETE_ON_ERROR:
@@ -164,6 +164,10 @@ $(BUILD)/cluster/%: $(BUILD)/tests/cluster/%.o $(LIBRARY)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_CFLAGS) $^ $(ALL_LDFLAGS) $(LIBRARIES) -o $@
 
+$(BUILD)/sample-metrics: $(BUILD)/tests/tools/sample_metrics.o $(LIBRARY)
+	$(call say,LD,$@)
+	$(Q)$(CC) $(ALL_CFLAGS) $^ $(ALL_LDFLAGS) $(LIBRARIES) -o $@
+
 $(BUILD)/model: $(call objects_of,$(MODEL_SOURCES)) $(LIBRARY)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_CFLAGS) $^ $(ALL_LDFLAGS) $(LIBRARIES) -o $@
@@ -208,6 +212,9 @@ placed = sed 's|/usr/local/bin/|$(PREFIX)/bin/|' manifests/systemd/$(1) | instal
 plugin: ## regenerate plugin/kubectl-usher from plugin/src
 	$(Q)plugin/assemble >$(PLUGIN).new && chmod 0755 $(PLUGIN).new && mv $(PLUGIN).new $(PLUGIN)
 
+reference: all $(BUILD)/sample-metrics ## regenerate docs/reference/ and docs/reasons.md from the program
+	$(Q)$(PYTHON) manual/reference $(BUILD)
+
 install: all ## programs, units, man pages and completions, below $(DESTDIR)$(PREFIX)
 	$(call say,TO,$(DESTDIR)$(PREFIX))
 	$(Q)install -D -m 0755 -t $(DESTDIR)$(PREFIX)/bin $(PROGRAMS) $(PLUGIN)
@@ -222,6 +229,7 @@ install: all ## programs, units, man pages and completions, below $(DESTDIR)$(PR
 	$(Q)install -D -m 0644 manual/etcd-usher.bash $(DESTDIR)$(SHARE)/bash-completion/completions/etcd-usher
 	$(Q)install -D -m 0644 -t $(DESTDIR)$(ZSH) manual/_etcd-usher
 	$(Q)install -D -m 0644 -t $(DESTDIR)$(SHARE)/doc/etcd-usher LICENSE docs/*.md
+	$(Q)install -D -m 0644 -t $(DESTDIR)$(SHARE)/doc/etcd-usher/reference docs/reference/*.md
 
 uninstall: ## remove what install put there; settings and data stay
 	$(Q)rm -rf $(addprefix $(DESTDIR),$(addprefix $(PREFIX)/bin/,$(INSTALLED)) $(patsubst %,$(SHARE)/man/man1/%.1,$(INSTALLED)) \

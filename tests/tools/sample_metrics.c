@@ -1,0 +1,22 @@
+/* Prints /metrics for a state in which every metric has a sample, so that manual/reference sees all labels. */
+#include <stdio.h>
+
+#include "usher/serve/metrics_text.h"
+
+int main(void)
+{
+    static struct snapshot snapshot;
+    struct bounded_text text;
+    bool is_printed;
+
+    snapshot_init(&snapshot);
+    snapshot.member_count = 1;
+    snprintf(snapshot.members[0].version, sizeof snapshot.members[0].version, "3.6.0");
+    snapshot.other_learner.id.value = 1;
+    snapshot.alarms.is_known = true;
+    snapshot.archives.is_known = true;
+    bounded_text_init(&text, 1024 * 1024);
+    is_printed = metrics_text_write(&snapshot, &(struct http_counters){0}, "0", 0, &text) && fputs(bounded_text_c(&text), stdout) >= 0;
+    bounded_text_done(&text);
+    return is_printed ? 0 : 1;
+}
