@@ -1,4 +1,4 @@
-# For helm 4, which takes post-renderers as plugins alone. `post-render --for-helm` installs it: a link to this folder.
+# Helm 4 accepts post-renderers only as plugins. `post-render --for-helm` installs this one as a link to this directory.
 apiVersion: v1
 type: postrenderer/v1
 name: etcd-usher-dropins

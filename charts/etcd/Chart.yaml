@@ -1,13 +1,13 @@
 apiVersion: v2
 name: etcd
-description: etcd that scales up and down with kubectl scale, and moves between clusters without downtime
+description: etcd that scales up and down with kubectl scale, and migrates between clusters without downtime
 type: application
 version: 0.1.0
 appVersion: 3.6.18
 kubeVersion: ">=1.25.0-0"
 keywords: [etcd, key-value, statefulset, scaling, migration]
 dependencies:
-  # Lies in charts/ of this chart: no `helm dependency build` is needed, and none changes anything.
+  # Vendored in charts/, so `helm dependency build` is not needed.
   - name: etcd-usher
     version: 0.1.0
     repository: ""

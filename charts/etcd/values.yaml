@@ -1,20 +1,19 @@
-# Each value with a comment above it stands in README.md, in the table that tests/charts/values_table.py writes from this file.
+# The table of values in README.md is generated from these comments, by tests/charts/values_table.py.
 
-# How many members. You can scale later with `kubectl scale`, or here. An upgrade sets the number that stands here. Scaling restarts no pod, because
-# the pods do not contain this number.
+# Number of members. Change it here or with `kubectl scale`; see `scaledBy` for which one an upgrade keeps. Scaling restarts no pod.
 replicaCount: 3
-# Who sets the number of members at an upgrade: helm (`replicaCount`), or kubectl (an upgrade does not change it). Empty: helm. With Helm 4, which
-# does not change a number that `kubectl scale` has set: kubectl, until you change `replicaCount`.
+# What sets the number of members during an upgrade. helm: `replicaCount`. kubectl: the current number is kept. Empty: helm with Helm 3;
+# with Helm 4, kubectl until you change `replicaCount`
 scaledBy: ""
 
-# Replaces the chart's name in the names of objects
+# Replaces the chart name in resource names
 nameOverride: ""
-# Replaces the names of objects altogether
+# Replaces the whole base name of the resources
 fullnameOverride: ""
-# openshift: OpenShift gives the pods their user and group, so the chart does not set its own 65532. kubernetes: what `podSecurityContext` says.
-# Empty: openshift if the cluster has its API
+# openshift: omit the default user and group 65532, because OpenShift assigns its own. kubernetes: use `podSecurityContext` as it is. Empty:
+# detected from the cluster's APIs
 platform: ""
-# The domain of the cluster's DNS
+# DNS domain of the Kubernetes cluster
 clusterDomain: cluster.local
 # Labels for all objects
 commonLabels: {}
@@ -22,226 +21,231 @@ commonLabels: {}
 commonAnnotations: {}
 
 image:
-  # A registry before the repository, for mirrors
+  # Registry to prepend to the repository, for mirrors
   registry: ""
-  # The official image. It holds etcd and etcdctl in /usr/local/bin, and no shell.
+  # etcd image. It must have etcd and etcdctl in /usr/local/bin, and needs no shell
   repository: gcr.io/etcd-development/etcd
-  # Version of etcd: 3.4 to 3.7
+  # etcd version, 3.4 to 3.7
   tag: v3.6.18
-  # A digest instead of the tag
+  # Image digest; overrides the tag
   digest: ""
   # Always, IfNotPresent or Never
   pullPolicy: IfNotPresent
-# Names of pull secrets, for all images
+# Names of image pull Secrets, for all images
 imagePullSecrets: []
 
 usher:
   image:
-    # A registry before the repository, for mirrors
+    # Registry to prepend to the repository, for mirrors
     registry: ""
-    # The image of etcd-usher. The default name is not published: run `make image`, push it to your registry, and set this value
+    # Image of the agent. The default name is not published: run `make image`, push it to your registry, and set this value
     repository: ghcr.io/etcd-usher/etcd-usher
     # Version of etcd-usher
     tag: 0.1.0
-    # A digest instead of the tag
+    # Image digest; overrides the tag
     digest: ""
     # Always, IfNotPresent or Never
     pullPolicy: IfNotPresent
-  # native: etcd-usher is a native sidecar (Kubernetes 1.29 and later). plain: it is a normal container. auto: native where Kubernetes has it, else
-  # plain
+  # How the agent runs. native: as a native sidecar (Kubernetes 1.29 and later). plain: as a regular container. auto: native if Kubernetes
+  # supports it
   mode: auto
-  # false: etcd-usher does not use the Kubernetes API. Then `leave` must not be proven, and `bootstrap` must not be record.
+  # Let the agent use the Kubernetes API. If false, `leave` must not be proven, and `bootstrap` must not be record
   api: true
-  # Name of the ConfigMap in which the pods remember their cluster, outside of their volumes. Empty: the name of the StatefulSet with `-usher`.
+  # Name of the set record, the ConfigMap in which the agents keep the cluster's state outside the volumes. Empty: the StatefulSet's name
+  # with `-usher`
   setRecord: ""
-  # Who may create a new cluster. record: the first pod, as long as the set record has no cluster. never: no pod. once:NAME: this pod. Empty: record,
-  # or never with `join.endpoints`.
+  # Which pod may bootstrap a new cluster. record: the first pod, if the set record names no cluster. never: none. once:NAME: that pod.
+  # Empty: record, or never with `join.endpoints`
   bootstrap: ""
-  # When a member leaves the cluster. proven: when its pod is gone for good. always: each time its pod is deleted. asked: only when you run
-  # `etcd-usher leave`. never: not even then
+  # When a member leaves the cluster. proven: when the Kubernetes API shows that its pod will not return, as in a scale-down. always:
+  # whenever its pod is deleted. asked: only on `etcd-usher leave`. never: not even then
   leave: proven
-  # How a member is told to leave. hook: by a preStop hook on etcd's container. leave-first: by the launcher, which stays etcd's parent process and
-  # acts on SIGTERM
+  # What triggers leaving. hook: a preStop hook of the etcd container. leave-first: the launcher, which remains etcd's parent process and
+  # handles SIGTERM
   leaveBy: hook
-  # How long leaving may take, or a restart that waits for other members. `terminationGracePeriodSeconds` must be at least 10 more.
+  # Time limit for leaving, and for a restart that waits for other members. `terminationGracePeriodSeconds` must be at least 10 higher
   leaveTimeoutSeconds: 280
-  # Version of etcd, if `image.tag` does not say it. Versions that cannot be in one cluster are refused before a member is added.
+  # etcd version, if `image.tag` does not show it. A member with an incompatible version is refused before it is added
   etcdVersion: ""
-  # Which member should lead next when the leader leaves: names of members, best first
+  # Member names, most preferred first, to which a departing leader transfers the leadership
   leaderPreference: []
-  # ours: the leadership comes back to this StatefulSet when a member of another one leads. Use it where most clients are. any: it stays where it is.
-  # Empty: any
+  # ours: transfer the leadership back to this StatefulSet when a member of another site leads; use it at the site with most clients. any:
+  # leave it. Empty: any
   leaderSide: ""
-  # When a member may join again after somebody removed it: at-start (when its pod starts again), always (at once), never. Empty: at-start
+  # When a member that was removed externally may rejoin: at-start (when its pod restarts), always (immediately) or never. Empty: at-start
   rejoin: ""
-  # What to do with the data of a removed member: archive (move it aside), refuse. Empty: archive
+  # What to do with the data of a removed member: archive (move it aside) or refuse (to start). Empty: archive
   staleData: ""
-  # What to do when a volume is lost: replace (the member), refuse. Empty: replace
+  # What to do when a member's volume is lost: replace (the member) or refuse (to start). Empty: replace
   lostData: ""
-  # What to do with a torn WAL: refuse, archive (move the data aside). Empty: refuse
+  # What to do when the WAL is damaged: refuse (to start) or archive (move the data aside). Empty: refuse
   unreadableData: ""
-  # How many archives of old data stay. Empty: 1
+  # Number of archived data directories to keep. Empty: 1
   keepArchives: null
-  # own: promote learners of this StatefulSet that nobody else promotes. never: leave them. Empty: own
+  # own: promote learners of this StatefulSet that their own agent does not promote. never: leave them. Empty: own
   promoteOrphans: ""
-  # How long such a learner waits first, such as 30s. Empty: 30s
+  # How long to wait before promoting such a learner. Empty: 30s
   orphanAfter: ""
-  # After how long a dead member is removed whose pod was scaled away, such as 5m. Empty: 5m
+  # How long to wait before removing a dead member whose pod was scaled down. Empty: 5m
   ghostAfter: ""
-  # After how long any other dead member is removed, such as 24h; or off. Empty: off
+  # How long to wait before removing any other dead member, such as 24h, or off. Empty: off
   janitorAfter: ""
-  # `janitorAfter` leaves at least so many voters. Empty: 3
+  # `janitorAfter` never reduces the cluster below this number of voters. Empty: 3
   minVoters: null
-  # Quiet hours in UTC, such as 02:00-05:00, in which half-empty databases are made smaller (a full one at once); or off. Empty: off
+  # Daily window in UTC for automatic defragmentation, such as 02:00-05:00, or off. With a window, a database that has reached its quota is
+  # defragmented at any hour. Empty: the value of `shrinkAt`
+  defragAt: ""
+  # Older name of `defragAt`, which takes precedence. Empty: off
   shrinkAt: ""
   # text or json. Empty: json
   logFormat: ""
   # debug, info, warn or error. Empty: info
   logLevel: ""
-  # More variables for etcd-usher: a list of name and value
+  # Extra environment variables for the agent
   extraEnv: []
-  # More mounts for etcd-usher
+  # Extra volume mounts for the agent
   extraVolumeMounts: []
-  # Requests and limits of etcd-usher's containers. There is no CPU limit, because a throttled etcd-usher would leave too late.
+  # Requests and limits of the agent's containers. There is no CPU limit, because a throttled agent would remove its member too late
   resources:
     requests: {cpu: 10m, memory: 16Mi}
     limits: {memory: 64Mi}
 
 restore:
-  # Create the cluster from a snapshot: s3://BUCKET/PREFIX or file:DIR for the newest there, or one by its name. When the cluster exists, this does
-  # nothing.
+  # Bootstrap the cluster from a snapshot: s3://BUCKET/PREFIX or file:DIR for the newest there, or the full name of one. Ignored once the
+  # cluster exists
   from: ""
 
 join:
-  # Client URLs of a running cluster. The pods join it, and never create a cluster (the new side of a move)
+  # Client URLs of an existing cluster to join, as the target of a migration does. The pods then never bootstrap a cluster
   endpoints: []
-  # With `join.endpoints`: install no pods, so that `kubectl usher move` can run its checks first and then scale up. Implies `scaledBy: kubectl`
+  # With `join.endpoints`: install with 0 replicas, so that `kubectl usher migrate` can run its checks before it scales up. Implies
+  # `scaledBy: kubectl`
   deferStart: false
-  # ID of the cluster to join, in hex. The pods refuse every other one
+  # ID of the cluster to join, in hex. The pods refuse to join any other
   expectClusterId: ""
-  # If that cluster has certificates of another authority: a Secret with ca.crt, and tls.crt and tls.key for a client
+  # If that cluster uses a different CA: a Secret with its ca.crt, and a client certificate in tls.crt and tls.key
   tlsSecret: ""
-  # Show tls.crt of that secret to the other cluster
+  # Present the client certificate of that Secret
   tlsClientCert: true
-  # Name that its server certificates contain, if it is not the one in the URLs
+  # Name to verify in that cluster's server certificates, if it differs from the host in the URLs
   tlsServerName: ""
-  # Name of its etcd user with the role root, if it is not `auth.user`
+  # etcd user with the root role in that cluster. Empty: `auth.user`
   user: ""
   # Secret with that user's password
   passwordSecret: ""
-  # Key in that secret
+  # Key of the password in that Secret
   passwordSecretKey: password
 
 advertise:
-  # Peer URLs that a pod advertises, with commas between them. $(POD_NAME), $(POD_INDEX), $(POD_IP) and templates are filled in. Empty: the pod's name
-  # in this Kubernetes cluster. For a move use names that both sides can reach, above all when both have the same release name and namespace.
+  # Peer URLs that each pod advertises, comma-separated. $(POD_NAME), $(POD_INDEX), $(POD_IP) and templates are expanded. Empty: the pod's
+  # DNS name in this Kubernetes cluster. Across clusters, use names that are unique and reachable from every site
   peerUrl: ""
-  # Client URLs that a pod advertises, in the same way
+  # Client URLs that each pod advertises, in the same format
   clientUrl: ""
 
-# Token of a new cluster. Empty: namespace and name of the StatefulSet
+# etcd's --initial-cluster-token. Empty: the namespace and name of the StatefulSet
 initialClusterToken: ""
-# Address to listen on. "0.0.0.0" and "[::]" mean the same to etcd: all addresses of the pod, IPv4 and IPv6.
+# Address to listen on. For etcd, both "0.0.0.0" and "[::]" mean all IPv4 and IPv6 addresses of the pod
 listenAddress: 0.0.0.0
 ports:
-  # Port for clients, in the pods. The port of the Service is `service.port`
+  # Client port in the pods. The Service's port is `service.port`
   client: 2379
-  # Port for the other members. When you change it, running members keep their old URLs until their pods have restarted, one after another.
+  # Peer port. After a change, each member keeps its old URL until its pod has restarted
   peer: 2380
-  # Port for the probes, status and metrics of etcd-usher
+  # Port of the agent's probes, status and metrics
   usher: 2383
 autoCompaction:
   # periodic: `retention` is a duration. revision: it is a number of revisions
   mode: periodic
-  # How much history of the keys to keep, such as 1h. Empty: all, so the database grows unless a client compacts it
+  # How much key history to keep, such as 1h. Empty: no auto-compaction, so the database grows unless a client compacts it
   retention: ""
-# The database size at which etcd refuses writes: bytes, or a whole number of M, Mi, G or Gi. Empty: etcd's default, 2Gi
+# Database size at which etcd refuses writes: bytes, or a whole number of M, Mi, G or Gi. Empty: etcd's default, 2Gi
 quotaBackendBytes: ""
-# Put the CA, the user and the password into etcd's container as ETCDCTL_ variables, so that `kubectl exec POD -- etcdctl` needs no flags for them.
-# etcdctl then refuses those flags.
+# Set the CA, user and password as ETCDCTL_ variables in the etcd container, so that `kubectl exec POD -- etcdctl` needs no flags for them.
+# etcdctl then rejects those flags
 etcdctlEnv: false
-# More flags for etcd, such as --max-request-bytes=10485760
+# Extra flags for etcd, such as --max-request-bytes=10485760
 extraArgs: []
-# More variables for etcd: a list of name and value
+# Extra environment variables for etcd
 extraEnv: []
-# ConfigMaps and Secrets whose keys are variables for etcd, as `envFrom` in a container
+# `envFrom` of the etcd container
 extraEnvFrom: []
-# Requests and limits of etcd
+# Requests and limits of the etcd container
 resources: {}
 
 persistence:
-  # false: the data lies in an emptyDir. When a pod is deleted, its member leaves, and the next pod joins as a new one. When all pods are deleted at
-  # the same time, all data is lost.
+  # Store the data on PersistentVolumes. If false, it is in an emptyDir: a deleted pod rejoins as a new member, and all data is lost if all
+  # pods are deleted at once
   enabled: true
   # Size of each volume
   size: 8Gi
   # StorageClass. Empty: the cluster's default; "-": none
   storageClass: ""
-  # Which volumes to use, if you create them by hand: a selector of labels
+  # Label selector for pre-provisioned PersistentVolumes
   selector: {}
   # Access modes of the volumes
   accessModes: [ReadWriteOnce]
-  # Annotations of the claims
+  # Annotations of the PersistentVolumeClaims
   annotations: {}
-  # Labels of the claims. They cannot be changed later.
+  # Labels of the PersistentVolumeClaims. They cannot be changed later
   labels: {}
   retentionPolicy:
     # What happens to the volumes when the StatefulSet is deleted: Retain or Delete
     whenDeleted: Retain
-    # What happens to the volume of a pod that is scaled away: Retain or Delete. With Delete, a scale-down by mistake also deletes the data.
+    # What happens to a pod's volume in a scale-down: Retain or Delete. With Delete, an accidental scale-down also deletes the data
     whenScaled: Retain
   emptyDir:
     # Without persistence: "" (disk) or Memory
     medium: ""
-    # Without persistence: the largest size of the emptyDir
+    # Without persistence: size limit of the emptyDir
     sizeLimit: ""
 
-# Parallel, or OrderedReady. With OrderedReady, a pod that lost its volume cannot join again while the other pods are down. You cannot change this
-# later.
+# Parallel or OrderedReady. With OrderedReady, a pod that lost its volume cannot rejoin while the other pods are down. It cannot be changed
+# later
 podManagementPolicy: Parallel
-# How the pods are replaced after a change
+# Update strategy of the StatefulSet
 updateStrategy:
   type: RollingUpdate
 # Seconds that a pod must be ready before the next one restarts
 minReadySeconds: 0
 ordinals:
-  # First ordinal. If the new side of a move has the same name as the old one, start at 3, so that all pods have different names (Kubernetes 1.27 and
-  # later).
+  # First pod ordinal (Kubernetes 1.27 and later). If a migration's target has the same name as its source, start at 3 so that pod names
+  # differ
   start: 0
-# How long a pod may take to leave and stop
+# Time that a pod has to leave the cluster and stop
 terminationGracePeriodSeconds: 300
-# The pods use the network of their nodes. Then there can be one member on each node, `ports` must be free there, and the pods do not meet the level
-# `restricted`.
+# Use the node's network. This allows one member per node, needs `ports` to be free there, and violates the Pod Security level `restricted`
 hostNetwork: false
-# How the pods look up names. Empty: Kubernetes' default; with `hostNetwork` ClusterFirstWithHostNet
+# DNS policy of the pods. Empty: Kubernetes' default, or ClusterFirstWithHostNet with `hostNetwork`
 dnsPolicy: ""
 # Name servers, search domains and options for the pods
 dnsConfig: {}
 # Scheduler of the pods
 schedulerName: ""
-# Runtime of the pods, such as that of a sandbox
+# RuntimeClass of the pods
 runtimeClassName: ""
-# Priority of the pods
+# PriorityClass of the pods
 priorityClassName: ""
-# Labels of nodes to run on
+# Node selector of the pods
 nodeSelector: {}
-# Taints that the pods tolerate
+# Tolerations of the pods
 tolerations: []
 # Affinity of the pods
 affinity: {}
-# Constraints that replace the chart's own. These spread the pods over nodes and zones if possible
+# Replaces the default constraints, which spread the pods over nodes and zones where possible
 topologySpreadConstraints: []
-# Names for addresses that DNS does not know, such as those of the other cluster
+# Entries for /etc/hosts, such as the members in another Kubernetes cluster
 hostAliases: []
-# out: keep the proxies of Istio, Linkerd, Consul and Kuma out of the pods, see README.md. Empty: as the namespace says
+# out: exclude the pods from Istio, Linkerd, Consul and Kuma. Empty: follow the namespace's setting
 serviceMesh: ""
-# Annotations of the StatefulSet, such as those of a reloader
+# Annotations of the StatefulSet
 annotations: {}
 # Annotations of the pods
 podAnnotations: {}
 # Labels of the pods
 podLabels: {}
-# Security of the pods. etcd-usher and etcd must have the same user, or etcd-usher cannot read the data. On OpenShift see `platform`.
+# Security context of the pods. The agent and etcd must run as the same user, or the agent cannot read the data. For OpenShift, see
+# `platform`
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532
@@ -249,7 +253,7 @@ podSecurityContext:
   fsGroup: 65532
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
-# Security of etcd's container
+# Security context of the etcd container
 containerSecurityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
@@ -257,23 +261,23 @@ containerSecurityContext:
   capabilities: {drop: [ALL]}
   seccompProfile: {type: RuntimeDefault}
 livenessProbe:
-  # Probe etcd at /etcd/livez of etcd-usher. This probe never needs a quorum, and does not fail while etcd is held back.
+  # Probe etcd through the agent's /etcd/livez. The probe needs no quorum, and passes while the launcher delays etcd's start
   enabled: true
-  # Seconds between two probes
+  # Seconds between probes
   periodSeconds: 10
-  # Seconds until a probe counts as failed
+  # Timeout of a probe, in seconds
   timeoutSeconds: 5
-  # How many probes in a row must fail before etcd is restarted. It must be high enough that a restart of etcd-usher does not restart etcd.
+  # Consecutive failures before etcd is restarted. Keep it high enough that a restart of the agent does not restart etcd
   failureThreshold: 12
-# More volumes for the pods
+# Extra volumes for the pods
 extraVolumes: []
-# More mounts for etcd's container
+# Extra volume mounts for the etcd container
 extraVolumeMounts: []
-# More init containers, before that of etcd-usher
+# Extra init containers, which run before the agent
 extraInitContainers: []
-# More containers
+# Extra containers
 extraContainers: []
-# More objects; templates are filled in
+# Extra Kubernetes objects; templates are expanded
 extraObjects: []
 
 serviceAccount:
@@ -284,35 +288,35 @@ serviceAccount:
   # Annotations of the ServiceAccount
   annotations: {}
 rbac:
-  # Create the Role of etcd-usher, and its binding
+  # Create the Roles and RoleBindings
   create: true
 
 service:
-  # Type of the Service for clients: ClusterIP, NodePort or LoadBalancer. It leads only to members that are ready.
+  # Type of the client Service: ClusterIP, NodePort or LoadBalancer. It routes only to ready members
   type: ClusterIP
   # Port of this Service
   port: 2379
   # Node port of this Service, with NodePort or LoadBalancer. Empty: any
   nodePort: null
-  # A fixed address of this Service, for clients without the cluster's DNS. Empty: any
+  # Fixed cluster IP of this Service. Empty: assigned by Kubernetes
   clusterIP: ""
-  # A fixed address of its load balancer, if the cloud accepts one
+  # Fixed IP address of its load balancer, if the provider supports that
   loadBalancerIP: ""
   # Annotations of this Service
   annotations: {}
   # Labels of this Service
   labels: {}
-  # Protocol of this port, for programs that look into the traffic, such as grpc or kubernetes.io/h2c
+  # `appProtocol` of its port, such as grpc or kubernetes.io/h2c
   appProtocol: ""
   # Class of its load balancer
   loadBalancerClass: ""
-  # Addresses that may use its load balancer
+  # Address ranges that may connect to its load balancer
   loadBalancerSourceRanges: []
   # Cluster or Local. Empty: Kubernetes' default
   externalTrafficPolicy: ""
   # For all Services: SingleStack, PreferDualStack or RequireDualStack. Empty: Kubernetes' default
   ipFamilyPolicy: ""
-  # For all Services: IPv4, IPv6 or both, the main one first. Empty: the cluster's own
+  # For all Services: IPv4, IPv6 or both, the primary one first. Empty: the cluster's default
   ipFamilies: []
   headless:
     # Annotations of the headless Service
@@ -320,67 +324,68 @@ service:
     # Labels of the headless Service
     labels: {}
   perPod:
-    # Create a Service for each pod, so that the other side of a move can reach it
+    # Create a Service for each pod, so that members in another Kubernetes cluster can reach it
     enabled: false
-    # How many of these Services. Empty: as many as `replicaCount`. Use the largest number that you will scale to.
+    # Number of these Services. Use the largest size that you will scale to. Empty: `replicaCount`
     count: null
     # Type of these Services: LoadBalancer, NodePort or ClusterIP. WARNING: without the cloud's "internal" annotation, a load balancer is public.
     type: LoadBalancer
-    # Annotations of these Services. {{ .podName }} and {{ .index }} are filled in. For AWS, Azure, Google and Yandex Cloud see README.md.
+    # Annotations of these Services. {{ .podName }} and {{ .index }} are expanded. Examples for cloud providers are in the manual
     annotations: {}
-    # Labels of these Services, filled in the same way
+    # Labels of these Services, expanded in the same way
     labels: {}
-    # Fixed addresses, one for each Service, if the cloud accepts them
+    # Fixed IP addresses, one for each Service, if the provider supports that
     loadBalancerIPs: []
     # Class of their load balancers
     loadBalancerClass: ""
-    # Addresses that may use their load balancers
+    # Address ranges that may connect to their load balancers
     loadBalancerSourceRanges: []
     # Cluster or Local. Empty: Kubernetes' default
     externalTrafficPolicy: ""
 
 tls:
-  # Create a CA and the certificates that you do not name, and renew the certificates. `certManager` takes precedence
+  # Generate a CA and each certificate that has no `existingSecret`, and renew the certificates. `certManager` takes precedence
   generate: false
-  # More DNS names and IP addresses for the certificates of `generate`
+  # Extra DNS names and IP addresses for the generated certificates
   extraHosts: []
   client:
-    # Clients use TLS
+    # Serve clients over TLS
     enabled: false
-    # Secret with tls.crt, tls.key and ca.crt. README.md has the names that the certificate must contain. Empty: created by `tls.generate` or `tls.certManager`
+    # Secret with tls.crt, tls.key and ca.crt. docs/security.md lists the names that the certificate needs. Empty: created by `tls.generate`
+    # or `tls.certManager`
     existingSecret: ""
     # Also accept plaintext, and advertise it. A step of enabling TLS on a running cluster (docs/tls.md)
     keepPlaintext: false
-    # Ask clients for certificates
+    # Require client certificates
     clientCertAuth: false
   peer:
-    # Members use TLS with each other
+    # Use TLS between members
     enabled: false
     # Secret with tls.crt, tls.key and ca.crt. Empty: created by `tls.generate` or `tls.certManager`
     existingSecret: ""
     # Load the certificates, but still listen for plaintext. A step of enabling TLS on a running cluster (docs/tls.md)
     keepPlaintext: false
-    # Ask members for certificates
+    # Require certificates from peers
     clientCertAuth: true
-    # Do not compare a member's address with its certificate. Behind NAT or load balancers the two never match
+    # Do not check a connecting peer's IP address against its certificate. Needed behind NAT or load balancers
     skipClientSanVerification: false
     # Accept only members whose certificate has this common name
     allowedCn: ""
     # Accept only members whose certificate has this host name
     allowedHostname: ""
   usher:
-    # Secret with the tls.crt and tls.key that etcd-usher shows to etcd. Empty: that of `tls.client`
+    # Secret with the client certificate (tls.crt, tls.key) that the agent presents to etcd. Empty: that of `tls.client`
     existingSecret: ""
-    # Name that the server certificates contain, if they do not contain 127.0.0.1 and the Services
+    # Name to verify in the server certificates, if they lack 127.0.0.1 and the names of the Services
     serverName: ""
-  # Name of the certificate in the Secrets
+  # Key of the certificate in the Secrets
   certFile: tls.crt
-  # Name of the key in the Secrets
+  # Key of the private key in the Secrets
   keyFile: tls.key
-  # Name of the authority's certificate in the Secrets
+  # Key of the CA certificate in the Secrets
   caFile: ca.crt
   certManager:
-    # Let cert-manager create the Secrets that you do not name
+    # Let cert-manager issue each certificate that has no `existingSecret`
     enabled: false
     issuerRef:
       # Name of the issuer. Empty: the chart creates a CA and its Issuer
@@ -391,74 +396,77 @@ tls:
       group: cert-manager.io
     # How long the certificates are valid
     duration: 2160h
-    # How long before their end they are renewed
+    # How long before they expire they are renewed
     renewBefore: 720h
-    # More names for the certificates, such as those that the other side of a move uses
+    # Extra DNS names for the certificates, such as those used from another Kubernetes cluster
     extraDnsNames: []
-    # More addresses for the certificates
+    # Extra IP addresses for the certificates
     extraIpAddresses: []
 
 auth:
-  # etcd-usher logs in to etcd with the user and password below. This alone does not enable authentication: see `autoEnable`
+  # The agent logs in to etcd with the user and password below. This alone does not enable authentication: see `autoEnable`
   enabled: false
-  # Whenever authentication is disabled in etcd, etcd-usher sets up that user and enables it; also after a restore
+  # Whenever authentication is disabled in etcd, including after a restore, the agent creates that user and enables it
   autoEnable: false
   # Without `existingSecret`: create a Secret with a random password
   generatePassword: false
-  # etcd-usher's user in etcd, with the role root
+  # The agent's etcd user, which needs the root role
   user: root
   # Secret with the password of this user
   existingSecret: ""
-  # Key in that secret
+  # Key of the password in that Secret
   existingSecretKey: password
 
 metrics:
-  # Serve etcd's metrics on a port of their own, without TLS. Those of etcd-usher are always there, on port 2383
+  # Serve etcd's metrics on a separate port, without TLS. The agent's metrics are always served, on `ports.usher`
   enabled: false
   # Port for etcd's metrics
   port: 2381
   podMonitor:
     # Create a PodMonitor for the Prometheus operator
     enabled: false
-    # Time between two scrapes
+    # Scrape interval
     interval: 30s
-    # More fields for its endpoints, such as relabelings or scrapeTimeout
+    # Extra fields for its endpoints, such as relabelings or scrapeTimeout
     endpoint: {}
-    # More labels
+    # Extra labels
     labels: {}
   serviceMonitor:
     # Create a ServiceMonitor instead, which uses the headless Service. You need only one of the two
     enabled: false
-    # Time between two scrapes
+    # Scrape interval
     interval: 30s
-    # More fields for its endpoints, such as relabelings or scrapeTimeout
+    # Extra fields for its endpoints, such as relabelings or scrapeTimeout
     endpoint: {}
-    # More labels
+    # Extra labels
     labels: {}
   prometheusRule:
-    # Create alerts for the Prometheus operator
+    # Create a PrometheusRule with alerts
     enabled: false
-    # More labels
+    # Extra labels
     labels: {}
-    # More rules
+    # URL of your copy of this repository. Each alert's `runbook_url` is this, followed by `/docs/monitoring.md#ALERT`. Empty:
+    # https://github.com/etcd-usher/etcd-usher/blob/main, which is a placeholder
+    runbookBaseUrl: ""
+    # Extra rules
     additionalRules: []
   grafanaDashboard:
     # Create a ConfigMap with a dashboard for Grafana. Grafana's sidecar finds it by the label `grafana_dashboard`. The file is
     # dashboards/etcd-usher.json
     enabled: false
-    # More labels
+    # Extra labels
     labels: {}
     # Annotations, such as the one for Grafana's folder
     annotations: {}
 
 snapshots:
-  # How often to take a snapshot of all keys, such as 1h; or off. Empty: 6h, if `to` is set
+  # Backup interval, such as 1h, or off. Empty: 6h if `to` is set
   every: ""
-  # Where the snapshots go: s3://BUCKET/PREFIX, or file:/DIR with `existingClaim`
+  # Backup location: s3://BUCKET/PREFIX, or file:/DIR with `existingClaim`
   to: ""
-  # How many snapshots stay in file:/DIR. Empty: all. For a bucket, use its lifecycle rules instead
+  # Number of snapshots to keep in file:/DIR. Empty: all. For a bucket, use lifecycle rules instead
   keep: null
-  # A volume claim that all pods can write to at the same time (ReadWriteMany). It is mounted at /DIR
+  # A ReadWriteMany PersistentVolumeClaim, which all pods mount at /DIR
   existingClaim: ""
   s3:
     # Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and AWS_SESSION_TOKEN if you have one. Changes apply without a restart
@@ -471,38 +479,38 @@ snapshots:
     endpoint: ""
     # Region of the bucket, if it has one
     region: ""
-    # Where requests name the bucket: path, or virtual (in the host name). Empty: virtual at AWS, path elsewhere
+    # Bucket addressing style: path or virtual (virtual-hosted). Empty: virtual at AWS, path elsewhere
     addressing: ""
     # Server-side encryption to request: AES256 or aws:kms. Empty: the bucket's default
     sse: ""
     # ID, alias or ARN of the KMS key. Implies sse: aws:kms
     sseKmsKeyId: ""
-    # Secret with the certificate of the server's authority (ca.crt), if it is not a public one
+    # Secret with the S3 server's CA certificate (ca.crt), if that is not a public CA
     caSecret: ""
 
 networkPolicy:
-  # Let in only the pods of this StatefulSet, and what is named here
+  # Create a NetworkPolicy that admits the pods of this StatefulSet and the sources below
   enabled: false
-  # Who may use the client port: peers of a NetworkPolicy. Empty: everybody
+  # NetworkPolicy peers that may connect to the client port. Empty: any source
   clientFrom: []
-  # Who may use the peer port, besides the pods of this StatefulSet: for example the other side of a move
+  # NetworkPolicy peers that may connect to the peer, client and agent ports, such as the members at another site
   peerFrom: []
-  # Who may use the ports for metrics and probes. Empty: everybody
+  # NetworkPolicy peers that may connect to the agent and metrics ports. Empty: any source
   metricsFrom: []
 
 podDisruptionBudget:
-  # A drain of nodes stops one member after another
+  # Create a PodDisruptionBudget, so that node drains evict one member at a time
   enabled: true
-  # How many members may be down. Of two members, none may be down.
+  # Number of members that may be unavailable. A cluster of two members loses its quorum when one is
   maxUnavailable: 1
-  # Instead: how many members must run, as a number or a share such as 51%
+  # Alternative to `maxUnavailable`: a number or a percentage, such as 51%
   minAvailable: null
-  # May a pod that is not ready always be evicted? AlwaysAllow: yes. IfHealthyBudget: only when enough others are ready, which protects the quorum.
+  # When an unready pod may be evicted. AlwaysAllow: always. IfHealthyBudget: only if enough others are ready, which protects the quorum.
   # Empty: IfHealthyBudget
   unhealthyPodEvictionPolicy: ""
 
 test:
   # Annotations for the pod of `helm test`, such as those of a service mesh
   annotations: {}
-  # After how many seconds the calls of `helm test` fail
+  # Timeout of each request of `helm test`, in seconds
   timeoutSeconds: 10

@@ -1,4 +1,4 @@
-# Drains take one member after another.
+# Node drains evict one member at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -1,4 +1,4 @@
-# All that etcd-usher may do: no list, no watch, no create or delete but events, nothing outside the namespace.
+# The agent's permissions, all within this namespace. It cannot list, watch or delete anything, and creates only events.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -36,4 +36,4 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: etcd
-    namespace: default          # kustomize writes the namespace here
+    namespace: default          # kustomize sets the namespace

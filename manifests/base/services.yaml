@@ -1,4 +1,4 @@
-# For the members among each other, ready or not: a joining learner must be found.
+# DNS names of the members, including unready ones: peers must reach a joining learner.
 apiVersion: v1
 kind: Service
 metadata:
@@ -12,7 +12,7 @@ spec:
     - {name: peer, port: 2380, targetPort: 2380, protocol: TCP}
     - {name: usher, port: 2383, targetPort: 2383, protocol: TCP}
 ---
-# For clients: voters that serve.
+# For clients. It routes to serving voters only.
 apiVersion: v1
 kind: Service
 metadata:

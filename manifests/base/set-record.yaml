@@ -1,4 +1,4 @@
-# What the set remembers outside its volumes: etcd-usher fills it. Without `data` here, applying again never resets it. (`kubectl replace` would.)
+# The set record: the agents keep the cluster's state here. It has no `data`, so `kubectl apply` never resets it. `kubectl replace` would.
 apiVersion: v1
 kind: ConfigMap
 metadata:

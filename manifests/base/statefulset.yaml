@@ -1,4 +1,4 @@
-# For Kubernetes 1.29 and later (native sidecars). Before that see charts/etcd with usher.mode=plain.
+# For Kubernetes 1.29 and later (native sidecars). For older versions, use charts/etcd with usher.mode=plain.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -17,9 +17,9 @@ spec:
     spec:
       serviceAccountName: etcd
       automountServiceAccountToken: false
-      # Services of the namespace would come as ETCD_... variables, which etcd takes for its own.
+      # Service links would set ETCD_... variables, which etcd reads as its configuration.
       enableServiceLinks: false
-      # Time for leaving (60 s) and stopping.
+      # Time to leave the cluster (60 s) and to stop etcd.
       terminationGracePeriodSeconds: 300
       topologySpreadConstraints:
         - maxSkew: 1
@@ -30,7 +30,7 @@ spec:
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: {matchLabels: {app: etcd}}
-      # One user for etcd and etcd-usher, or the latter could not read the data.
+      # etcd and the agent must run as the same user, so that the agent can read the data.
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -39,7 +39,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       initContainers:
-        # Copies the launcher to where etcd's container finds it: its image has no shell.
+        # Copies the launcher to a volume that is shared with the etcd container.
         - name: usher-install
           image: ghcr.io/etcd-usher/etcd-usher:0.1.0
           imagePullPolicy: IfNotPresent
@@ -57,7 +57,7 @@ spec:
             limits: {memory: 64Mi}
           volumeMounts:
             - {name: usher, mountPath: /run/etcd-usher}
-        # Decides how etcd starts, then watches over it. etcd waits for the startup probe: the start plan is written.
+        # The agent decides how etcd starts, then monitors it. The startup probe delays etcd until the start plan is written.
         - name: usher
           restartPolicy: Always
           image: ghcr.io/etcd-usher/etcd-usher:0.1.0
@@ -73,7 +73,7 @@ spec:
             - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
             - {name: POD_INDEX, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
             - {name: USHER_NAME, value: $(POD_NAME)}
-            # These two as PEER_URL and CLIENT_URL of etcd's container below.
+            # These two must match PEER_URL and CLIENT_URL of the etcd container below.
             - {name: USHER_PEER_URL, value: "http://$(POD_NAME).etcd-headless.$(POD_NAMESPACE).svc.cluster.local:2380"}
             - {name: USHER_CLIENT_URL, value: "http://$(POD_NAME).etcd-headless.$(POD_NAMESPACE).svc.cluster.local:2379"}
             - {name: USHER_ENDPOINTS, value: "dns:etcd-headless.$(POD_NAMESPACE).svc.cluster.local:2379"}
@@ -92,7 +92,7 @@ spec:
             httpGet: {path: /startupz, port: 2383}
             periodSeconds: 1
             timeoutSeconds: 2
-            failureThreshold: 2592000     # waiting for a cluster may take as long as it takes
+            failureThreshold: 2592000     # in effect, no time limit on waiting for the cluster
           livenessProbe:
             httpGet: {path: /livez, port: 2383}
             periodSeconds: 10
@@ -111,7 +111,7 @@ spec:
         - name: etcd
           image: gcr.io/etcd-development/etcd:v3.6.18
           imagePullPolicy: IfNotPresent
-          # No --initial-cluster and no state: the launcher sets both from the start plan.
+          # The launcher sets --initial-cluster and --initial-cluster-state from the start plan.
           command:
             - /run/etcd-usher/etcd-usher-exec
             - --
@@ -134,18 +134,18 @@ spec:
           ports:
             - {name: client, containerPort: 2379, protocol: TCP}
             - {name: peer, containerPort: 2380, protocol: TCP}
-          # Holds SIGTERM back while the member leaves, when the pod leaves for good; else it returns at once.
+          # Delays SIGTERM while the member leaves the cluster in a scale-down.
           lifecycle:
             preStop:
               exec:
                 command: [/run/etcd-usher/etcd-usher-exec, leave]
-          # Never asks for a quorum, and holds while etcd is kept back.
+          # Needs no quorum, and passes while the launcher delays etcd's start.
           livenessProbe:
             httpGet: {path: /etcd/livez, port: 2383}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 12
-            terminationGracePeriodSeconds: 30     # an etcd that hangs has nothing to wait for
+            terminationGracePeriodSeconds: 30     # a hung etcd does not need the full grace period
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext: *restricted
           volumeMounts:

@@ -1,4 +1,4 @@
-# charts/etcd by Argo CD, out of a git repository that it can read. YOUR-GIT is that with a copy of this one.
+# Deploys charts/etcd with Argo CD. Replace YOUR-GIT with a Git repository that holds a copy of this one.
 apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata: {name: etcd, namespace: argocd}
@@ -13,10 +13,10 @@ spec:
       valuesObject:
         replicaCount: 3
   destination: {server: https://kubernetes.default.svc, namespace: etcd}
-  # The number of members is kubectl's: a sync would set it back.
+  # Keeps a sync from undoing `kubectl scale`.
   ignoreDifferences:
     - {group: apps, kind: StatefulSet, name: etcd, jsonPointers: [/spec/replicas]}
   syncPolicy:
     automated: {prune: true, selfHeal: true}
-    # Never Replace=true: it empties the set record.
+    # Do not set Replace=true: it empties the set record.
     syncOptions: [CreateNamespace=true, RespectIgnoreDifferences=true]

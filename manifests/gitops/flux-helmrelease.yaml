@@ -1,4 +1,4 @@
-# charts/etcd by Flux, out of a git repository that it can read. YOUR-GIT is that with a copy of this one.
+# Deploys charts/etcd with Flux. Replace YOUR-GIT with a Git repository that holds a copy of this one.
 apiVersion: source.toolkit.fluxcd.io/v1
 kind: GitRepository
 metadata: {name: etcd-usher, namespace: etcd}
@@ -17,12 +17,12 @@ spec:
     spec:
       chart: charts/etcd
       sourceRef: {kind: GitRepository, name: etcd-usher}
-  # The number of members is kubectl's, at an upgrade and between two.
+  # Keeps upgrades and drift correction from undoing `kubectl scale`.
   driftDetection:
     mode: enabled
     ignore:
       - {paths: [/spec/replicas], target: {kind: StatefulSet}}
-  # No `upgrade.force`: it replaces objects, and empties the set record.
+  # Do not set `upgrade.force`: it replaces objects, and empties the set record.
   values:
     replicaCount: 3
     scaledBy: kubectl

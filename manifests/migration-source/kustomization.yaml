@@ -1,5 +1,5 @@
-# The side that the cluster moves away from: each pod has a Service, and advertises a name that the other side reaches.
-# Put your own names in the place of west.example.com, and your cloud's annotations into services.yaml.
+# The source of a migration. Each pod has a Service, and advertises a name that the target can reach.
+# Replace west.example.com, and add your cloud's annotations to services.yaml.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: etcd

@@ -1,4 +1,4 @@
-# A patch by place, each place checked: a merge would put variables above POD_NAME, which they use, and Kubernetes would not fill it in.
+# A JSON patch that tests each index. A strategic merge would move these variables above POD_NAME, and Kubernetes would not expand it.
 - {op: test, path: /spec/template/spec/initContainers/1/env/5/name, value: USHER_PEER_URL}
 - {op: replace, path: /spec/template/spec/initContainers/1/env/5/value, value: "http://$(POD_NAME).west.example.com:2380"}
 - {op: test, path: /spec/template/spec/initContainers/1/env/6/name, value: USHER_CLIENT_URL}
@@ -7,7 +7,7 @@
 - {op: replace, path: /spec/template/spec/containers/0/env/4/value, value: "http://$(POD_NAME).west.example.com:2380"}
 - {op: test, path: /spec/template/spec/containers/0/env/5/name, value: CLIENT_URL}
 - {op: replace, path: /spec/template/spec/containers/0/env/5/value, value: "http://$(POD_NAME).west.example.com:2379"}
-# Where DNS does not know the names of the other side: they, with the addresses that its Services got.
+# If DNS does not resolve the other site's names, list them here with the addresses of its Services.
 - op: add
   path: /spec/template/spec/hostAliases
   value:

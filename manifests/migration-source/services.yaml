@@ -1,4 +1,4 @@
-# One for each pod; more pods need more of them. publishNotReadyAddresses: a learner must be reached before it is ready.
+# One Service per pod; add more if you scale up. publishNotReadyAddresses lets peers reach a learner before it is ready.
 # WARNING: these Services expose etcd without TLS or authentication. The annotations keep the load balancers internal on AWS, Azure, Google Cloud and
 # Yandex Cloud. Elsewhere, add your provider's annotation or loadBalancerSourceRanges, or etcd gets a public address.
 apiVersion: v1

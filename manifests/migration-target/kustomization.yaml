@@ -1,5 +1,5 @@
-# The side that the cluster moves to: it joins the cluster of the other side, west.example.com.
-# Put your own names in the place of both, and your cloud's annotations into services.yaml.
+# The target of a migration. It joins the source's cluster at west.example.com.
+# Replace both example domains, and add your cloud's annotations to services.yaml.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: etcd

@@ -1,4 +1,4 @@
-# A patch by place, each place checked: a merge would put variables above POD_NAME, which they use, and Kubernetes would not fill it in.
+# A JSON patch that tests each index. A strategic merge would move these variables above POD_NAME, and Kubernetes would not expand it.
 - {op: test, path: /spec/template/spec/initContainers/1/env/5/name, value: USHER_PEER_URL}
 - {op: replace, path: /spec/template/spec/initContainers/1/env/5/value, value: "http://$(POD_NAME).east.example.com:2380"}
 - {op: test, path: /spec/template/spec/initContainers/1/env/6/name, value: USHER_CLIENT_URL}
@@ -7,7 +7,7 @@
 - {op: replace, path: /spec/template/spec/containers/0/env/4/value, value: "http://$(POD_NAME).east.example.com:2380"}
 - {op: test, path: /spec/template/spec/containers/0/env/5/name, value: CLIENT_URL}
 - {op: replace, path: /spec/template/spec/containers/0/env/5/value, value: "http://$(POD_NAME).east.example.com:2379"}
-# It founds nothing: it joins the cluster of the other side. Its own pods are asked, too, for the time after the move.
+# The target never bootstraps; it joins the source. Its own pods are listed too, for after the migration.
 - {op: test, path: /spec/template/spec/initContainers/1/env/13/name, value: USHER_BOOTSTRAP}
 - {op: replace, path: /spec/template/spec/initContainers/1/env/13/value, value: "never"}
 - {op: test, path: /spec/template/spec/initContainers/1/env/7/name, value: USHER_ENDPOINTS}
@@ -15,7 +15,7 @@
   path: /spec/template/spec/initContainers/1/env/7/value
   value: "dns:etcd-headless.$(POD_NAMESPACE).svc.cluster.local:2379,\
     http://etcd-0.west.example.com:2379,http://etcd-1.west.example.com:2379,http://etcd-2.west.example.com:2379"
-# Where DNS does not know the names of the other side: they, with the addresses that its Services got.
+# If DNS does not resolve the other site's names, list them here with the addresses of its Services.
 - op: add
   path: /spec/template/spec/hostAliases
   value:

@@ -1,5 +1,5 @@
-# One cluster of three on OpenShift, which gives the pods their user and group: kubectl apply -k manifests/openshift
-# For a move, put the patch into migration-source or migration-target.
+# Three members on OpenShift, which assigns the pods' user and group: kubectl apply -k manifests/openshift
+# For a migration, add the patch to migration-source or migration-target.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: etcd

@@ -1,4 +1,4 @@
-# One cluster of three: kubectl create namespace etcd && kubectl apply -k manifests/single
+# A cluster of three members: kubectl create namespace etcd && kubectl apply -k manifests/single
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: etcd

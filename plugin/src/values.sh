@@ -62,13 +62,14 @@ image_values() {
 usher_values() { # the agent's image and schedule, if the source has an agent
     local usher hours
     IFS='|' read -r usher _ <<<"$(value_part usher)"
-    hours=$(agent_setting SHRINK_AT)
+    hours=$(agent_setting DEFRAG_AT)
+    [ -n "$hours" ] || hours=$(agent_setting SHRINK_AT)
     case ${usher##*/} in
         '' | *@*)
             say "# Set usher.image.repository to the image of etcd-usher in your registry."
-            [ -z "$hours" ] || say "usher: {shrinkAt: $(quoted "$hours")}"
+            [ -z "$hours" ] || say "usher: {defragAt: $(quoted "$hours")}"
             ;;
-        *) say "usher: {image: {repository: ${usher%:*}, tag: ${usher##*:}}${hours:+, shrinkAt: $(quoted "$hours")}}" ;;
+        *) say "usher: {image: {repository: ${usher%:*}, tag: ${usher##*:}}${hours:+, defragAt: $(quoted "$hours")}}" ;;
     esac
 }
 
@@ -121,6 +122,15 @@ typed_values() {
     case $'\n'$(value_part env) in *$'\nETCDCTL_CACERT='* | *$'\nETCDCTL_USER='*) say "etcdctlEnv: true" ;; esac
 }
 
+# charts/etcd loads certificates and still listens for plaintext with keepPlaintext. The target could match neither scheme for long.
+refuse_partial_tls() {
+    local which=''
+    [ -n "$is_chart" ] || return 0
+    case $(setting cert-file)=$(setting listen-client-urls) in ?*=*http://*) which=client ;; esac
+    case $(setting peer-cert-file)=$(setting listen-peer-urls) in ?*=*http://*) which=peer ;; esac
+    [ -z "$which" ] || fail "the source is partway through enabling TLS (tls.$which.keepPlaintext is set). Finish that before you migrate: see docs/tls.md" 3
+}
+
 backups() {
     local place
     place=$(agent_setting SNAPSHOT_TO)
@@ -166,6 +176,7 @@ values_command() {
     progress "reading the source StatefulSet"
     find_source_set
     read_source_set
+    refuse_partial_tls
     say "# Values of charts/etcd for the target of a migration, written by \`kubectl usher values\`. Source: StatefulSet $space/$set in context $from."
     read_generated_secrets
     say "fullnameOverride: $new   # differs from $set, so that the members of both have distinct DNS names"

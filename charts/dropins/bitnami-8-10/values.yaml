@@ -1,13 +1,13 @@
-# etcd-usher in the chart bitnami/etcd, 8 to 10. Native sidecar: Kubernetes 1.29 and later. README.md says what is lost and what goes with it.
-# The hook removes members that should stay. A restore from a snapshot is done by scripts that do not run here: a new, empty cluster would come of it.
+# etcd-usher in the chart bitnami/etcd, 8 to 10. Native sidecar: Kubernetes 1.29 and later. README.md lists the requirements and limits.
+# The chart's hook would remove members that must stay. startFromSnapshot needs the image's scripts, and would create an empty cluster without them.
 removeMemberOnContainerTermination: false
 startFromSnapshot:
   enabled: false
-# Its container would come after the usher, and never run where the usher needs what it does: README.md.
+# This init container would run after the agent, which is too late to fix the volume's permissions. See README.md.
 volumePermissions:
   enabled: false
 
-# Instead of the image's scripts: etcd itself, when the start plan is there.
+# Replaces the image's scripts: the launcher starts etcd once the agent has written the start plan.
 command: [/usher/etcd-usher-exec, --]
 args: [etcd]
 lifecycleHooks:
@@ -17,7 +17,7 @@ lifecycleHooks:
 terminationGracePeriodSeconds: 300
 podManagementPolicy: Parallel
 
-# The usher's readiness is the pod's; a quorum that is asked for by etcd's own probes would kill learners.
+# The agent provides the readiness probe. The chart's own probes need a quorum, and would kill learners.
 livenessProbe: {enabled: false}
 readinessProbe: {enabled: false}
 startupProbe: {enabled: false}
@@ -58,7 +58,7 @@ initContainers:
       seccompProfile: {type: RuntimeDefault}
     volumeMounts:
       - {name: usher, mountPath: /usher}
-      # Kubernetes makes the folder, which the image's scripts would; without it the usher refuses.
+      # The subPath makes Kubernetes create the data directory, as the image's scripts did. The agent refuses to start without it.
       - {name: data, mountPath: /bitnami/etcd/data, subPath: data}
   - name: usher
     restartPolicy: Always
@@ -73,7 +73,7 @@ initContainers:
       - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
       - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
       - {name: USHER_NAME, value: $(POD_NAME)}
-      # Names, ports and schemes as the chart makes them. The client URLs stay as the chart has them: its list is not the usher's business.
+      # Names, ports and schemes must match the chart's. The client URLs are left to the chart.
       - name: USHER_PEER_URL
         value: '{{ include "etcd.peerProtocol" . }}://$(POD_NAME).{{ printf "%s-headless" (include "common.names.fullname" .) | trunc 63 | trimSuffix "-" }}.$(POD_NAMESPACE).svc.{{ .Values.clusterDomain }}:{{ .Values.containerPorts.peer }}'
       - name: USHER_ENDPOINTS
@@ -91,7 +91,7 @@ initContainers:
       # - {name: USHER_CACERT, value: '/opt/bitnami/etcd/certs/client/{{ .Values.auth.client.caFilename | default "ca.crt" }}'}
       # - {name: USHER_CERT, value: '/opt/bitnami/etcd/certs/client/{{ .Values.auth.client.certFilename }}'}
       # - {name: USHER_KEY, value: '/opt/bitnami/etcd/certs/client/{{ .Values.auth.client.certKeyFilename }}'}
-      # Where authentication is on in etcd (the chart's default, once its scripts have switched it on):
+      # If authentication is enabled in etcd (the chart's scripts enable it by default):
       # - {name: USHER_USER, value: root}
       # - name: ETCDCTL_PASSWORD
       #   valueFrom: {secretKeyRef: {name: '{{ include "etcd.secretName" . }}', key: '{{ include "etcd.secretPasswordKey" . }}'}}
@@ -106,14 +106,14 @@ initContainers:
       - {name: usher-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
       # - {name: etcd-client-certs, mountPath: /opt/bitnami/etcd/certs/client, readOnly: true}
 
-# It and its rights outlive the release: members of a set that is deleted ask the API while they end.
+# It and its rights outlive the release, because the agents of a deleted StatefulSet need the API while their pods terminate.
 serviceAccount:
   create: true
   annotations: {helm.sh/resource-policy: keep}
   automountServiceAccountToken: false
 extraDeploy:
-  # No object: what removes members in 11 and later is switched off in charts/dropins/bitnami-11-12 alone.
-  - '{{ if semverCompare ">=11.0.0-0" .Chart.Version }}{{ fail "etcd-usher: these values are for 8 to 10 of this chart; take charts/dropins/bitnami-11-12" }}{{ end }}'
+  # A version check, not an object: only charts/dropins/bitnami-11-12 disables the Job that removes members in 11 and later.
+  - '{{ if semverCompare ">=11.0.0-0" .Chart.Version }}{{ fail "etcd-usher: these values are for versions 8 to 10 of this chart; use charts/dropins/bitnami-11-12" }}{{ end }}'
   - apiVersion: rbac.authorization.k8s.io/v1
     kind: Role
     metadata: {name: '{{ include "common.names.fullname" . }}-usher', namespace: '{{ .Release.Namespace }}', annotations: {helm.sh/resource-policy: keep}}
@@ -128,7 +128,7 @@ extraDeploy:
     roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: '{{ include "common.names.fullname" . }}-usher'}
     subjects:
       - {kind: ServiceAccount, name: '{{ include "etcd.serviceAccountName" . }}', namespace: '{{ .Release.Namespace }}'}
-  # What the set remembers outside its volumes; without data, so that no upgrade resets it.
+  # The set record (the state ConfigMap). It has no `data`, so no upgrade resets it.
   - apiVersion: v1
     kind: ConfigMap
     metadata:

@@ -1,2 +1,2 @@
-# A learner is found under its name before it is ready.
+# A learner's DNS name must resolve before its pod is ready.
 - {op: add, path: /spec/publishNotReadyAddresses, value: true}

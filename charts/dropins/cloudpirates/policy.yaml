@@ -1,5 +1,5 @@
-# The chart's policy lets the pods out to DNS and to each other's peer port, and in to etcd alone. The usher asks the others for the member list and for what they
-# see, and the API server, which no selector names: by its port, before or behind its Service.
+# The chart's policy allows egress only to DNS and the peer port, and ingress only to etcd. The agent also needs the other pods' client and agent
+# ports, and the API server. No selector matches the API server, so it is allowed by port: that of its Service, and its own.
 - op: add
   path: /spec/egress/-
   value: {ports: [{port: 2379, protocol: TCP}, {port: 2383, protocol: TCP}, {port: 443, protocol: TCP}, {port: 6443, protocol: TCP}]}

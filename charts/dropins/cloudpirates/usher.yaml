@@ -1,4 +1,4 @@
-# Merged into the StatefulSet: a native sidecar (Kubernetes 1.29 and later), the launcher before etcd, hook and probes.
+# Merged into the StatefulSet: a native sidecar (Kubernetes 1.29 and later), the launcher, the preStop hook and the probes.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: SET_NAME}
@@ -18,7 +18,7 @@ spec:
             capabilities: {drop: [ALL]}, seccompProfile: {type: RuntimeDefault}}
           volumeMounts:
             - {name: usher, mountPath: /run/etcd-usher}
-            - {name: data, mountPath: /var/run/etcd/default.etcd, subPath: default.etcd}     # Kubernetes makes the folder; without one the usher refuses
+            - {name: data, mountPath: /var/run/etcd/default.etcd, subPath: default.etcd}     # makes Kubernetes create the data directory, which the agent requires
         - name: usher
           restartPolicy: Always
           image: ghcr.io/etcd-usher/etcd-usher:0.1.0
@@ -32,7 +32,7 @@ spec:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
-            # The URLs as etcd advertises them: a difference is refused.
+            # These must match the URLs that etcd advertises, or the pod refuses to start.
             - {name: USHER_NAME, value: "$(POD_NAME)"}
             - {name: USHER_PEER_URL, value: "http://$(POD_NAME).SET_NAME-headless.SET_NAMESPACE.svc.cluster.local:2380"}
             - {name: USHER_CLIENT_URL, value: "http://$(POD_NAME).SET_NAME-headless.SET_NAMESPACE.svc.cluster.local:2379"}

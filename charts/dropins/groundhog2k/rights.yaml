@@ -1,4 +1,4 @@
-# All that etcd-usher may do, and what the set remembers outside its volumes (without `data`: applying again never resets it).
+# The agent's RBAC, and the set record (the state ConfigMap; it has no `data`, so applying it again never resets it).
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: SET_NAME-usher, namespace: SET_NAMESPACE}

@@ -1,5 +1,5 @@
-# etcd-usher in the chart groundhog2k/etcd. The chart fills in no templates in these values, so its names are words to replace: see README.md.
-# It has no hook and no grace period of its own (30 s): the launcher asks when SIGTERM comes, and leaving takes 20 s at most.
+# etcd-usher in the chart groundhog2k/etcd. The chart expands no templates in these values, so replace the placeholders: see README.md.
+# The chart has no preStop hook and a fixed grace period of 30 s, so the launcher handles SIGTERM, and leaving is limited to 20 s.
 args: [/tmp/etcd-usher-exec, --leave-first, --, /usr/local/bin/etcd]
 env:
   - {name: USHER_PLAN_DIR, value: /tmp}
@@ -21,7 +21,7 @@ customReadinessProbe:
   periodSeconds: 2
   timeoutSeconds: 2
 
-# The chart has no free volume: the launcher and the start plan lie in `tmp`, which it shares already.
+# The chart cannot add a volume, so the launcher and the start plan use its shared volume `tmp`.
 extraInitContainers:
   - name: usher-install
     image: ghcr.io/etcd-usher/etcd-usher:0.1.0

@@ -1,4 +1,4 @@
-# Merged into the StatefulSet: a native sidecar (Kubernetes 1.29 and later), the launcher before etcd, hook and probes.
+# Merged into the StatefulSet: a native sidecar (Kubernetes 1.29 and later), the launcher, the preStop hook and the probes.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: SET_NAME}
@@ -31,7 +31,7 @@ spec:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
-            # The URLs as etcd advertises them: a difference is refused.
+            # These must match the URLs that etcd advertises, or the pod refuses to start.
             - {name: USHER_NAME, value: "$(POD_NAME)"}
             - {name: USHER_PEER_URL, value: "https://$(POD_NAME).SET_NAME.SET_NAMESPACE.svc.cluster.local:2380"}
             - {name: USHER_CLIENT_URL, value: "https://$(POD_NAME).SET_NAME.SET_NAMESPACE.svc.cluster.local:2379"}

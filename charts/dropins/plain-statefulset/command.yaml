@@ -1,5 +1,5 @@
-# Instead of `sh -c "etcd --name=$HOSTNAME ..."`: the same without a shell, $HOSTNAME as $(POD_NAME), without --initial-cluster and its state.
-# Put here what your own command has beside these; name, data directory and URLs as in usher.yaml.
+# Replaces `sh -c "etcd --name=$HOSTNAME ..."`: no shell, $(POD_NAME) for $HOSTNAME, and no --initial-cluster or --initial-cluster-state.
+# Add the other flags of your own command here. The name, data directory and URLs must match usher.yaml.
 - op: add
   path: /spec/template/spec/containers/0/command
   value:

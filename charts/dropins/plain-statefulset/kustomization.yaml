@@ -1,9 +1,9 @@
-# charts/dropins/post-render fills in the names, and puts this beside what a chart rendered.
+# charts/dropins/post-render fills in the names, and applies this component to the rendered chart.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources: [rights.yaml]
 patches:
-  # The others change the first container and one called etcd: that must be the same one.
+  # The other patches change the first container and the one named etcd, so these must be the same.
   - path: first.yaml
     target: {kind: StatefulSet, name: SET_NAME}
   - path: usher.yaml

@@ -1,5 +1,5 @@
-# All that etcd-usher may do, and what the set remembers outside its volumes (without `data`: applying again never resets it). All of it outlives the
-# release: members of a set that is deleted ask the API while they end.
+# The agent's RBAC, and the set record (the state ConfigMap; it has no `data`, so applying it again never resets it). These outlive the
+# release, because the agents of a deleted StatefulSet need the API while their pods terminate.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: SET_NAME-usher, namespace: SET_NAMESPACE, annotations: {helm.sh/resource-policy: keep}}

@@ -1,4 +1,4 @@
-# charts/dropins/post-render fills in the names, and puts this beside what a chart rendered.
+# charts/dropins/post-render fills in the names, and applies this component to the rendered chart.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources: [rights.yaml]

@@ -1,4 +1,4 @@
-# cert-manager makes the certificates.
+# Certificates from cert-manager.
 tls:
   client: {enabled: true}
   peer: {enabled: true}

@@ -1,4 +1,4 @@
-# What is set least often.
+# Rarely used values.
 replicaCount: 5
 fullnameOverride: store
 clusterDomain: example.internal

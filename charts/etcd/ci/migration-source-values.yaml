@@ -1,4 +1,4 @@
-# The side that is moved away: each pod under a name that the other side reaches.
+# The source of a migration: each pod advertises a name that the target can reach.
 service:
   perPod:
     enabled: true

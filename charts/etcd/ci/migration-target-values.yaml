@@ -1,4 +1,4 @@
-# The side that the cluster moves to, in another trust domain.
+# The target of a migration, with a different CA.
 join:
   endpoints: ["https://etcd-0.west.example.com:2379", "https://etcd-1.west.example.com:2379"]
   expectClusterId: cdf818194e3a8c32

@@ -1,4 +1,4 @@
-# A sidecar as a plain container, and a launcher that asks by itself.
+# A sidecar as a plain container, and a launcher that handles SIGTERM.
 replicaCount: 1
 usher:
   mode: plain

@@ -1,4 +1,4 @@
-# What other charts have, and platforms ask for.
+# Values that platforms commonly require.
 ports: {client: 12379, peer: 12380, usher: 12383}
 platform: openshift
 serviceMesh: out

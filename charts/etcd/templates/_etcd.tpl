@@ -88,32 +88,32 @@ quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (rege
 {{- range $v.extraArgs }}
 {{- $flag := regexReplaceAll "^-{1,2}([^= ]*).*$" . "${1}" }}
 {{- if has $flag $ours }}
-{{- $problems = append $problems (printf "extraArgs: --%s is set by the chart or by etcd-usher; two words about it would stop etcd. Take it out" $flag) }}
+{{- $problems = append $problems (printf "extraArgs: --%s is set by the chart or by etcd-usher, and a second setting would conflict with it. Remove it" $flag) }}
 {{- end }}
 {{- end }}
 {{- range $v.extraEnv }}
 {{- if has (.name | default "" | trimPrefix "ETCD_" | lower | replace "_" "-") $ours }}
 {{- if hasPrefix "ETCD_" .name }}
-{{- $problems = append $problems (printf "extraEnv: %s is set by the chart or by etcd-usher; two words about it would stop etcd. Take it out" .name) }}
+{{- $problems = append $problems (printf "extraEnv: %s is set by the chart or by etcd-usher, and a second setting would conflict with it. Remove it" .name) }}
 {{- end }}
 {{- end }}
 {{- end }}
 {{- if lt (int $v.terminationGracePeriodSeconds) (add (int $v.usher.leaveTimeoutSeconds) 10 | int) }}
-{{- $problems = append $problems (printf "terminationGracePeriodSeconds is %d: it must be at least %d, that is usher.leaveTimeoutSeconds and 10 s for etcd to stop; else a pod is killed while it leaves" (int $v.terminationGracePeriodSeconds) (add (int $v.usher.leaveTimeoutSeconds) 10 | int)) }}
+{{- $problems = append $problems (printf "terminationGracePeriodSeconds is %d: it must be at least %d, which is usher.leaveTimeoutSeconds plus 10 s for etcd to stop. Otherwise a pod can be killed while its member leaves the cluster" (int $v.terminationGracePeriodSeconds) (add (int $v.usher.leaveTimeoutSeconds) 10 | int)) }}
 {{- end }}
 {{- if and (gt (int $v.ordinals.start) 0) (semverCompare "<1.27.0-0" .Capabilities.KubeVersion.Version) }}
-{{- $problems = append $problems (printf "ordinals.start needs Kubernetes 1.27 or later, this is %s" .Capabilities.KubeVersion.Version) }}
+{{- $problems = append $problems (printf "ordinals.start needs Kubernetes 1.27 or later, but the cluster runs %s" .Capabilities.KubeVersion.Version) }}
 {{- end }}
 {{- range $which := list "client" "peer" }}
 {{- $tls := get $v.tls $which }}
 {{- if and $tls.enabled (not $tls.existingSecret) (not $v.tls.certManager.enabled) (not $v.tls.generate) }}
-{{- $problems = append $problems (printf "tls.%s is enabled and has no certificate: name a secret in tls.%s.existingSecret, or set tls.generate or tls.certManager.enabled" $which $which) }}
+{{- $problems = append $problems (printf "tls.%s is enabled but has no certificate: set tls.%s.existingSecret, tls.generate or tls.certManager.enabled" $which $which) }}
 {{- end }}
 {{- if and (not $tls.enabled) $tls.keepPlaintext }}
 {{- $problems = append $problems (printf "tls.%s.keepPlaintext needs tls.%s.enabled" $which $which) }}
 {{- end }}
 {{- if and (not $tls.enabled) $tls.existingSecret }}
-{{- $problems = append $problems (printf "tls.%s.existingSecret is named, and tls.%s.enabled is false: without it etcd speaks plain HTTP" $which $which) }}
+{{- $problems = append $problems (printf "tls.%s.existingSecret is set, but tls.%s.enabled is false, so etcd would not use TLS. Enable it, or remove the Secret's name" $which $which) }}
 {{- end }}
 {{- end }}
 {{- if and (include "etcd.generatedCertificates" .) (ne (print $v.tls.certFile $v.tls.keyFile $v.tls.caFile) "tls.crttls.keyca.crt") }}
@@ -141,7 +141,7 @@ quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (rege
 {{- $problems = append $problems "tls.client.clientCertAuth needs tls.client.enabled" }}
 {{- end }}
 {{- if and $v.auth.enabled (not $v.auth.existingSecret) (not $v.auth.generatePassword) }}
-{{- $problems = append $problems "auth is enabled and auth.existingSecret is empty: name the secret with the password, or set auth.generatePassword" }}
+{{- $problems = append $problems "auth.enabled needs a password: set auth.existingSecret or auth.generatePassword" }}
 {{- end }}
 {{- if and (include "etcd.generatesPassword" .) (ne $v.auth.existingSecretKey "password") }}
 {{- $problems = append $problems "auth.generatePassword writes the key `password`: leave auth.existingSecretKey at its default" }}
@@ -150,10 +150,10 @@ quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (rege
 {{- $problems = append $problems "auth.autoEnable would enable authentication before every running pod has the password. First upgrade with auth.autoEnable=false, and wait for the rollout (docs/tls.md, \"Enable authentication\")" }}
 {{- end }}
 {{- if and (include "etcd.joinIsRemote" .) (not $v.join.endpoints) }}
-{{- $problems = append $problems "join has credentials and no join.endpoints: name client URLs of the cluster to join" }}
+{{- $problems = append $problems "join has credentials, but join.endpoints is empty: list the client URLs of the cluster to join, or remove the credentials" }}
 {{- end }}
 {{- if and $v.join.deferStart (eq $v.scaledBy "helm") }}
-{{- $problems = append $problems "join.deferStart cannot be combined with scaledBy=helm: `kubectl usher move` sets the number of members" }}
+{{- $problems = append $problems "join.deferStart cannot be combined with scaledBy=helm: `kubectl usher migrate` sets the number of members" }}
 {{- end }}
 {{- if and $v.join.user (not $v.join.passwordSecret) }}
 {{- $problems = append $problems "join.user needs join.passwordSecret" }}
@@ -161,12 +161,12 @@ quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (rege
 {{- range $which := list "peerUrl" "clientUrl" }}
 {{- $url := get $v.advertise $which }}
 {{- if and $url (not (or (contains "$(POD_NAME)" $url) (contains "$(POD_INDEX)" $url) (contains "$(POD_IP)" $url))) }}
-{{- $problems = append $problems (printf "advertise.%s is %q: it must hold $(POD_NAME), $(POD_INDEX) or $(POD_IP), or all pods would advertise the same address" $which $url) }}
+{{- $problems = append $problems (printf "advertise.%s is %q: it must contain $(POD_NAME), $(POD_INDEX) or $(POD_IP), or all pods would advertise the same address" $which $url) }}
 {{- end }}
 {{- $scheme := include "etcd.advertisedScheme" (get $v.tls (trimSuffix "Url" $which)) }}
 {{- range splitList "," $url }}
 {{- if and (trim .) (not (hasPrefix (printf "%s://" $scheme) (trim .))) }}
-{{- $problems = append $problems (printf "advertise.%s: %q does not begin with %s://, as tls.%s.enabled says" $which (trim .) $scheme (trimSuffix "Url" $which)) }}
+{{- $problems = append $problems (printf "advertise.%s: %q must begin with %s://. The scheme is https only if tls.%[4]s.enabled is true and tls.%[4]s.keepPlaintext is false" $which (trim .) $scheme (trimSuffix "Url" $which)) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -177,16 +177,16 @@ quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (rege
 {{- end }}
 {{- $to := $v.snapshots.to }}
 {{- if not (regexMatch "^(|off|[0-9]+(s|m|h))$" $v.snapshots.every) }}
-{{- $problems = append $problems (printf "snapshots.every is %q: a duration such as 6h" $v.snapshots.every) }}
+{{- $problems = append $problems (printf "snapshots.every is %q: expected a duration such as 6h" $v.snapshots.every) }}
 {{- end }}
 {{- if not (regexMatch "^(|s3://[^/]+(/.*)?|file:/.+)$" $to) }}
-{{- $problems = append $problems (printf "snapshots.to is %q: s3://BUCKET/PREFIX or file:/DIR" $to) }}
+{{- $problems = append $problems (printf "snapshots.to is %q: expected s3://BUCKET/PREFIX or file:/DIR" $to) }}
 {{- end }}
 {{- if and $v.snapshots.every (not $to) }}
-{{- $problems = append $problems "snapshots.every and snapshots.to go together: how often, and where to" }}
+{{- $problems = append $problems "snapshots.every needs snapshots.to, the backup location" }}
 {{- end }}
 {{- if ne (hasPrefix "file:" $to) (not (empty $v.snapshots.existingClaim)) }}
-{{- $problems = append $problems "snapshots.existingClaim and a snapshots.to that begins with file: go together: else the snapshots would lie in the pod, and go with it" }}
+{{- $problems = append $problems "snapshots.existingClaim and snapshots.to=file:/DIR must be set together: without a volume, the snapshots would be lost with the pod" }}
 {{- end }}
 {{- if and $v.snapshots.s3.sseKmsKeyId (eq (toString $v.snapshots.s3.sse) "AES256") }}
 {{- $problems = append $problems "snapshots.s3.sseKmsKeyId cannot be combined with snapshots.s3.sse=AES256: use aws:kms" }}
@@ -199,44 +199,44 @@ quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (rege
 {{- end }}
 {{- $hasRole := and $v.serviceAccount.create (hasKey ($v.serviceAccount.annotations | default dict) "eks.amazonaws.com/role-arn") }}
 {{- if and (hasPrefix "s3:" $to) (not (or $v.snapshots.s3.secretName $v.snapshots.s3.identity $hasRole $v.usher.extraEnv)) }}
-{{- $problems = append $problems "snapshots.to is a bucket, and snapshots.s3.secretName is empty: name the Secret with the credentials, or set snapshots.s3.identity to use the pod's own identity" }}
+{{- $problems = append $problems "snapshots.to is a bucket, but snapshots.s3.secretName is empty: set it to the Secret with the credentials, or set snapshots.s3.identity to use the pod's own identity" }}
 {{- end }}
 {{- range $name, $value := dict "usher.orphanAfter" $v.usher.orphanAfter "usher.ghostAfter" $v.usher.ghostAfter "usher.janitorAfter" $v.usher.janitorAfter }}
 {{- if not (regexMatch "^(|off|[0-9]+(ms|s|m|h))$" $value) }}
-{{- $problems = append $problems (printf "%s is %q: a duration such as 30s, 5m or 24h" $name $value) }}
+{{- $problems = append $problems (printf "%s is %q: expected a duration such as 30s, 5m or 24h" $name $value) }}
 {{- end }}
 {{- end }}
 {{- if not (regexMatch "^(record|never|once:.+|)$" $v.usher.bootstrap) }}
-{{- $problems = append $problems (printf "usher.bootstrap is %q: record, never or once:NAME" $v.usher.bootstrap) }}
+{{- $problems = append $problems (printf "usher.bootstrap is %q: expected record, never or once:NAME" $v.usher.bootstrap) }}
 {{- end }}
 {{- if not (regexMatch "^[0-9]+([.][0-9]+)?([KMGTP]i|[kMGTP])?$" $v.persistence.size) }}
-{{- $problems = append $problems (printf "persistence.size is %q: a size such as 8Gi" $v.persistence.size) }}
+{{- $problems = append $problems (printf "persistence.size is %q: expected a size such as 8Gi" $v.persistence.size) }}
 {{- end }}
 {{- if not (regexMatch "^[0-9a-fA-F]*$" $v.join.expectClusterId) }}
-{{- $problems = append $problems (printf "join.expectClusterId is %q: a cluster ID in hex, as `etcdctl endpoint status --write-out=json` shows it" $v.join.expectClusterId) }}
+{{- $problems = append $problems (printf "join.expectClusterId is %q: expected a cluster ID in hex, as `etcd-usher status` prints it" $v.join.expectClusterId) }}
 {{- end }}
 {{- if not (has $v.listenAddress (list "0.0.0.0" "[::]")) }}
-{{- $problems = append $problems (printf "listenAddress is %q: \"0.0.0.0\" or \"[::]\"; the usher speaks to etcd on 127.0.0.1, and Services on the pod's address" $v.listenAddress) }}
+{{- $problems = append $problems (printf "listenAddress is %q: expected \"0.0.0.0\" or \"[::]\", because the agent connects to etcd on 127.0.0.1, and Services connect to the pod's address" $v.listenAddress) }}
 {{- end }}
 {{- if regexMatch "(^|/)bitnami[a-z]*/etcd$" $v.image.repository }}
-{{- $problems = append $problems (printf "image.repository is %q: that image has no /usr/local/bin/etcd. Leave it out, or name a mirror of gcr.io/etcd-development/etcd" $v.image.repository) }}
+{{- $problems = append $problems (printf "image.repository is %q: that image has no /usr/local/bin/etcd. Use the default, or a mirror of gcr.io/etcd-development/etcd" $v.image.repository) }}
 {{- end }}
 {{- if and (eq $v.image.repository "gcr.io/etcd-development/etcd") (not $v.image.registry) (not $v.image.digest) (regexMatch "^[0-9]" $v.image.tag) }}
-{{- $problems = append $problems (printf "image.tag is %q: the official image calls it v%s" $v.image.tag $v.image.tag) }}
+{{- $problems = append $problems (printf "image.tag is %q: the official image's tag is v%s" $v.image.tag $v.image.tag) }}
 {{- end }}
 {{- $ports := list (int $v.ports.client) (int $v.ports.peer) (int $v.ports.usher) }}
 {{- if $v.metrics.enabled }}{{ $ports = append $ports (int $v.metrics.port) }}{{ end }}
 {{- if ne (len $ports) (len (uniq $ports)) }}
-{{- $problems = append $problems (printf "ports and metrics.port: %s: each must be another one" (join ", " $ports)) }}
+{{- $problems = append $problems (printf "ports and metrics.port must all differ, but are %s" (join ", " $ports)) }}
 {{- end }}
 {{- if and (not (kindIs "invalid" $v.podDisruptionBudget.minAvailable)) (ne (toString $v.podDisruptionBudget.minAvailable) "") (ne (int $v.podDisruptionBudget.maxUnavailable) 1) }}
-{{- $problems = append $problems "podDisruptionBudget has both minAvailable and maxUnavailable: Kubernetes takes one of the two" }}
+{{- $problems = append $problems "podDisruptionBudget has both minAvailable and maxUnavailable: Kubernetes accepts only one" }}
 {{- end }}
 {{- if and $v.metrics.podMonitor.enabled $v.metrics.serviceMonitor.enabled }}
-{{- $problems = append $problems "metrics.podMonitor and metrics.serviceMonitor are both enabled: everything would be counted twice" }}
+{{- $problems = append $problems "metrics.podMonitor and metrics.serviceMonitor are both enabled: every metric would be scraped twice. Enable only one" }}
 {{- end }}
 {{- if and $v.usher.bootstrap $v.join.endpoints (ne $v.usher.bootstrap "never") }}
-{{- $problems = append $problems (printf "usher.bootstrap is %s, and join.endpoints names a cluster to join: one of the two" $v.usher.bootstrap) }}
+{{- $problems = append $problems (printf "usher.bootstrap is %s, but join.endpoints names a cluster to join: remove one of the two" $v.usher.bootstrap) }}
 {{- end }}
 {{- if not (kindIs "invalid" $v.service.perPod.count) }}
 {{- if and $v.service.perPod.enabled (lt (int $v.service.perPod.count) (int $v.replicaCount)) }}
@@ -244,6 +244,6 @@ quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (rege
 {{- end }}
 {{- end }}
 {{- if $problems }}
-{{- fail (printf "\n\n%d of the values cannot be used as they are:\n  - %s\n" (len $problems) (join "\n  - " $problems)) }}
+{{- fail (printf "\n\nInvalid values (%d):\n  - %s\n" (len $problems) (join "\n  - " $problems)) }}
 {{- end }}
 {{- end }}

@@ -6,6 +6,11 @@
   {{- merge (dict "port" . "path" "/metrics" "interval" $monitor.interval) $monitor.endpoint | toYaml | nindent 2 }}
 {{- end }}
 {{- end }}
+{{- /* (list $ ALERT). The default is here because `helm upgrade --reuse-values` from an older chart lacks the value. */}}
+{{- define "etcd.runbookUrl" -}}
+{{- $base := (first .).Values.metrics.prometheusRule.runbookBaseUrl | default "https://github.com/etcd-usher/etcd-usher/blob/main" -}}
+{{- printf "%s/docs/monitoring.md#%s" (trimSuffix "/" $base) (lower (last .)) | quote -}}
+{{- end }}
 {{- $m := .Values.metrics }}
 {{- if $m.podMonitor.enabled }}
 apiVersion: monitoring.coreos.com/v1
@@ -36,7 +41,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  # The headless Service alone: the port `usher` is on no other.
+  # Only the headless Service has the port `usher`.
   selector:
     matchLabels: {{- include "etcd.selector" . | nindent 6 }}
   endpoints: {{- include "etcd.scraped" (list . $m.serviceMonitor) | trim | nindent 4 }}
@@ -63,80 +68,93 @@ spec:
           for: 1m
           labels: {severity: critical}
           annotations:
-            summary: '{{ "{{ $labels.pod }}" }} does not start etcd: a person must decide. `kubectl logs` of its container `usher` says what, and how.'
+            summary: 'The agent in {{ "{{ $labels.pod }}" }} refuses to start etcd and needs manual action. Its log names the cause and the next step.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdUsherRefused") }}
         - alert: EtcdUsherWaiting
           expr: etcd_usher_waiting{reason!="none",{{ $of }}} == 1
           for: 15m
           labels: {severity: warning}
           annotations:
-            summary: '{{ "{{ $labels.pod }}" }} has waited for 15 minutes: {{ "{{ $labels.reason }}" }}'
+            summary: 'The agent in {{ "{{ $labels.pod }}" }} has been waiting for 15 minutes, with the reason {{ "{{ $labels.reason }}" }}. See its log.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdUsherWaiting") }}
         - alert: EtcdUsherNotReady
           expr: etcd_usher_ready{ {{- $of -}} } == 0
           for: 15m
           labels: {severity: warning}
           annotations:
-            summary: '{{ "{{ $labels.pod }}" }} has not been a serving voter for 15 minutes. `curl :2383/readyz?verbose` lists the checks.'
+            summary: '{{ "{{ $labels.pod }}" }} has not been a serving voter for 15 minutes. /readyz?verbose on port {{ int .Values.ports.usher }} of the pod shows the failing check.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdUsherNotReady") }}
         - alert: EtcdUsherLearnerStalled
           expr: etcd_usher_learner_stalled{ {{- $of -}} } == 1
           for: 5m
           labels: {severity: warning}
           annotations:
-            summary: 'The learner {{ "{{ $labels.pod }}" }} makes no progress.'
+            summary: 'The learner {{ "{{ $labels.pod }}" }} has made no progress in catching up with the leader for 5 minutes.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdUsherLearnerStalled") }}
         - alert: EtcdUsherRemoved
           expr: etcd_usher_removed{ {{- $of -}} } == 1
           for: 1m
           labels: {severity: warning}
           annotations:
-            summary: 'Somebody removed the member {{ "{{ $labels.pod }}" }} while its pod ran. It joins anew when the pod is deleted.'
+            summary: 'The member of {{ "{{ $labels.pod }}" }} was removed from the cluster while its pod was running. To let it join as a new member, delete the pod.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdUsherRemoved") }}
         - alert: EtcdNoFaultTolerance
           expr: max(etcd_usher_fault_tolerance_voters{ {{- $of -}} }) == 0 and max(etcd_usher_voters{ {{- $of -}} }) > 2
           for: 15m
           labels: {severity: critical}
           annotations:
-            summary: 'No further voter of {{ .Release.Namespace }}/{{ include "etcd.fullname" . }} may fail.'
-        # A move changes the list more often than that, or has as many voters on both sides.
+            summary: 'etcd {{ .Release.Namespace }}/{{ include "etcd.fullname" . }} cannot tolerate another voter failure without losing its quorum.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdNoFaultTolerance") }}
+        # A running migration changes the membership within an hour, or has equal numbers of voters at both sites.
         - alert: EtcdSideHasQuorum
           expr: max(etcd_usher_side_has_quorum{ {{- $of -}} }) == 1 and max(etcd_usher_learners{ {{- $of -}} }) == 0
           for: 1h
           labels: {severity: warning}
           annotations:
-            summary: 'One Kubernetes cluster alone has a quorum of {{ .Release.Namespace }}/{{ include "etcd.fullname" . }}: without it nobody can write. `etcd-usher status` names it.'
+            summary: 'One site holds a majority of the voters of {{ .Release.Namespace }}/{{ include "etcd.fullname" . }}, so losing that site would lose the quorum. `etcd-usher status` names the site.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdSideHasQuorum") }}
         - alert: EtcdSnapshotOld
           expr: time() - max(etcd_usher_snapshot_timestamp_seconds{ {{- $of -}} }) > 2 * max(etcd_usher_snapshot_schedule_seconds{ {{- $of -}} })
           for: 15m
           labels: {severity: critical}
           annotations:
-            summary: 'The last good snapshot of {{ .Release.Namespace }}/{{ include "etcd.fullname" . }} is older than twice its schedule. `etcd-usher status` in each pod says why.'
+            summary: 'The last successful backup of {{ .Release.Namespace }}/{{ include "etcd.fullname" . }} is older than twice the backup interval. `etcd-usher status` in each pod shows the cause.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdSnapshotOld") }}
         - alert: EtcdAlarmActive
           expr: max by (type) (etcd_usher_alarms{ {{- $of -}} }) > 0
           for: 1m
           labels: {severity: critical}
           annotations:
-            summary: '{{ .Release.Namespace }}/{{ include "etcd.fullname" . }} refuses writes: the alarm {{ "{{ $labels.type }}" }} is active. `etcd-usher status` says what to do.'
+            summary: '{{ .Release.Namespace }}/{{ include "etcd.fullname" . }} rejects writes because the etcd alarm {{ "{{ $labels.type }}" }} is active. `etcd-usher status` shows the next step.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdAlarmActive") }}
         - alert: EtcdSplitBrain
           expr: max(etcd_usher_split_brain{ {{- $of -}} }) == 1
           labels: {severity: critical}
           annotations:
             summary: 'Split brain: {{ .Release.Namespace }}/{{ include "etcd.fullname" . }} and a second cluster both accept writes. `etcd-usher status` names the other one.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdSplitBrain") }}
         - alert: EtcdAuthDisabled
           expr: max(etcd_usher_auth_disabled{ {{- $of -}} }) == 1
           for: 5m
           labels: {severity: critical}
           annotations:
             summary: '{{ .Release.Namespace }}/{{ include "etcd.fullname" . }} has credentials configured, but accepts anonymous clients. `etcd-usher status` shows the commands that enable authentication.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdAuthDisabled") }}
         {{- if $m.enabled }}
         - alert: EtcdNoLeader
           expr: etcd_server_has_leader{ {{- $of -}} } == 0
           for: 1m
           labels: {severity: critical}
           annotations:
-            summary: '{{ "{{ $labels.pod }}" }} sees no leader.'
+            summary: 'The etcd member {{ "{{ $labels.pod }}" }} has no leader.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdNoLeader") }}
         - alert: EtcdDatabaseNearQuota
           expr: etcd_mvcc_db_total_size_in_bytes{ {{- $of -}} } / etcd_server_quota_backend_bytes{ {{- $of -}} } > 0.9
           for: 1m
           labels: {severity: warning}
           annotations:
-            summary: 'The database of {{ "{{ $labels.pod }}" }} fills nine tenths of its quota: compact and defragment, or raise --quota-backend-bytes.'
+            summary: 'The database of {{ "{{ $labels.pod }}" }} exceeds 90% of its quota, at which etcd rejects writes. Compact and defragment it, or raise quotaBackendBytes.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdDatabaseNearQuota") }}
         {{- end }}
         {{- with $m.prometheusRule.additionalRules }}
         {{- toYaml . | nindent 8 }}

@@ -8,7 +8,7 @@ spec:
     matchLabels: {{- include "etcd.selector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    # The set's own pods, whose ushers ask each other, too, and the pod of `helm test`.
+    # The pods of this StatefulSet, whose agents also query each other, and the pod of `helm test`.
     - from:
         - podSelector:
             matchLabels: {{- include "etcd.selector" . | nindent 14 }}

@@ -5,7 +5,7 @@
 {{- end }}
 {{- with $families }}{{ toYaml . }}{{ end -}}
 {{- end -}}
-# For the members among each other, ready or not: a joining learner must be found, and so must one that leaves.
+# DNS names of the members, including unready ones: peers must reach a member while it joins or leaves.
 apiVersion: v1
 kind: Service
 metadata:
@@ -25,7 +25,7 @@ spec:
     {{- end }}
     - {name: usher, port: {{ int $.Values.ports.usher }}, targetPort: {{ int $.Values.ports.usher }}, protocol: TCP}
 ---
-# For clients: voters that serve, no learners.
+# For clients. It routes to serving voters, never to learners.
 apiVersion: v1
 kind: Service
 metadata:
@@ -74,7 +74,7 @@ spec:
 {{- $podName := printf "%s-%d" (include "etcd.fullname" $) $index }}
 {{- $context := merge (dict "podName" $podName "index" $index) $ }}
 ---
-# One pod, for the other side of a move.
+# One pod, for members in another Kubernetes cluster.
 apiVersion: v1
 kind: Service
 metadata:

@@ -26,7 +26,7 @@ spec:
     whenScaled: {{ .whenScaled }}
   {{- end }}
   {{- end }}
-  # Nothing below depends on the number of replicas or on the chart's version: what does not change restarts nobody.
+  # The pod template depends on neither the number of replicas nor the chart's version, so changing those restarts no pod.
   template:
     metadata:
       labels:
@@ -40,7 +40,7 @@ spec:
     spec:
       serviceAccountName: {{ include "etcd.serviceAccount" . }}
       automountServiceAccountToken: false
-      # Services of the namespace would come as ETCD_... variables, which etcd takes for its own.
+      # Service links would set ETCD_... variables, which etcd reads as its configuration.
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
       {{- with include "etcd.imagePullSecrets" . }}

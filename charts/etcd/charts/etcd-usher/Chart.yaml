@@ -1,6 +1,6 @@
 apiVersion: v2
 name: etcd-usher
-description: Named templates that put etcd-usher beside the etcd of an existing chart
+description: Named templates that add etcd-usher to an existing etcd chart
 type: library
 version: 0.1.0
 appVersion: 0.1.0

@@ -1,4 +1,4 @@
-# The chart as it is, in a folder of its own: kustomize before 5.1 would patch before it renders.
+# The unmodified chart, in its own directory: kustomize before 5.1 would apply patches before rendering it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 helmCharts:

@@ -71,7 +71,7 @@
     (list "GHOST_AFTER" $s.ghostAfter)
     (list "JANITOR_AFTER" $s.janitorAfter)
     (list "MIN_VOTERS" (ternary "" (toString $s.minVoters) (kindIs "invalid" $s.minVoters)))
-    (list "SHRINK_AT" $s.shrinkAt)
+    (list "SHRINK_AT" ($s.defragAt | default $s.shrinkAt))
     (list "SNAPSHOT_EVERY" $s.snapshotEvery)
     (list "SNAPSHOT_TO" $s.snapshotTo)
     (list "SNAPSHOT_KEEP" (ternary "" (toString $s.snapshotKeep) (kindIs "invalid" $s.snapshotKeep)))

@@ -3,7 +3,7 @@
 - name: usher
   emptyDir: {medium: Memory, sizeLimit: 16Mi}
 {{- if $s.api }}
-# A token for the usher's containers alone: etcd needs none.
+# Only the agent's containers mount this token.
 - name: usher-token
   projected:
     defaultMode: 0440
@@ -46,7 +46,7 @@ metadata:
   annotations:
     helm.sh/resource-policy: keep
 rules:
-  # Own pod, and those of the set's other slots. Not by name: names of pods that a later scale will create would be missing.
+  # The pods of this StatefulSet. Not restricted by name, because a scale-up creates new names.
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims]
     verbs: [get]

@@ -27,6 +27,6 @@ httpGet: {path: /etcd/livez, port: {{ int (include "etcd-usher.settings" . | fro
 periodSeconds: 10
 timeoutSeconds: 5
 failureThreshold: 12
-# An etcd that hangs has nothing to wait for.
+# A hung etcd does not need the full grace period.
 terminationGracePeriodSeconds: 30
 {{- end }}

@@ -1,22 +1,22 @@
 {{- /*
-The settings of etcd-usher, from three places, the later wins:
+The settings of etcd-usher come from three sources. A later one overrides an earlier one:
   1. the defaults below;
-  2. what the including chart knows better than its user: it may define "etcd-usher.chartSettings" (a template that renders YAML);
+  2. the template "etcd-usher.chartSettings", which the including chart may define to render YAML;
   3. `.Values.usher` of the including chart.
 All templates of this library take the root context: {{ include "etcd-usher.initContainers" . }}.
-Texts may hold templates ({{ .Release.Name }}) and variables of the pod: $(POD_NAME), $(POD_NAMESPACE), $(POD_INDEX), and $(POD_IP) in the two URLs.
+Strings may contain templates ({{ .Release.Name }}) and variables of the pod: $(POD_NAME), $(POD_NAMESPACE), $(POD_INDEX), and $(POD_IP) in the two URLs.
 */}}
 
 {{- define "etcd-usher.defaults" -}}
 image: {registry: "", repository: ghcr.io/etcd-usher/etcd-usher, tag: 0.1.0, digest: "", pullPolicy: IfNotPresent}
 # auto = native sidecar where Kubernetes has it (1.29 and later), else plain.
 mode: auto
-# The StatefulSet whose pods this is about; part of the names of the set record and of the Role.
+# The name of the StatefulSet. The names of the set record and the Role are derived from it.
 statefulSet: "{{ .Release.Name }}"
 serviceAccount: "{{ .Release.Name }}"
 # For the ServiceAccount that etcd-usher.serviceAccount renders, such as eks.amazonaws.com/role-arn for backups.
 serviceAccountAnnotations: {}
-# false: no token, no rights, no set record. Needs leave: asked (or always, never) and bootstrap: never (or once:NAME).
+# false: no token, no RBAC, no set record. Needs leave: asked (or always, never) and bootstrap: never (or once:NAME).
 api: true
 setRecord: ""
 name: $(POD_NAME)
@@ -27,7 +27,7 @@ remoteEndpoints: []
 localEndpoint: ""
 token: ""
 bootstrap: record
-# Whoever founds does so from this snapshot: s3://BUCKET/PREFIX, file:DIR, or one by its name.
+# Bootstrap from this snapshot: s3://BUCKET/PREFIX or file:DIR for the newest there, or the full name of one.
 restoreFrom: ""
 expectClusterId: ""
 dataVolume: data
@@ -36,7 +36,7 @@ dataMountPath: ""
 dataSubPath: ""
 walDir: ""
 planDir: /run/etcd-usher
-# Of etcd's image: its tag, or v3.6.18. Versions that must not meet are refused before a member is added.
+# The version of etcd's image, such as v3.6.18. An incompatible version is refused before the member is added.
 etcdVersion: ""
 port: 2383
 tls: {cacert: "", cert: "", key: "", serverName: ""}
@@ -48,7 +48,7 @@ remoteTls: {cacert: "", cert: "", key: "", serverName: ""}
 remoteUser: ""
 remotePasswordFile: ""
 leave: proven
-# hook = preStop of etcd's container; leave-first = the launcher asks when SIGTERM comes (charts without a hook).
+# hook = preStop of etcd's container; leave-first = the launcher handles SIGTERM (for charts without a hook).
 leaveBy: hook
 leaveTimeoutSeconds: 280
 leaderPreference: []
@@ -63,16 +63,18 @@ orphanAfter: ""
 ghostAfter: ""
 janitorAfter: ""
 minVoters: null
+# The daily window for defragmentation. shrinkAt is the older name; defragAt takes precedence.
+defragAt: ""
 shrinkAt: ""
 snapshotEvery: ""
 snapshotTo: ""
 snapshotKeep: null
 logFormat: ""
 logLevel: ""
-# Variables that the chart needs, and those that its user wants beside them.
+# Variables that the chart needs, and extra ones from its user.
 env: []
 extraEnv: []
-# Mounts that the chart needs, and those that its user wants beside them.
+# Mounts that the chart needs, and extra ones from its user.
 volumeMounts: []
 extraVolumeMounts: []
 resources:
@@ -108,16 +110,16 @@ securityContext:
 {{- $s := include "etcd-usher.settings" . | fromYaml -}}
 {{- $problems := list -}}
 {{- if not (has $s.mode (list "auto" "native" "plain")) }}
-{{- $problems = append $problems (printf "usher.mode is %q: auto, native or plain" $s.mode) }}
+{{- $problems = append $problems (printf "usher.mode is %q: expected auto, native or plain" $s.mode) }}
 {{- end }}
 {{- if and (eq $s.mode "native") (semverCompare "<1.29.0-0" .Capabilities.KubeVersion.Version) }}
-{{- $problems = append $problems (printf "usher.mode is native, and Kubernetes %s has no native sidecars (1.29 and later do): use auto or plain" .Capabilities.KubeVersion.Version) }}
+{{- $problems = append $problems (printf "usher.mode is native, but Kubernetes %s has no native sidecars (they need 1.29 or later): use auto or plain" .Capabilities.KubeVersion.Version) }}
 {{- end }}
 {{- if and (contains "$(POD_INDEX)" (print $s.name $s.peerUrl $s.clientUrl)) (semverCompare "<1.28.0-0" .Capabilities.KubeVersion.Version) }}
 {{- $problems = append $problems (printf "the member's name or URLs contain $(POD_INDEX), which is empty before Kubernetes 1.28; this is %s. Use $(POD_NAME)" .Capabilities.KubeVersion.Version) }}
 {{- end }}
 {{- if not (has $s.leaveBy (list "hook" "leave-first")) }}
-{{- $problems = append $problems (printf "usher.leaveBy is %q: hook or leave-first" $s.leaveBy) }}
+{{- $problems = append $problems (printf "usher.leaveBy is %q: expected hook or leave-first" $s.leaveBy) }}
 {{- end }}
 {{- if not $s.peerUrl }}
 {{- $problems = append $problems "usher.peerUrl is missing: the peer URL that etcd advertises, such as http://$(POD_NAME).etcd-headless:2380" }}
@@ -127,10 +129,10 @@ securityContext:
 {{- end }}
 {{- if not $s.api }}
 {{- if eq $s.bootstrap "record" }}
-{{- $problems = append $problems "usher.bootstrap is record, and usher.api is false: without the Kubernetes API nobody can know whether a cluster was founded before. Use once:NAME for the first start, then never" }}
+{{- $problems = append $problems "usher.bootstrap is record, but usher.api is false: without the Kubernetes API, the agent cannot tell whether the cluster was already bootstrapped. Use once:NAME for the first start, then never" }}
 {{- end }}
 {{- if eq $s.leave "proven" }}
-{{- $problems = append $problems "usher.leave is proven, and usher.api is false: the proof comes from the Kubernetes API. Use asked, always or never" }}
+{{- $problems = append $problems "usher.leave is proven, but usher.api is false: without the Kubernetes API, the agent cannot tell a scale-down from a restart. Use asked, always or never" }}
 {{- end }}
 {{- end }}
 {{- if $problems }}
