@@ -153,7 +153,7 @@ bool data_dir_thin_archives(const char *data_dir, const char *wal_dir, unsigned 
     bool is_done = true;
 
     if (count < 0)
-        return usher_error_errno(err, errno, "cannot look into %s", data_dir);
+        return usher_error_errno(err, errno, "cannot list %s", data_dir);
     for (int i = 0; i < count && is_done; i++) {
         struct halves halves = {0};
         if (archive_is_replaced(entries[i]->d_name))

@@ -33,10 +33,10 @@ static enum data_health take(const struct walk *walk, uint64_t offset, uint8_t *
     if (count == (ssize_t)bytes)
         return DATA_SOUND;
     if (count < 0) {
-        usher_error_set(walk->err, "the disk does not give its bytes at %" PRIu64, offset);
+        usher_error_errno(walk->err, errno, "cannot read the database at offset %" PRIu64, offset);
         return DATA_HEALTH_UNKNOWN;
     }
-    usher_error_set(walk->err, "it ends before byte %" PRIu64 ", which belongs to it", offset + bytes);
+    usher_error_set(walk->err, "the database is truncated: it ends before offset %" PRIu64, offset + bytes);
     return DATA_DAMAGED;
 }
 
@@ -48,11 +48,11 @@ static enum data_health enter(struct walk *walk, uint64_t page, bool is_in_root_
     enum data_health health;
 
     if (walk->seen++ % LOOK_AT_CLOCK_EVERY == 0 && deadline_is_over(walk->deadline)) {
-        usher_error_set(walk->err, "there was no time to read all of it");
+        usher_error_set(walk->err, "timed out while verifying the database");
         return DATA_HEALTH_UNKNOWN;
     }
     if (page < 2 || page >= walk->page_count || walk->depth == DEPTH_MAX || walk->seen > walk->page_count) {
-        usher_error_set(walk->err, "its pages lead to page %" PRIu64 ", which cannot be", page);
+        usher_error_set(walk->err, "the database is corrupt: invalid reference to page %" PRIu64, page);
         return DATA_DAMAGED;
     }
     health = take(walk, at, header, sizeof header);
@@ -61,7 +61,7 @@ static enum data_health enter(struct walk *walk, uint64_t page, bool is_in_root_
     kind = bolt_number(header + 8, 2);
     if (bolt_number(header, 8) != page || (kind != PAGE_BRANCH && kind != PAGE_LEAF) ||
         at + (bolt_number(header + 12, 4) + 1) * walk->page_bytes > walk->file_bytes) {
-        usher_error_set(walk->err, "its page %" PRIu64 " is not what it should be", page);
+        usher_error_set(walk->err, "the database is corrupt: page %" PRIu64 " has an invalid header", page);
         return DATA_DAMAGED;
     }
     if (kind == PAGE_BRANCH || is_in_root_bucket)
@@ -104,13 +104,13 @@ enum data_health bolt_pages_read(int fd, struct deadline deadline, struct usher_
     struct bolt_meta meta;
 
     if (fstat(fd, &file) != 0 || !S_ISREG(file.st_mode)) {
-        usher_error_set(err, "the database is no file that can be read");
+        usher_error_set(err, "the database is not a readable regular file");
         return DATA_HEALTH_UNKNOWN;
     }
     if (file.st_size == 0) /* etcd was cut short as it made it, and makes it anew */
         return DATA_SOUND;
     if (!bolt_meta_of_file(fd, &meta)) {
-        usher_error_set(err, "neither of its two first pages is whole");
+        usher_error_set(err, "the database is corrupt: it has no valid meta page");
         return DATA_DAMAGED;
     }
     walk.page_bytes = meta.page_bytes;
@@ -131,7 +131,7 @@ enum data_health data_pages_read(const char *data_dir, struct deadline deadline,
     snprintf(path, sizeof path, "%s/member/snap/db", data_dir);
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0) {
-        usher_error_errno(err, errno, "the database cannot be opened");
+        usher_error_errno(err, errno, "cannot open the database %s", path);
         return health;
     }
     health = bolt_pages_read(fd, deadline, err);

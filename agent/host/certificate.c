@@ -49,7 +49,7 @@ bool certificate_is_in_time(const struct certificate_times *times, const char *w
         return true;
     certificate_write_time(has_begun ? times->until_s : times->from_s, date);
     certificate_write_time(now_s, now);
-    snprintf(out, CERTIFICATE_DATES_BYTES, "%.90s %s %s (here it is %s)", whose, has_begun ? "ended on" : "does not hold before", date,
+    snprintf(out, CERTIFICATE_DATES_BYTES, "%.90s %s %s (it is now %s)", whose, has_begun ? "expired on" : "is not valid before", date,
              now);
     return false;
 }
@@ -76,7 +76,7 @@ static void judge(X509 *certificate, const char *host, struct certificate_facts 
     int64_t now_s = (int64_t)time(NULL);
 
     if (!certificate_times_read(certificate, &times)) {
-        snprintf(out->problem, sizeof out->problem, "its dates are none");
+        snprintf(out->problem, sizeof out->problem, "invalid validity dates");
         return;
     }
     out->state = CERTIFICATE_READ;
@@ -90,7 +90,7 @@ static void judge(X509 *certificate, const char *host, struct certificate_facts 
 void certificate_read(const char *path, const char *host, struct certificate_facts *out)
 {
     struct bounded_text text;
-    struct usher_error err = {.text = "there is no such file"};
+    struct usher_error err = {.text = "no such file"};
     BIO *memory;
     X509 *certificate;
 
@@ -102,7 +102,7 @@ void certificate_read(const char *path, const char *host, struct certificate_fac
         if (certificate != NULL)
             judge(certificate, host, out);
         else
-            snprintf(out->problem, sizeof out->problem, "no certificate in PEM");
+            snprintf(out->problem, sizeof out->problem, "no PEM certificate found");
         X509_free(certificate);
         BIO_free(memory);
     } else {

@@ -25,7 +25,7 @@ enum data_health data_health_read(const char *data_dir, const char *wal_dir, str
         return DATA_HEALTH_UNKNOWN;
     }
     if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
-        usher_error_errno(err, errno, "an etcd holds %s", database);
+        usher_error_errno(err, errno, "cannot lock %s, which etcd may be using", database);
     } else {
         health = bolt_pages_read(fd, deadline, err);
         if (health == DATA_DAMAGED)

@@ -37,7 +37,7 @@ bool usher_error_wrap(struct usher_error *err, const char *format, ...)
 }
 
 /* systemd gives its services an INVOCATION_ID. */
-#define SANDBOX " (for this unit; ReadWritePaths= opens a directory: systemctl edit)"
+#define SANDBOX " (in this systemd unit; add the directory to ReadWritePaths= with `systemctl edit`)"
 
 bool usher_error_errno(struct usher_error *err, int number, const char *format, ...)
 {

@@ -70,7 +70,7 @@ static void write_json(enum log_level level, const char *reason, json_t *fields,
     char *dump;
 
     if (line == NULL) {
-        fprintf(stderr, "{\"level\":\"%s\",\"message\":\"(no memory for a line)\"}\n", level_word(level));
+        fprintf(stderr, "{\"level\":\"%s\",\"message\":\"(log line dropped: out of memory)\"}\n", level_word(level));
         return;
     }
     if (reason != NULL)

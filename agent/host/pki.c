@@ -108,7 +108,7 @@ static bool openssl_failed(const char *what, struct usher_error *err)
 {
     const char *cause = ERR_reason_error_string(ERR_peek_last_error());
 
-    return usher_error_set(err, "cannot create %s: %s", what, cause != NULL ? cause : "OpenSSL gave no cause");
+    return usher_error_set(err, "cannot create %s: %s", what, cause != NULL ? cause : "unknown OpenSSL error");
 }
 
 bool pki_create_ca(const char *common_name, struct pki_pair *out, struct usher_error *err)

@@ -30,7 +30,7 @@ static bool directory_is_there(const char *path, struct usher_error *err)
 
     snprintf(directory, sizeof directory, "%.*s", slash == NULL || slash == path ? 1 : (int)(slash - path), slash == NULL ? "." : path);
     if (access(directory, R_OK | X_OK) != 0)
-        return usher_error_errno(err, errno, "the set record's directory %s cannot be read (not mounted?)", directory);
+        return usher_error_errno(err, errno, "cannot read the set record's directory %s (is it mounted?)", directory);
     return true;
 }
 
@@ -40,7 +40,7 @@ static bool read_bytes(const char *path, struct bounded_text *out_text, char out
     switch (text_file_read(path, RECORD_FILE_BYTES, out_text, err)) {
     case TEXT_FILE_READ:
         if (out_text->length_bytes == 0) /* cut short by whoever wrote it: what stood there is not known */
-            return usher_error_set(err, "the file is there, but holds nothing; remove it only if this set has never founded a cluster");
+            return usher_error_set(err, "the file is empty; delete it only if the members that share it have never bootstrapped a cluster");
         break;
     case TEXT_FILE_ABSENT:
         if (!directory_is_there(path, err))
@@ -62,7 +62,7 @@ bool record_file_read(const char *path, struct deadline deadline, struct set_rec
     bool is_read;
 
     if (deadline_is_over(deadline))
-        return usher_error_set(err, "no time left to read the set record");
+        return usher_error_set(err, "timed out before reading the set record");
     bounded_text_init(&text, RECORD_FILE_BYTES);
     is_read = read_bytes(path, &text, version, err);
     if (is_read && text.length_bytes == 0)
@@ -85,7 +85,7 @@ static int lock_beside(const char *path, struct deadline deadline, struct usher_
     snprintf(lock_path, sizeof lock_path, "%s.lock", path);
     fd = open(lock_path, O_RDWR | O_CREAT | O_CLOEXEC, 0660);
     if (fd < 0) {
-        usher_error_errno(err, errno, "cannot open the lock %s", lock_path);
+        usher_error_errno(err, errno, "cannot open the lock file %s", lock_path);
         return -1;
     }
     while (flock(fd, LOCK_EX | LOCK_NB) != 0) {
@@ -110,7 +110,7 @@ static bool compare_and_write(const char *path, const struct set_record *record,
     if (read_bytes(path, &old_text, version, err)) {
         *out_conflict = strcmp(version, record->version) != 0;
         if (*out_conflict)
-            usher_error_set(err, "somebody else wrote the set record first");
+            usher_error_set(err, "another process updated the set record concurrently");
         else
             is_written = record_json_write(record, bounded_text_c(&old_text), old_text.length_bytes, &new_text, err) &&
                          text_file_write(path, bounded_text_c(&new_text), new_text.length_bytes, 0660, true, err);
@@ -168,7 +168,7 @@ bool record_file_readers(const char *path, const char *ours, struct deadline dea
 
     if (lock < 0)
         return false;
-    is_signed = sign(lock, ours, out_ids) || usher_error_errno(err, errno, "cannot write into the lock %s.lock", path);
+    is_signed = sign(lock, ours, out_ids) || usher_error_errno(err, errno, "cannot write to the lock file %s.lock", path);
     close(lock);
     return is_signed;
 }

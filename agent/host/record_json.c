@@ -10,7 +10,7 @@
 
 static bool bad(struct usher_error *err, const char *key)
 {
-    return usher_error_set(err, "the set record's \"%s\" has a value of a wrong kind", key);
+    return usher_error_set(err, "the set record's field \"%s\" has an invalid value", key);
 }
 
 static bool read_text(const json_t *object, const char *key, char *out, size_t out_bytes, struct usher_error *err)
@@ -234,7 +234,7 @@ bool record_json_read(const char *text, size_t length_bytes, struct set_record *
     if (record == NULL)
         usher_error_set(err, "out of memory");
     else if (!json_is_object(root))
-        usher_error_set(err, "the set record is not a JSON object: %s", root == NULL ? problem.text : "another kind of value");
+        usher_error_set(err, "the set record is not a JSON object: %s", root == NULL ? problem.text : "found another JSON type");
     else
         is_read = read_root(root, record, err);
     if (is_read) {
@@ -354,5 +354,5 @@ bool record_json_write(const struct set_record *record, const char *old_text, si
     json_decref(root);
     is_added = dump != NULL && bounded_text_add_c(out_text, dump) && bounded_text_add_c(out_text, "\n");
     free(dump);
-    return is_added || usher_error_set(err, "cannot render the set record: a name that is not UTF-8, or too long");
+    return is_added || usher_error_set(err, "cannot encode the set record: it is too large, or a name is not valid UTF-8");
 }

@@ -15,9 +15,10 @@ bool restore_has_room(const char *data_dir, uint64_t snapshot_bytes, struct ushe
     if (statvfs(data_dir, &disk) != 0)
         return true;
     free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
+    /* Installed kubectl plugins match the first sentence. */
     return free_bytes >= needed_bytes ||
            usher_error_set(err,
-                           "there is no room to restore it here" TEXT_SEEN "it takes %llu MB in %s, and %llu MB are free" TEXT_NEXT
-                           "make this volume larger",
+                           "there is no room to restore it here" TEXT_SEEN "the restore needs %llu MB in %s, and %llu MB are free" TEXT_NEXT
+                           "expand this volume",
                            (unsigned long long)(needed_bytes / MB), data_dir, (unsigned long long)(free_bytes / MB));
 }

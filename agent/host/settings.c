@@ -83,13 +83,14 @@ static const char *what_does_not_belong(const char *value)
     size_t length = strlen(value);
 
     if (length > 0 && value[length - 1] == '\r')
-        return "it has a Windows line end: `sed -i 's/\\r$//' FILE` takes them out of the file that it comes from";
+        return "the value has a Windows line ending: convert its file with `sed -i 's/\\r$//' FILE`";
     if (strncmp(value, "\xef\xbb\xbf", 3) == 0)
-        return "it begins with a byte-order mark: save the file that it comes from without one";
+        return "the value starts with a byte-order mark: save its file without one";
     if (length > 1 && (value[0] == '"' || value[0] == '\'') && value[length - 1] == value[0])
-        return "the quotes are taken as a part of it: leave them out";
-    return isspace((unsigned char)value[0]) || (length > 0 && isspace((unsigned char)value[length - 1])) ? "there is a blank around it"
-                                                                                                         : NULL;
+        return "the quotes are part of the value: remove them";
+    return isspace((unsigned char)value[0]) || (length > 0 && isspace((unsigned char)value[length - 1]))
+               ? "the value has leading or trailing whitespace"
+               : NULL;
 }
 
 static void apply(const struct setting *setting, struct settings *settings, const char *source, const char *value,
@@ -101,7 +102,7 @@ static void apply(const struct setting *setting, struct settings *settings, cons
     if (setting->parse(settings, value, &allowed))
         return;
     cause = what_does_not_belong(value);
-    settings_problem(problems, "%s: \"%.*s%s\" is not allowed: %s%s%s", source, is_secret(setting) ? 0 : SHOWN_BYTES, value,
+    settings_problem(problems, "%s: invalid value \"%.*s%s\": expected %s%s%s", source, is_secret(setting) ? 0 : SHOWN_BYTES, value,
                      is_secret(setting) || strlen(value) > SHOWN_BYTES ? "..." : "", allowed.text, cause != NULL ? "; " : "",
                      cause != NULL ? cause : "");
 }
@@ -194,10 +195,10 @@ static void take_flag(enum settings_command command, size_t spelling, const char
 static void take_word(enum settings_command command, const char *word, struct settings *settings, struct usher_error *problems)
 {
     if (commands[command].words_max == 0)
-        settings_problem(problems, "\"%.*s\": a word without a flag before it%s", SHOWN_BYTES, word,
-                         strstr(word, "://") != NULL ? "; several URLs go with commas between them" : "");
+        settings_problem(problems, "unexpected argument \"%.*s\": this command takes only flags%s", SHOWN_BYTES, word,
+                         strstr(word, "://") != NULL ? "; separate URLs with commas" : "");
     else if (settings->word_count >= commands[command].words_max)
-        settings_problem(problems, "\"%.*s\": a word too many; this command takes%s", SHOWN_BYTES, word, commands[command].words);
+        settings_problem(problems, "unexpected argument \"%.*s\": this command takes%s", SHOWN_BYTES, word, commands[command].words);
     else
         settings->words[settings->word_count++] = word;
 }
@@ -246,7 +247,7 @@ static void fill_defaults_of_this_machine(struct settings *settings, char *const
         settings->join.name[0] = '\0';
     snprintf(settings->join.slot_name, NAME_BYTES, "%s", settings->pod_name[0] != '\0' ? settings->pod_name : settings->join.name);
     if (password != NULL && strlen(password) >= sizeof settings->tls.password)
-        settings_problem(problems, "ETCDCTL_PASSWORD: \"...\" is not allowed: at most %d bytes", NAME_BYTES - 1);
+        settings_problem(problems, "ETCDCTL_PASSWORD: invalid value \"...\": expected at most %d bytes", NAME_BYTES - 1);
     else if (password != NULL)
         snprintf(settings->tls.password, sizeof settings->tls.password, "%s", password);
     if (settings->pod_namespace[0] == '\0') {

@@ -20,7 +20,7 @@ bool parse_text(const char *text, char *out, size_t out_bytes, struct usher_erro
     utf8 = json_string(text);
     json_decref(utf8);
     if (utf8 == NULL) /* it could not stand in the set record, nor in any other of our files */
-        return usher_error_set(err, "text in UTF-8");
+        return usher_error_set(err, "valid UTF-8");
     memcpy(out, text, length + 1);
     return true;
 }
@@ -33,7 +33,7 @@ bool parse_unsigned(const char *text, unsigned max, unsigned *out, struct usher_
     errno = 0;
     value = strtoul(text, &end, 10);
     if (text[0] < '0' || text[0] > '9' || *end != '\0' || errno != 0 || value > max)
-        return usher_error_set(err, "a whole number from 0 to %u", max);
+        return usher_error_set(err, "an integer from 0 to %u", max);
     *out = (unsigned)value;
     return true;
 }

@@ -60,7 +60,7 @@ bool set_user(struct settings *settings, const char *text, struct usher_error *e
     if (colon == NULL)
         return parse_text(text, settings->tls.user, sizeof settings->tls.user, err);
     if ((size_t)(colon - text) >= sizeof name)
-        return usher_error_set(err, "a name of ordinary length");
+        return usher_error_set(err, "a user name of at most %d bytes", NAME_BYTES - 1);
     memcpy(name, text, (size_t)(colon - text));
     name[colon - text] = '\0';
     return parse_text(name, settings->tls.user, sizeof settings->tls.user, err) &&
@@ -115,7 +115,7 @@ bool set_restore_from(struct settings *settings, const char *text, struct usher_
 {
     if (text[0] != '\0' && strncmp(text, "file:/", 6) != 0 &&
         strncmp(text, "s3://", 5) != 0) /* the rest the store says (usher/store/place.h) */
-        return usher_error_set(err, "s3://BUCKET/PREFIX or file:/DIR for the newest, or one by its name, which ends in .db");
+        return usher_error_set(err, "s3://BUCKET/PREFIX or file:/DIR for the newest snapshot, or a snapshot's full name, ending in .db");
     settings->join.restores = text[0] != '\0';
     return parse_text(text, settings->restore_from, sizeof settings->restore_from, err);
 }
@@ -156,7 +156,7 @@ bool set_shrink_at(struct settings *settings, const char *text, struct usher_err
     span.from = read_minute(&at);
     span.until = span.from >= 0 && *at == '-' ? (at++, read_minute(&at)) : -1;
     if (span.until < 0 || *at != '\0' || span.from >= DAY_MINUTES || span.until > DAY_MINUTES || span.from == span.until)
-        return usher_error_set(err, "off, or quiet hours in UTC, such as 02:00-05:00");
+        return usher_error_set(err, "off, or a daily window in UTC, such as 02:00-05:00");
     settings->shrink_at = span;
     return true;
 }
@@ -167,7 +167,7 @@ bool set_snapshot_to(struct settings *settings, const char *text, struct usher_e
     bool is_place = strncmp(text, "file:/", 6) == 0 || strncmp(text, "s3://", 5) == 0;
 
     if (text[0] != '\0' && (!is_place || (length > 3 && strcmp(text + length - 3, ".db") == 0)))
-        return usher_error_set(err, "s3://BUCKET/PREFIX or file:/DIR: each snapshot gets a name of its own there");
+        return usher_error_set(err, "s3://BUCKET/PREFIX or file:/DIR, without a file name: snapshots are named automatically");
     return parse_text(text, settings->snapshot_to, sizeof settings->snapshot_to, err);
 }
 
@@ -175,7 +175,7 @@ bool set_snapshot_to(struct settings *settings, const char *text, struct usher_e
 bool set_prefix(struct settings *settings, const char *text, struct usher_error *err)
 {
     if (text[0] != '\0' && text[0] != '/')
-        return usher_error_set(err, "keys of the v2 API begin with \"/\"");
+        return usher_error_set(err, "a v2 key, which starts with \"/\"");
     return parse_text(text, settings->prefix, sizeof settings->prefix, err);
 }
 

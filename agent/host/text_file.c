@@ -41,7 +41,7 @@ enum text_file_state text_file_read(const char *path, size_t max_bytes, struct b
             return TEXT_FILE_UNREADABLE;
         }
         if (out_text->length_bytes + (size_t)count > max_bytes || !bounded_text_add(out_text, buffer, (size_t)count)) {
-            usher_error_set(err, "%s is longer than %zu bytes", path, max_bytes);
+            usher_error_set(err, "%s is larger than %zu bytes", path, max_bytes);
             return TEXT_FILE_UNREADABLE;
         }
     }
@@ -125,7 +125,7 @@ bool text_file_write(const char *path, const char *text, size_t length_bytes, mo
         return false;
     }
     if (durable && !sync_directory_of(path))
-        return usher_error_errno(err, errno, "cannot make the writing of %s durable", path);
+        return usher_error_errno(err, errno, "cannot sync the directory of %s to disk", path);
     return true;
 }
 

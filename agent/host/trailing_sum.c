@@ -16,7 +16,7 @@ bool trailing_sum_add(struct trailing_sum *sum, const void *data, size_t bytes, 
     size_t of_last = summed < sum->last_bytes ? summed : sum->last_bytes, of_piece = summed - of_last;
 
     if (EVP_DigestUpdate(sum->sum, sum->last, of_last) != 1 || EVP_DigestUpdate(sum->sum, piece, of_piece) != 1)
-        return usher_error_set(err, "the checksum cannot be made");
+        return usher_error_set(err, "cannot compute the SHA-256 checksum");
     sum->last_bytes -= of_last;
     memmove(sum->last, sum->last + of_last, sum->last_bytes);
     memcpy(sum->last + sum->last_bytes, piece + of_piece, bytes - of_piece);

@@ -104,12 +104,11 @@ enum usher_file_state usher_file_read(const char *data_dir, struct usher_file *o
     case TEXT_FILE_READ:
         root = json_loadb(bounded_text_c(&text), text.length_bytes, JSON_REJECT_DUPLICATES, &problem);
         if (!json_is_object(root))
-            usher_error_set(err, "%s is not JSON: %s", path, root == NULL ? problem.text : "no object");
+            usher_error_set(err, "%s is not a valid JSON object: %s", path, root == NULL ? problem.text : "found another JSON type");
         else if (json_integer_value(json_object_get(root, "version")) != FILE_VERSION)
-            usher_error_set(err, "%s has a version that this program does not know: another etcd-usher wrote it, a newer one perhaps",
-                            path);
+            usher_error_set(err, "%s has an unsupported format version; a newer etcd-usher may have written it", path);
         else if (!read_root(root, file))
-            usher_error_set(err, "%s holds a value of a wrong kind", path);
+            usher_error_set(err, "%s contains an invalid value", path);
         else
             state = USHER_FILE_READ;
         break;
@@ -197,7 +196,7 @@ static json_t *render(const struct usher_file *file)
 static bool with_hint(bool is_done, struct usher_error *err)
 {
     return is_done ||
-           usher_error_wrap(err, "the usher needs write permission on the data directory (etcd's UID and GID, or a common fsGroup)");
+           usher_error_wrap(err, "the agent needs write permission on the data directory (etcd's UID and GID, or a common fsGroup)");
 }
 
 bool usher_file_can_write(const char *data_dir, struct usher_error *err)
@@ -240,9 +239,9 @@ bool usher_file_keep(const char *data_dir, char *out_kept, size_t kept_bytes, st
         if (link(path, out_kept) == 0 || errno == ENOENT)
             return true;
         if (errno != EEXIST) /* a file system without links */
-            return rename(path, out_kept) == 0 || usher_error_errno(err, errno, "cannot keep %s as %s", path, out_kept);
+            return rename(path, out_kept) == 0 || usher_error_errno(err, errno, "cannot preserve %s as %s", path, out_kept);
     }
-    return usher_error_set(err, "%s was kept a hundred times already", path);
+    return usher_error_set(err, "cannot preserve %s: 99 earlier copies (.kept-N) already exist", path);
 }
 
 bool usher_file_write(const char *data_dir, const struct usher_file *file, struct usher_error *err)
@@ -254,7 +253,7 @@ bool usher_file_write(const char *data_dir, const struct usher_file *file, struc
 
     json_decref(root);
     if (dump == NULL)
-        return usher_error_set(err, "cannot render usher.json: a name that is not UTF-8, or out of memory");
+        return usher_error_set(err, "cannot encode usher.json: a name is not valid UTF-8, or out of memory");
     path_of(data_dir, path);
     is_written = text_file_write(path, dump, strlen(dump), FILE_MODE, true, err);
     if (!is_written && data_dir_free_bytes(data_dir) >= 0 && data_dir_free_bytes(data_dir) < FILE_BYTES)

@@ -20,14 +20,14 @@ static bool copy_pages(int fd, uint64_t all_bytes, EVP_MD_CTX *sum, const struct
         size_t wanted = all_bytes - at < sizeof piece ? (size_t)(all_bytes - at) : sizeof piece;
         ssize_t bytes = pread(fd, piece, wanted, (off_t)at);
         if (bytes < 0)
-            return usher_error_errno(err, errno, "the database cannot be read");
+            return usher_error_errno(err, errno, "cannot read the database");
         if (bytes == 0)
-            return usher_error_set(err, "the database is shorter than it says");
+            return usher_error_set(err, "the database is truncated: the file is shorter than its meta page states");
         if (deadline_is_over(deadline))
-            return usher_error_set(err, "there was no time to read all of the database");
+            return usher_error_set(err, "timed out while copying the database");
         at += (uint64_t)bytes;
         if (EVP_DigestUpdate(sum, piece, (size_t)bytes) != 1)
-            return usher_error_set(err, "the checksum cannot be made");
+            return usher_error_set(err, "cannot compute the SHA-256 checksum");
         if (!taker->take(taker->self, piece, (size_t)bytes, all_bytes - at, err))
             return false;
     }
@@ -42,14 +42,14 @@ static bool copy_all(int fd, EVP_MD_CTX *sum, const struct volume_taker *taker, 
     unsigned made_bytes = 0;
 
     if (bolt_pages_read(fd, deadline, err) != DATA_SOUND || !bolt_extent_read(fd, &before))
-        return usher_error_wrap(err, "the database of this volume is not whole");
+        return usher_error_wrap(err, "the database on this volume failed verification");
     if (!copy_pages(fd, before.bytes, sum, taker, deadline, err))
         return false;
     if (!bolt_extent_read(fd, &after) || after.transaction != before.transaction)
-        return usher_error_set(err, "etcd wrote to its database meanwhile" TEXT_NEXT
-                                    "it has its quorum: take a snapshot of it without --from-volume, or stop this etcd first");
+        return usher_error_set(err, "etcd wrote to the database while it was being copied" TEXT_NEXT
+                                    "if the cluster has a quorum, take the snapshot without --from-volume; otherwise stop this etcd first");
     if (EVP_DigestFinal_ex(sum, made, &made_bytes) != 1)
-        return usher_error_set(err, "the checksum cannot be made");
+        return usher_error_set(err, "cannot compute the SHA-256 checksum");
     return taker->take(taker->self, made, made_bytes, 0, err);
 }
 
@@ -63,7 +63,7 @@ bool volume_copy(const char *data_dir, const struct volume_taker *taker, struct 
     snprintf(path, sizeof path, "%s/member/snap/db", data_dir);
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0)
-        is_copied = usher_error_errno(err, errno, "%s cannot be read", path);
+        is_copied = usher_error_errno(err, errno, "cannot read %s", path);
     else if (sum == NULL || EVP_DigestInit_ex(sum, EVP_sha256(), NULL) != 1)
         is_copied = usher_error_set(err, "out of memory");
     else

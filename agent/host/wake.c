@@ -38,7 +38,7 @@ bool wake_new(struct wake **out_wake, struct usher_error *err)
     wake->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     if (wake->event_fd < 0 || wake->signal_fd < 0 || wake->epoll_fd < 0 || !add_to_epoll(wake, wake->event_fd) ||
         !add_to_epoll(wake, wake->signal_fd)) {
-        usher_error_errno(err, errno, "cannot wait for signals");
+        usher_error_errno(err, errno, "cannot set up signal handling");
         wake_free(wake);
         return false;
     }

@@ -121,7 +121,7 @@ static enum data_health damaged_unless_torn(const struct segment *segment, uint6
 {
     if (is_torn(segment, offset, length))
         return DATA_SOUND;
-    usher_error_set(err, "its record at byte %" PRIu64 " is not what was written", offset);
+    usher_error_set(err, "the WAL is corrupt: the record at offset %" PRIu64 " is invalid or fails its checksum", offset);
     return DATA_DAMAGED;
 }
 
@@ -145,7 +145,7 @@ static enum data_health read_record(struct chain *chain, const struct segment *s
     if (word == 0)
         return DATA_SOUND;
     if (length == 0 || length > LENGTH_MAX || (at + length + pad > segment->file_bytes && !segment->is_last)) {
-        usher_error_set(err, "at byte %" PRIu64 " no record begins", at - FRAME_BYTES);
+        usher_error_set(err, "the WAL is corrupt: invalid record length at offset %" PRIu64, at - FRAME_BYTES);
         return DATA_DAMAGED;
     }
     if (at + length + pad > segment->file_bytes)
@@ -185,7 +185,7 @@ static enum data_health read_segment(struct chain *chain, int directory, const c
     for (uint64_t offset = 0; health == DATA_SOUND && offset < segment.file_bytes;) {
         health = read_record(chain, &segment, &offset, err);
         if (health == DATA_HEALTH_UNKNOWN)
-            usher_error_set(err, "there was no time, or no way, to read all of %s", name);
+            usher_error_set(err, "cannot verify the WAL segment %s: timeout or read error", name);
         else if (health == DATA_DAMAGED)
             usher_error_wrap(err, "%s", name);
     }
@@ -219,13 +219,13 @@ enum data_health wal_chain_read(const char *wal_path, struct deadline deadline, 
     size_t count = 0;
 
     if (names == NULL || chain == NULL || directory == NULL) {
-        usher_error_errno(err, errno, "cannot look into %s", wal_path);
+        usher_error_errno(err, errno, "cannot list %s", wal_path);
     } else {
         fill_table(chain->table);
         chain->deadline = deadline;
         count = list_segments(directory, names);
         if (count == 0 || count == SEGMENTS_MAX)
-            usher_error_set(err, "%zu segments in %s", count, wal_path);
+            usher_error_set(err, "cannot verify the WAL: found %zu segments in %s", count, wal_path);
         else
             health = DATA_SOUND;
     }

@@ -115,23 +115,23 @@ bool wal_header_parse(const uint8_t *bytes, size_t length_bytes, struct cluster_
     uint64_t node = 0, cluster = 0;
 
     if (!read_record(&frames, &seed) || seed.type != RECORD_CRC)
-        return usher_error_set(err, "it does not begin with a WAL's checksum record");
+        return usher_error_set(err, "the WAL does not start with a checksum record");
     if (!read_record(&frames, &metadata) || metadata.type != RECORD_METADATA || metadata.data.at == NULL)
-        return usher_error_set(err, "its second record is not a WAL's metadata");
+        return usher_error_set(err, "the second WAL record is not a metadata record");
     if (crc32c_extend((uint32_t)seed.crc, metadata.data.at, (size_t)(metadata.data.end - metadata.data.at)) != metadata.crc)
-        return usher_error_set(err, "the checksum of its metadata is wrong");
+        return usher_error_set(err, "the WAL metadata fails its checksum");
     while (metadata.data.at < metadata.data.end) {
         uint64_t number, value;
         struct span nested;
         if (!read_field(&metadata.data, &number, &value, &nested))
-            return usher_error_set(err, "its metadata cannot be read");
+            return usher_error_set(err, "cannot parse the WAL metadata");
         if (number == 1)
             node = value;
         else if (number == 2)
             cluster = value;
     }
     if (node == 0 || cluster == 0)
-        return usher_error_set(err, "its metadata names no member or no cluster");
+        return usher_error_set(err, "the WAL metadata lacks the member ID or the cluster ID");
     out_cluster->value = cluster;
     out_member->value = node;
     return true;
@@ -216,7 +216,7 @@ static void say_unreadable(const char *what, const char *path, struct wal_facts 
         is_seen = stat(at, &entry) == 0;
     }
     if (is_seen)
-        usher_error_wrap(err, "this program runs as user %u, and %s belongs to user %u", (unsigned)geteuid(), at, (unsigned)entry.st_uid);
+        usher_error_wrap(err, "the agent runs as UID %u, and %s is owned by UID %u", (unsigned)geteuid(), at, (unsigned)entry.st_uid);
 }
 
 static void read_segment(const char *path, struct wal_facts *out, struct usher_error *err)
@@ -247,7 +247,7 @@ static void read_segment(const char *path, struct wal_facts *out, struct usher_e
         usher_error_wrap(err, "%s", path);
         out->state = WAL_TORN;
     } else if (is_bare(bytes, length)) {
-        usher_error_set(err, "%s names a member and holds nothing else: its etcd ended before it saved anything", path);
+        usher_error_set(err, "%s contains only a member ID: etcd exited before it saved any state", path);
         *out = (struct wal_facts){.state = WAL_REMAINS};
     } else {
         out->state = WAL_IDS;
@@ -267,17 +267,17 @@ void wal_header_read(const char *data_dir, const char *wal_dir, struct wal_facts
     if (wal_state != DIRECTORY_UNREADABLE)
         snap_state = look_into(snap, NULL, NULL, 0);
     if (wal_state == DIRECTORY_UNREADABLE || snap_state == DIRECTORY_UNREADABLE) {
-        say_unreadable("look into", wal_state == DIRECTORY_UNREADABLE ? wal : snap, out, err);
+        say_unreadable("list", wal_state == DIRECTORY_UNREADABLE ? wal : snap, out, err);
         return;
     }
     if (snap_state == DIRECTORY_ABSENT && look_into(member, NULL, NULL, 0) == DIRECTORY_UNREADABLE) {
-        say_unreadable("look into", member, out, err);
+        say_unreadable("list", member, out, err);
         return;
     }
     if (wal_state != DIRECTORY_FILLED) {
         out->state = snap_state == DIRECTORY_FILLED ? WAL_REMAINS : WAL_NONE;
         if (out->state == WAL_REMAINS)
-            usher_error_set(err, "%s holds files, but there is no WAL in %s", snap, wal);
+            usher_error_set(err, "%s contains files, but there is no WAL in %s", snap, wal);
         return;
     }
     snprintf(path, sizeof path, "%s/%s", wal, first);
@@ -285,7 +285,7 @@ void wal_header_read(const char *data_dir, const char *wal_dir, struct wal_facts
     snprintf(path, sizeof path, "%s/db", snap);
     if (out->state == WAL_IDS && access(path, F_OK) != 0) {
         out->state = WAL_UNREADABLE; /* etcd would start with an empty store under a living ID */
-        usher_error_set(err, "%s names a member, but %s is missing", wal, path);
+        usher_error_set(err, "the WAL in %s belongs to a member, but the database %s is missing", wal, path);
     }
 }
 

@@ -115,9 +115,9 @@ bool whole_file_has_room(const struct whole_file *file, uint64_t bytes, struct u
     free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
     return free_bytes >= bytes + WHOLE_FILE_SPARE_BYTES ||
            usher_error_set(err,
-                           "there is no room for %s" TEXT_SEEN
-                           "%llu MB are free, and it needs %llu MB more: %d MB stay free, for an etcd beside it" TEXT_NEXT
-                           "make room there, or name another place",
+                           "not enough free space for %s" TEXT_SEEN
+                           "%llu MB are free, and %llu MB more are needed, including a reserve of %d MB for etcd" TEXT_NEXT
+                           "free up space on that file system, or choose another location",
                            file->path, (unsigned long long)(free_bytes >> 20),
                            (unsigned long long)((bytes + WHOLE_FILE_SPARE_BYTES - free_bytes) >> 20) + 1, WHOLE_FILE_SPARE_BYTES >> 20);
 }
@@ -156,7 +156,7 @@ bool whole_file_keep(struct whole_file *file, struct usher_error *err)
     if (fsync(file->fd) != 0 || !give_name(file) || rename(file->temporary, file->path) != 0)
         return usher_error_errno(err, errno, "cannot write %s", file->path);
     file->temporary[0] = '\0';
-    return fsync(file->directory) == 0 || usher_error_errno(err, errno, "cannot make the writing of %s durable", file->path);
+    return fsync(file->directory) == 0 || usher_error_errno(err, errno, "cannot sync the directory of %s to disk", file->path);
 }
 
 /* Without a name it gets its own at once. With one: NFS knows no rename that replaces nothing, and takes a second name; whole_file_drop() takes the first away. */
@@ -176,7 +176,7 @@ bool whole_file_keep_new(struct whole_file *file, struct usher_error *err)
 {
     if (fsync(file->fd) != 0 || !take_free_name(file))
         return usher_error_errno(err, errno, "cannot write %s", file->path);
-    return fsync(file->directory) == 0 || usher_error_errno(err, errno, "cannot make the writing of %s durable", file->path);
+    return fsync(file->directory) == 0 || usher_error_errno(err, errno, "cannot sync the directory of %s to disk", file->path);
 }
 
 void whole_file_drop(struct whole_file *file)
