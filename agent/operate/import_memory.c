@@ -10,6 +10,8 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "usher/host/log.h"
+#include "usher/host/memory_limit.h"
 #include "usher/host/text_file.h"
 #include "usher/host/text_parts.h"
 #include "usher/host/whole_file.h"
@@ -29,6 +31,18 @@ enum {
 static uint64_t budget_of(uint64_t limit_bytes)
 {
     return limit_bytes > 2 * (uint64_t)RESERVED_BYTES ? limit_bytes - RESERVED_BYTES : limit_bytes / 2;
+}
+
+uint64_t import_memory_limit(const char *root)
+{
+    struct usher_error err = {0};
+    uint64_t limit_bytes;
+
+    if (!memory_limit_read(root, &limit_bytes, &err))
+        log_warn("cannot determine the cgroup memory limit, so a large import may be killed for exceeding it" TEXT_SEEN "%s" TEXT_NEXT
+                 "if there is a limit, state it with `ulimit -m` (in KiB) before the command, or import in parts with --prefix",
+                 err.text);
+    return limit_bytes;
 }
 
 void import_usage_add(struct import_usage *usage, size_t name_bytes, size_t value_bytes)

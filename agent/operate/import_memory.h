@@ -18,6 +18,8 @@ struct import_usage {
 };
 
 void import_usage_add(struct import_usage *usage, size_t name_bytes, size_t value_bytes);
+/* The lowest known limit (memory_limit.h). Logs a warning if the cgroup's limit cannot be read. */
+uint64_t import_memory_limit(const char *root);
 /* False, with exit REFUSED, if the usage does not fit into `limit_bytes` (memory_limit.h). */
 USHER_MUST_CHECK bool import_usage_fits(const struct import_usage *usage, uint64_t limit_bytes, struct usher_error *err);
 /* The largest node that can be parsed, even if it is not imported. */

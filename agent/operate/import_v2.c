@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "import_parts.h"
-#include "usher/host/memory_limit.h"
 #include "usher/host/text_parts.h"
 
 /* Under a busy client a pass takes a quarter of the time at the most: each one reads all that the v2 API has. */
@@ -283,7 +282,7 @@ static enum usher_exit run(struct order *order, struct usher_error *err)
     }
     /* By default glibc raises this threshold after the first pass, and the growing arrays of the next would fragment the heap. */
     (void)mallopt(M_MMAP_THRESHOLD, MMAP_FROM_BYTES);
-    import->memory_limit_bytes = memory_limit_bytes("");
+    import->memory_limit_bytes = import_memory_limit("");
     import->order = order;
     order->ends_by = order->settings->timeout_ms > 0 ? deadline_in_ms(order->settings->timeout_ms) : deadline_never();
     result = run_import(import, err);

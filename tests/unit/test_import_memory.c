@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "../../agent/operate/import_memory.h"
+#include "log_bench.h"
 #include "scratch.h"
 #include "usher/host/memory_limit.h"
 
@@ -22,19 +23,61 @@ static void write_file(const char *root, const char *path, const char *text)
 static void finds_the_lowest_cgroup_limit(void **state)
 {
     const char *root = *state;
-    uint64_t without_cgroup = memory_limit_bytes(root);
+    uint64_t without_cgroup = import_memory_limit(root);
 
     write_file(root, "/proc/self/cgroup", "0::/pod/container\n");
     write_file(root, "/sys/fs/cgroup/pod/container/memory.max", "max\n");
-    assert_int_equal(memory_limit_bytes(root), without_cgroup);
+    assert_int_equal(import_memory_limit(root), without_cgroup);
     write_file(root, "/sys/fs/cgroup/pod/memory.max", "3000\n");
-    assert_int_equal(memory_limit_bytes(root), 3000);
+    assert_int_equal(import_memory_limit(root), 3000);
     write_file(root, "/proc/self/cgroup", "0::/\n"); /* in a cgroup namespace */
     write_file(root, "/sys/fs/cgroup/memory.max", "4000\n");
-    assert_int_equal(memory_limit_bytes(root), 4000);
+    assert_int_equal(import_memory_limit(root), 4000);
     write_file(root, "/proc/self/cgroup", "5:cpu:/other\n4:memory:/path/on/the/host\n0::/\n");
     write_file(root, "/sys/fs/cgroup/memory/memory.limit_in_bytes", "5000\n");
-    assert_int_equal(memory_limit_bytes(root), 5000);
+    assert_int_equal(import_memory_limit(root), 5000);
+}
+
+/* `cause` is what the one warning must contain; NULL if there must be none. */
+static uint64_t limit_with_warning(const char *root, const char *cause)
+{
+    unsigned warnings, with_cause;
+    uint64_t limit;
+
+    log_bench_begin();
+    limit = import_memory_limit(root);
+    warnings = log_bench_count("ulimit -m");
+    with_cause = cause != NULL ? log_bench_count(cause) : 0;
+    log_bench_end();
+    assert_int_equal(warnings, cause != NULL);
+    assert_int_equal(with_cause, cause != NULL);
+    return limit;
+}
+
+static void warns_of_an_unknown_cgroup_limit(void **state)
+{
+    static const char *const invalid[] = {"", "much\n", "12x\n", "-1\n"};
+    const char *root = *state;
+
+    limit_with_warning(root, "/proc/self/cgroup");
+    write_file(root, "/proc/self/cgroup", "5:cpu:/other\n");
+    limit_with_warning(root, "/proc/self/cgroup");
+    write_file(root, "/proc/self/cgroup", "0::/pod/container\n");
+    limit_with_warning(root, "not mounted");
+    write_file(root, "/sys/fs/cgroup/cgroup.controllers", "cpu\n"); /* no memory controller, and so no limit */
+    limit_with_warning(root, NULL);
+    write_file(root, "/sys/fs/cgroup/pod/memory.max", "max\n");
+    limit_with_warning(root, NULL);
+    for (size_t i = 0; i < sizeof invalid / sizeof invalid[0]; i++) {
+        write_file(root, "/sys/fs/cgroup/pod/memory.max", invalid[i]);
+        limit_with_warning(root, "/pod/memory.max");
+    }
+    write_file(root, "/sys/fs/cgroup/pod/memory.max", "3000\n");
+    assert_int_equal(limit_with_warning(root, NULL), 3000);
+    write_file(root, "/sys/fs/cgroup/pod/container/memory.max/file", ""); /* a directory is unreadable for root too */
+    assert_int_equal(limit_with_warning(root, "/container/memory.max"), 3000);
+    write_file(root, "/proc/self/cgroup", "4:memory:/pod\n");
+    limit_with_warning(root, "not mounted");
 }
 
 /* The figures of docs/from-old-etcd.md. */
@@ -84,6 +127,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(finds_the_lowest_cgroup_limit, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(warns_of_an_unknown_cgroup_limit, scratch_make, scratch_remove),
         cmocka_unit_test(the_documented_limits_hold),
         cmocka_unit_test_setup_teardown(a_spool_returns_what_was_added, scratch_make, scratch_remove),
     };
