@@ -249,9 +249,9 @@ def test_kubectl_cannot_apply_the_same_twice_with_another_result(kubectl):
 @pytest.mark.parametrize("words, text, expected", [
     ([], "", "usage: post-render"),
     (["nobody", "db", "ns"], "", "usage: post-render"),
-    (["cloudpirates", "DB", "ns"], "a: b", '"DB" is no name of an object'),
-    (["cloudpirates", "db/x", "ns"], "a: b", "is no name of an object"),
-    (["cloudpirates", "db", "ns"], "", "nothing came in"),
+    (["cloudpirates", "DB", "ns"], "a: b", '"DB" is not a valid Kubernetes name'),
+    (["cloudpirates", "db/x", "ns"], "a: b", "is not a valid Kubernetes name"),
+    (["cloudpirates", "db", "ns"], "", "no manifests on standard input"),
     (["cloudpirates", "other", "ns"], shapes.CLOUDPIRATES, "there is no StatefulSet other"),
     (["cloudpirates", "db-etcd", "ns"], shapes.CLOUDPIRATES.replace("name: etcd\n", "name: store\n"), "whose container `etcd` has a command"),
     (["cloudpirates", "db-etcd", "ns"], shapes.CLOUDPIRATES.replace("http:", "https:"), "etcd has --initial-advertise-peer-urls=https://db-etcd-0."),
@@ -259,7 +259,7 @@ def test_kubectl_cannot_apply_the_same_twice_with_another_result(kubectl):
     (["cloudpirates", "db-etcd", "other"], shapes.CLOUDPIRATES, ".ns.svc.cluster.local:2380, usher.yaml has"),
     (["plain-statefulset", "db-etcd", "ns"], shapes.PLAIN.replace("name: etcd\n", "name: store\n"), "whose container `etcd` has a command"),
     (["kamaji-etcd", "db-kamaji-etcd", "ns"], shapes.KAMAJI.replace("name: certs,", "name: server-cert,"), "the pod has no volume certs"),
-    (["kamaji-etcd", "db-kamaji-etcd", "ns"], shapes.KAMAJI.replace("kind: Service\nmetadata: {name: db-kamaji-etcd,", "kind: Service\nmetadata: {name: x,"), "headless Service did not come"),
+    (["kamaji-etcd", "db-kamaji-etcd", "ns"], shapes.KAMAJI.replace("kind: Service\nmetadata: {name: db-kamaji-etcd,", "kind: Service\nmetadata: {name: x,"), "publishNotReadyAddresses: true"),
 ])
 def test_post_render_says_what_is_wrong(kubectl, words, text, expected):
     env = dict(os.environ, PATH=f"{os.path.dirname(kubectl)}:{os.environ['PATH']}")

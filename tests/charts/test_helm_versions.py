@@ -21,7 +21,7 @@ def test_helm_4_lints_in_silence():
 
 
 def test_helm_4_says_what_is_wrong():
-    for words, expected in (("replicas=3", "said in replicaCount"), ("auth.enabled=true", "auth.existingSecret is empty")):
+    for words, expected in (("replicas=3", "use replicaCount"), ("auth.enabled=true", "auth.existingSecret or auth.generatePassword")):
         done = charts.helm("template", "etcd", charts.CHART, "--set", words, major=4)
         assert done.returncode != 0 and expected in done.stderr
 

@@ -139,7 +139,7 @@ def test_every_template_that_the_readme_names_is_there_and_the_other_way_round()
     (["--set", "usher.peerUrl="], "usher.peerUrl is missing"),
     (["--set", "usher.mode=both"], 'usher.mode is "both": auto, native or plain'),
     (["--set", "usher.leaveBy=luck"], 'usher.leaveBy is "luck": hook or leave-first'),
-    (["--set", "usher.api=false"], "usher.leave is proven, and usher.api is false"),
+    (["--set", "usher.api=false"], "usher.leave is proven, but usher.api is false"),
     (["--set-json", "usher.endpoints=[]"], "usher.endpoints is missing"),
 ])
 def test_the_library_says_what_does_not_fit(foreign, words, expected):

@@ -64,6 +64,14 @@ def test_cert_manager_without_an_issuer_gets_its_own_ca():
     assert [argument for argument in job_arguments(found) if "-secret=" in argument] == ["--password-secret=etcd-auth"]
 
 
+@pytest.mark.parametrize("values, window", [
+    ("replicaCount=3", "02:00-04:00"), ("usher.defragAt=05:00-06:00", "05:00-06:00"), ("usher.shrinkAt=05:00-06:00", "05:00-06:00"),
+    ("usher.defragAt=off", "off"), ("usher.defragAt=05:00-06:00,usher.shrinkAt=off", "05:00-06:00"), ("usher.defragAt=null", "02:00-04:00")])
+def test_either_spelling_overrides_the_defragmentation_window(values, window):
+    variables = charts.env_of(pod_spec(charts.objects(*PRODUCTION, "--set", values))["initContainers"][-1])
+    assert variables["USHER_SHRINK_AT"] == window and "USHER_DEFRAG_AT" not in variables, "an older image knows only the first"
+
+
 def test_backups_take_one_more_value():
     agent = pod_spec(charts.objects(*PRODUCTION, "--set", "snapshots.to=s3://b/p,snapshots.s3.identity=auto"))["initContainers"][-1]
     assert {"name": "USHER_SNAPSHOT_EVERY", "value": "6h"} in agent["env"]

@@ -542,7 +542,7 @@ def test_notes_say_what_to_type_next(notes):
     ("replicaCount=3", "WARNING: auto-compaction is off"),
     ("replicaCount=3", "is not published"),
     ("replicaCount=3", "etcd-usher status --output=table"),
-    ("join.endpoints={http://west:2379}", "run `kubectl usher move"),
+    ("join.endpoints={http://west:2379}", "run `kubectl usher migrate"),
     ("tls.client.enabled=true,tls.client.existingSecret=s,tls.client.clientCertAuth=true",
      "--cacert=/etc/etcd/tls/client/ca.crt --cert=/etc/etcd/tls/client/tls.crt --key=/etc/etcd/tls/client/tls.key member list"),
 ])
@@ -562,6 +562,42 @@ def test_notes_say_what_is_special(notes, values, expected):
 ])
 def test_notes_warn_about_public_addresses(notes, values, warns):
     assert ("may be reachable from the internet" in notes("--set", values)) == warns
+
+
+def test_the_notes_of_a_migration_target_advise_no_scaling(notes):
+    text = notes("--set", "join.endpoints={http://west:2379},join.deferStart=true")
+    assert "`kubectl usher migrate --from" in text and "scale statefulset" not in text
+
+
+def test_the_first_status_command_of_the_notes_prints_the_table(notes):
+    for values in ("replicaCount=3", "auth.enabled=true,auth.existingSecret=s"):
+        assert next(line for line in notes("--set", values).splitlines() if "etcd-usher status" in line).endswith(" --output=table")
+
+
+@pytest.mark.parametrize("values, warns", [
+    ("replicaCount=3", True), ("autoCompaction.retention=1h", False), ("extraArgs={--auto-compaction-retention=1h}", False)])
+def test_notes_warn_while_compaction_is_off(notes, values, warns):
+    assert ("autoCompaction.retention" in notes("--set", values)) == warns
+
+
+@pytest.mark.parametrize("which, exposure", [("client", "can read and change all data"), ("peer", "peer port accepts any connection")])
+def test_notes_warn_while_plaintext_is_kept(notes, which, exposure):
+    values = "service.perPod.enabled=true,tls.generate=true,tls.client.enabled=true,tls.client.clientCertAuth=true,tls.peer.enabled=true"
+    for is_kept in (True, False):
+        text = notes("--set", f"{values},tls.{which}.keepPlaintext={str(is_kept).lower()}")
+        assert (f"tls.{which}.keepPlaintext=false" in text, exposure in text) == (is_kept, is_kept)
+
+
+@pytest.mark.parametrize("base", ["", "https://git.example.com/etcd-usher/", "https://git.example.com/etcd-usher"])
+def test_every_alert_links_to_its_section_of_the_manual(base):
+    found = charts.objects("--set", f"metrics.enabled=true,metrics.prometheusRule.enabled=true,metrics.prometheusRule.runbookBaseUrl={base}")
+    rules = charts.only(found, "PrometheusRule")["spec"]["groups"][0]["rules"]
+    with open(os.path.join(charts.ROOT, "docs", "monitoring.md"), encoding="utf-8") as page:
+        headings = re.findall(r"^#+ (Etcd\w+)$", page.read(), re.M)
+    assert sorted(rule["alert"] for rule in rules) == sorted(headings)
+    prefix = re.escape(base.rstrip("/")) or r"https://\S+"
+    for rule in rules:
+        assert re.fullmatch(rf"{prefix}/docs/monitoring\.md#{rule['alert'].lower()}", rule["annotations"]["runbook_url"])
 
 
 def test_another_site_reaches_the_agents():

@@ -98,7 +98,7 @@ def test_namespaces_that_differ(types, api, other):
     write_side(other, "new", "etcd", "etcd-headless", "10.9.1.2")
     words = ("--from-namespace=old", "--to-namespace=new")
     code, said = types(*words)
-    assert code == 1 and 'namespaces "old" not found' in said and "no names were made in east" in said
+    assert code == 1 and 'namespaces "old" not found' in said and "cannot publish the DNS names in context east" in said
     for lab, space in ((api, "new"), (other, "old")):
         lab.kubectl("create", "namespace", space)
     assert types(*words) == (0, "")

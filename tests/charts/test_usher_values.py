@@ -75,7 +75,7 @@ def test_a_set_of_ones_own(person, tmp_path):
     own = own.replace("--initial-cluster-state=new", "--initial-cluster-state=new --quota-backend-bytes 8589934592 --log-outputs=/log/etcd --snapshot-count=\"5000\"")
     apply(person, charts.objects_in(own))
     code, values, text, said = person()
-    assert code == 0 and said.count("\n") == 2 and "image.tag: the version of etcd" in said and "--log-outputs=/log/etcd" in said
+    assert code == 0 and said.count("\n") == 2 and "values: image.tag: " in said and "--log-outputs=/log/etcd" in said
     assert all(line.split(": ", 1)[1] in text for line in said.splitlines())
     assert values["extraArgs"] == ["--quota-backend-bytes=8589934592", "--snapshot-count=5000"] and "extraObjects" not in values
     assert values["join"]["endpoints"][0] == f"http://etcd-0.etcd.{person.space}.svc:2379"
@@ -94,7 +94,7 @@ def test_bitnami(person, tmp_path, shape):
     if shape == "BITNAMI_10":
         assert not said and values["auth"]["existingSecret"] == "db-etcd" and values["auth"]["existingSecretKey"] == "etcd-root-password"
     else:  # a file that this stand-in does not mount
-        assert "auth: etcd asks for a password" in said and said.count("\n") == 1
+        assert "values: auth: " in said and said.count("\n") == 1
     assert values["extraObjects"][0]["metadata"]["name"] == "db-etcd" and values["fullnameOverride"] == "db-etcd-b"
     taken(person, text, tmp_path)
 
@@ -110,15 +110,15 @@ def test_other_charts(person, tmp_path, shape):
 def test_wrong_input(person):
     """One short sentence, and no file."""
     for words, wanted in (((), "no StatefulSet in the namespace"), (("--from-set=db",), "there is no StatefulSet db"), (("--from=nowhere",), "kubectl has no context"),
-                          (("--size=3",), "no such flag"), (("etcd",), "a word without a flag")):
+                          (("--size=3",), "no such flag"), (("etcd",), 'argument "etcd"')):
         code, values, _, said = person(*words)
         assert code in (2, 3) and values is None and wanted in said and said.count("\n") == 1 + ("--help`." in said), said
     own = json.loads(json.dumps(charts.objects_in(Path(charts.ROOT, "tests/kube/own-set.yaml").read_text(encoding="utf-8"))))
     own[0]["spec"]["template"]["spec"]["containers"][0].update(name="db", image="postgres:16")
     apply(person, own)
-    assert "the StatefulSet etcd runs no etcd" in person("--from-set=etcd")[3]
+    assert "the StatefulSet etcd does not run etcd" in person("--from-set=etcd")[3]
     for name in ("one", "two"):
         own[0]["metadata"]["name"] = name
         own[0]["spec"]["template"]["spec"]["containers"][0]["image"] = "quay.io/coreos/etcd:v3.5.9"
         apply(person, own)
-    assert "name one with --from-set (one, two)" in person()[3]
+    assert "--from-set (one, two)" in person()[3]

@@ -59,8 +59,8 @@ def test_schema_and_values_know_the_same_names():
 
 def test_a_name_of_another_chart_says_where_its_setting_went():
     for path, part in schema_paths(SCHEMA):
-        if part.get("const", "").startswith("said in "):
-            named = part["const"].removeprefix("said in ").split(",")[0].split(" and ")
+        if part.get("const", "").startswith("unsupported here: use "):
+            named = part["const"].removeprefix("unsupported here: use ").split(",")[0].split(" and ")
             assert {name.strip() for name in named} <= {*value_paths(VALUES)}, path
         assert "const" not in part or path not in value_paths(VALUES)
 
@@ -95,28 +95,28 @@ def test_a_value_without_a_comment_is_seen():
 REFUSED = [
     ("replicaCount=-1", "at '/replicaCount': minimum: got -1, want 0"),
     ("replicaCount=three", "at '/replicaCount': got string, want integer"),
-    ("replicas=3", "at '/replicas': value must be 'said in replicaCount'"),
-    ("removeMemberOnContainerTermination=true", "left out: the usher decides who leaves"),
-    ("auth.rbac.rootPassword=x", "at '/auth/rbac': value must be 'said in auth.enabled and auth.existingSecret'"),
-    ("podSecurityContext.enabled=true", "at '/podSecurityContext/enabled': value must be 'left out: what stands beside it counts'"),
+    ("replicas=3", "at '/replicas': value must be 'unsupported here: use replicaCount'"),
+    ("removeMemberOnContainerTermination=true", "usher.leave"),
+    ("auth.rbac.rootPassword=x", "at '/auth/rbac': value must be 'unsupported here: use auth.enabled and auth.existingSecret'"),
+    ("podSecurityContext.enabled=true", "at '/podSecurityContext/enabled': value must be 'remove this value"),
     ("members=3", "additional properties 'members' not allowed"),
-    ("ports.peer=2379", "ports and metrics.port: 2379, 2379, 2383: each must be another one"),
-    ("metrics.enabled=true,metrics.port=2383", "each must be another one"),
+    ("ports.peer=2379", "2379, 2379, 2383"),
+    ("metrics.enabled=true,metrics.port=2383", "2379, 2380, 2383, 2383"),
     ("podDisruptionBudget.minAvailable=2,podDisruptionBudget.maxUnavailable=2", "podDisruptionBudget has both minAvailable and maxUnavailable"),
     ("persistence.storage=8Gi", "at '/persistence': additional properties 'storage' not allowed"),
     ("persistence.size=8", "at '/persistence/size': got number, want string"),
-    ("persistence.size=big", 'persistence.size is "big": a size such as 8Gi'),
+    ("persistence.size=big", 'persistence.size is "big"'),
     ("persistence.retentionPolicy.whenScaled=Keep", "at '/persistence/retentionPolicy/whenScaled': value must be one of 'Retain', 'Delete'"),
     ("podManagementPolicy=Serial", "at '/podManagementPolicy': value must be one of 'Parallel', 'OrderedReady'"),
     ("image.pullPolicy=Sometimes", "value must be one of 'Always', 'IfNotPresent', 'Never'"),
     ("image.repository=docker.io/bitnamilegacy/etcd", "that image has no /usr/local/bin/etcd"),
-    ("image.tag=3.6.18", 'image.tag is "3.6.18": the official image calls it v3.6.18'),
+    ("image.tag=3.6.18", 'image.tag is "3.6.18": the official image\'s tag is v3.6.18'),
     ("usher.mode=both", "at '/usher/mode': value must be one of 'auto', 'native', 'plain'"),
     ("usher.leave=maybe", "at '/usher/leave': value must be one of 'proven', 'always', 'asked', 'never'"),
-    ("usher.bootstrap=new", 'usher.bootstrap is "new": record, never or once:NAME'),
-    ("usher.ghostAfter=soon", 'usher.ghostAfter is "soon": a duration such as 30s, 5m or 24h'),
+    ("usher.bootstrap=new", 'usher.bootstrap is "new": expected record, never or once:NAME'),
+    ("usher.ghostAfter=soon", 'usher.ghostAfter is "soon"'),
     ("usher.leaveTimeoutSeconds=300", "terminationGracePeriodSeconds is 300: it must be at least 310"),
-    ("usher.api=false", "usher.leave is proven, and usher.api is false"),
+    ("usher.api=false", "usher.leave is proven, but usher.api is false"),
     ("service.type=ExternalName", "at '/service/type': value must be one of 'ClusterIP', 'NodePort', 'LoadBalancer'"),
     ("service.port=70000", "at '/service/port': maximum: got 70,000, want 65,535"),
     ("listenAddress=10.0.0.1", 'listenAddress is "10.0.0.1"'),
@@ -125,19 +125,21 @@ REFUSED = [
     ("extraArgs={--force-new-cluster}", "extraArgs: --force-new-cluster is set by the chart"),
     ("extraEnv[0].name=ETCD_INITIAL_CLUSTER_STATE,extraEnv[0].value=new", "extraEnv: ETCD_INITIAL_CLUSTER_STATE is set by the chart"),
     ("extraEnv[0].key=A", "at '/extraEnv/0'"),
-    ("tls.client.enabled=true", "tls.client is enabled and has no certificate: name a secret in tls.client.existingSecret"),
-    ("tls.peer.existingSecret=x", "tls.peer.existingSecret is named, and tls.peer.enabled is false"),
+    ("tls.client.enabled=true", "tls.client.existingSecret, tls.generate or tls.certManager.enabled"),
+    ("tls.peer.existingSecret=x", "tls.peer.existingSecret is set, but tls.peer.enabled is false"),
     ("tls.client.clientCertAuth=true", "tls.client.clientCertAuth needs tls.client.enabled"),
-    ("auth.enabled=true", "auth.existingSecret is empty: name the secret with the password"),
+    ("auth.enabled=true", "auth.existingSecret or auth.generatePassword"),
     ("join.deferStart=true,scaledBy=helm", "join.deferStart cannot be combined with scaledBy=helm"),
     ("join.user=root", "join.user needs join.passwordSecret"),
-    ("join.tlsSecret=x", "join has credentials and no join.endpoints"),
+    ("join.tlsSecret=x", "join.endpoints is empty"),
     ("join.endpoints={etcd-0.west:2379}", 'join.endpoints: "etcd-0.west:2379" is not http(s)://HOST:PORT'),
-    ("join.endpoints={http://a:2379},usher.bootstrap=record", "usher.bootstrap is record, and join.endpoints names a cluster to join"),
-    ("join.expectClusterId=mine", 'join.expectClusterId is "mine": a cluster ID in hex'),
-    ("advertise.peerUrl=http://etcd.west:2380", "it must hold $(POD_NAME), $(POD_INDEX) or $(POD_IP)"),
-    ("advertise.peerUrl=https://$(POD_NAME).west:2380", "does not begin with http://, as tls.peer.enabled says"),
-    ("metrics.podMonitor.enabled=true,metrics.serviceMonitor.enabled=true", "everything would be counted twice"),
+    ("join.endpoints={http://a:2379},usher.bootstrap=record", "usher.bootstrap is record, but join.endpoints"),
+    ("join.expectClusterId=mine", 'join.expectClusterId is "mine"'),
+    ("advertise.peerUrl=http://etcd.west:2380", "$(POD_NAME), $(POD_INDEX) or $(POD_IP)"),
+    ("advertise.peerUrl=https://$(POD_NAME).west:2380", "http://. The scheme is https only if tls.peer.enabled is true and tls.peer.keepPlaintext is false\n"),
+    ("usher.defragAt=night", "at '/usher/defragAt'"),
+    ("metrics.prometheusRule.runbookBaseUrl=wiki", "at '/metrics/prometheusRule/runbookBaseUrl'"),
+    ("metrics.podMonitor.enabled=true,metrics.serviceMonitor.enabled=true", "metrics.podMonitor and metrics.serviceMonitor"),
     ("service.perPod.enabled=true,service.perPod.count=2", "service.perPod.count is 2, fewer than the 3 pods"),
 ]
 
@@ -151,7 +153,7 @@ def test_refused(words, expected):
 
 def test_all_that_is_wrong_is_said_at_once():
     said = charts.refusal("--set", "auth.enabled=true,persistence.size=big,listenAddress=x")
-    assert "3 of the values cannot be used as they are" in said
+    assert "Invalid values (3)" in said
 
 
 def test_what_old_kubernetes_lacks_is_said():

@@ -193,6 +193,13 @@ def test_a_certificate_of_the_user_beside_a_generated_one(sites):
     assert values["tls"]["client"]["existingSecret"] == "public" and values["auth"]["existingSecret"] == "root" and "get secret root " in sites.text
 
 
+@pytest.mark.parametrize("which", ["client", "peer"])
+def test_a_source_that_is_enabling_tls_is_refused(sites, which):
+    sites.install_source("--set", f"tls.{which}.keepPlaintext=true")
+    done = charts.run(PLUGIN, "values", "--from", "west", "-n", "prod", env=sites.env)
+    assert (done.returncode, done.stdout) == (3, "") and f"tls.{which}.keepPlaintext" in done.stderr
+
+
 @pytest.mark.parametrize("words", [("--peer-cidrs", "10.0.0.1"), ("--peer-cidrs", '10.0.0.0/8"}'), ("--to", "nowhere"), ("--to", "east", "--token", "x")])
 def test_wrong_flags(sites, words):
     done = charts.run(PLUGIN, "values", "--from", "west", *words, env=sites.env)

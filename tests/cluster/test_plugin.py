@@ -158,7 +158,7 @@ def is_whole(file):
 def test_what_was_cut_off_is_no_success(person, tmp_path):
     """A snapshot without its end is taken again; the last words of a command tell that it was done, not kubectl's exit status."""
     said, state = person({"snapshot": [9000, -1]}, "--snapshot=before.db")
-    assert said.count("did not come whole") == 2 and is_whole(tmp_path / "before.db"), said
+    assert said.count("download is incomplete") == 2 and is_whole(tmp_path / "before.db"), said
     assert state["scaled"] == [["east", "--replicas=3"]], said
 
     (tmp_path / "before.db").unlink()
@@ -166,13 +166,13 @@ def test_what_was_cut_off_is_no_success(person, tmp_path):
     assert "the snapshot failed" in said and not list(tmp_path.glob("before*")) and not state["scaled"], said
 
     said, state = person({"preflight": [-40] * 3}, "--snapshot=none")
-    assert "the checks could not run" in said and not state["scaled"], said
+    assert "checks could not run" in said and not state["scaled"], said
 
     said, state = person({"shrink": [5]}, "--snapshot=none")
     assert "the defragmentation failed" in said and not state["scaled"], said
 
     said, state = person({"move": [0, 9, -2, -30]}, "--snapshot=none")
-    assert "no answer from etcd-usher" in said and not state["scaled"], said
+    assert "no response from etcd-usher" in said and not state["scaled"], said
 
 
 def test_names_that_the_old_side_does_not_know(person):

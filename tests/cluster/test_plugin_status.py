@@ -56,7 +56,7 @@ def test_whoever_answers_tells_of_all(types):
     assert done.returncode == 0, done
     table, _, sides = done.stdout.rpartition("\n\n")
     assert "etcd-0" in table and "healthy" in table and "1 voter, 1 healthy" in table
-    assert sides.splitlines() == ["east: its API does not answer: Unable to connect to the server: dial tcp: i/o timeout", "north: no pod with an etcd-usher",
+    assert sides.splitlines() == ["east: cannot list the pods: Unable to connect to the server: dial tcp: i/o timeout", "north: no pod runs etcd-usher",
                                   "west: 1 of 2 pods ready"]
 
 
@@ -66,7 +66,7 @@ def test_by_default_the_current_context(types):
 
 def test_nobody_answers(types):
     done = types("--contexts=east")
-    assert done.returncode == 1 and "its API does not answer" in done.stdout and "the cluster may serve all the same" in done.stderr
+    assert done.returncode == 1 and "cannot list the pods" in done.stdout and "may still be serving" in done.stderr
 
 
 @pytest.mark.parametrize("words, said", [(["west"], "a word without a flag before it"), (["--contexts"], "needs a value"), (["--colour=no"], "no such flag")])

@@ -76,7 +76,7 @@ def sides(labs, tmp_path, request):
 def prepare_east(person, west, east, *flags):
     """What a person installs before the move: the new side with no member yet, and the names that it needs of the old one."""
     _, said = person.types("hosts", "--from=west", "--to=east")
-    aliases = yaml.safe_load(said.split("# The same for CoreDNS")[0])["hostAliases"]
+    aliases = yaml.safe_load(said.split("# The same entries, for CoreDNS")[0])["hostAliases"]
     assert len(aliases) == 3 and all(re.fullmatch(r"[\d.]+", alias["ip"]) for alias in aliases), said
     first = aliases[0]["hostnames"][0].removeprefix("etcd-0")
     values = {"hostAliases": aliases, "replicaCount": 0, "join": {"endpoints": [f"{west.scheme}://etcd-{i}{first}:2379" for i in range(3)]},
@@ -194,15 +194,15 @@ def test_the_guide(sides):
                            "YOUR": "ghcr.io/etcd-usher", "WEST-VERSION": "v3.6.18"})
     west.install(3, **advertised(west))
     writer = east.write([west])
-    walk.run("Names")
-    walk.run("Names / The new side")
-    walk.run("In three lines / The plan")
+    walk.run("Names and DNS")
+    walk.run("Install the target (the new side)")
+    walk.run("Migrate with the plugin / Dry run")
     code, said = person.types("move", "--from=west", "--to=east", "--snapshot=none")
     assert code == 0 and "The migration is paused" in said, said  # nobody is there to be asked
     assert voters(west) == 6
-    walk.run("In three lines / When your clients have moved")
+    walk.run("Migrate with the plugin / Finish the migration")
     assert voters(east) == 3 and not west.pods()
-    walk.run("In three lines / Back")
+    walk.run("Migrate with the plugin / Roll back")
     assert voters(west) == 3
     west.check(3, writer)
     print(f"{len(writer.acknowledged)} writes, {writer.failures} failed, longest gap {writer.longest_gap:.1f} s")

@@ -93,18 +93,18 @@ def test_flags_of_kubectl_stand_anywhere(user, line):
 
 @pytest.mark.parametrize("line, message", [
     ("", "no command was given"), ("stauts", 'unknown command "stauts". Did you mean "status"?'), ("-n prod snap", 'Did you mean "snapshot"?'),
-    ("xyzzy", 'unknown command "xyzzy".\n'), ("own", "unknown command"), ("move --form west", '--form: no such flag of move. Did you mean "--from"?'),
+    ("xyzzy", 'unknown command "xyzzy".\n'), ("own", "unknown command"), ("move --form west", '--form: no such flag for migrate. Did you mean "--from"?'),
     ("verify -namespace prod", "a long flag begins with two dashes"), ("verify -n", "-n needs a value"), ("move --from --to east", "--from needs a value"),
-    ("verify -o yaml", '"yaml" is not allowed: table or json'), ("verify -o 'table|json'", "is not allowed"), ("verify etcd-0", "a word without a flag"),
+    ("verify -o yaml", '"yaml" is not allowed: table or json'), ("verify -o 'table|json'", "is not allowed"), ("verify etcd-0", 'argument "etcd-0"'),
     ("replace etcd-0 --dry-run=client", "--dry-run takes no value"), ("replace", "one pod"), ("replace etcd-0 etcd-1", "one pod"),
     ("approve etcd", "not the name of a StatefulSet's pod"), ("replace 'etcd-1 x-2'", "not the name of"),
     ("replace etcd-1 --wait --new-volume", "cannot be combined"), ("snapshot", "needs an action"), ("snapshot listt", 'Did you mean "list"?'),
     ("snapshot save gs://bucket", "neither a file"), ("snapshot save .", "not a regular file"), ("snapshot restore x.db", "restore --from x.db"),
-    ("snapshot save none/x.db", "cannot write to the directory"), ("snapshot verify none.db", "no such file"), ("snapshot list backups", "is no location"),
-    ("defrag --keep all", "takes a number"), ("rescue --from x.db", "restore --from"), ("migrate", 'Did you mean "move"?'), ("backup", '"snapshot"?'),
+    ("snapshot save none/x.db", "cannot write to the directory"), ("snapshot verify none.db", "no such file"), ("snapshot list backups", '"backups" is not a backup location'),
+    ("defrag --keep all", "takes a number"), ("rescue --from x.db", "restore --from"), ("migarte", 'Did you mean "migrate"?'), ("backup", '"snapshot"?'),
     ("move --from west --to east --token secret", "would apply to all contexts"), ("status --contexts west,east --user me", "would apply to all contexts"),
-    ("status --contexts west,,east", "an empty name"), ("move --from west --to east --members 0", "a number from 1"),
-    ("names --from west --to east --keep --remove", "only one of"), ("names --from west --to east --keep --while me", "ID of a process")])
+    ("status --contexts west,,east", "an empty name"), ("move --from west --to east --members 0", "--members takes a number"),
+    ("names --from west --to east --keep --remove", "only one of"), ("names --from west --to east --keep --while me", "--while takes a process ID")])
 def test_wrong_input_is_named_and_reaches_no_cluster(user, line, message):
     code, out, err = user.run(line)
     assert (code, out) == (2, "") and message in err and not user.calls
@@ -120,9 +120,21 @@ def test_every_command_has_help_completion_and_a_man_page(user):
         flags = set(re.findall(r"^  (?:-[a-z], )?(--[a-z-]+)", text, re.M))
         assert code == 0 and text.startswith(f"usage: kubectl usher {command} ") and f".SH {command.upper()}\n" in page
         assert flags and flags | {"--kubeconfig", "--help"} <= set(user.completes(f"{command} --"))
-        examples = text.split("examples:\n")[1]
+        examples = text.split("examples:\n")[1].split("\n\n")[0]
+        assert max(map(len, text.splitlines())) <= 100
         assert examples.startswith(f"  kubectl usher {command} ") and set(re.findall(r" (--[a-z-]+)", examples)) <= flags
     assert user.run("help replace") == user.run("-n prod replace etcd-1 -h") and not user.calls
+
+
+def test_move_is_an_alias_of_migrate(user):
+    assert user.run("move --help") == user.run("migrate --help") and max(map(len, user.run("--help")[1].splitlines())) <= 100
+    assert user.completes("m") == ["migrate", ":4"] and user.completes("mo") == ["move", ":4"]
+    assert user.completes("move --") == user.completes("migrate --") and "--back" in user.completes("move --")
+    plan = "\n".join(json.dumps(step(name), separators=(",", ":")) for name in ("handover", "retire", "done"))
+    for word in ("move", "migrate"):
+        code, out, _ = user.run(f"{word} --from-set db --to-set etcd --dry-run", ANSWER=plan)
+        assert code == 0 and "etcd-usher transfer-leader" in out and "etcd-usher remove-member" in out
+        assert " etcd-usher move " in user.calls[-1], "an older agent knows only this spelling"
 
 
 def test_completion_of_values(user):
@@ -147,7 +159,7 @@ def test_the_released_file_names(user, from_checkout):
 def test_which_stateful_set(user):
     two = "a/a-0//True/ usher \nb/b-0//False/ usher \nb/b-1//True/ usher \nb/b-2/now/True/ usher \nweb/web-0//True/ web "
     code, _, err = user.run("verify", PODS=two)
-    assert code == 2 and "name one with --set (a, b)" in err
+    assert code == 2 and "--set (a, b)" in err
     assert user.run("verify --set b", PODS=two)[0] == 0 and " exec -i b-1 " in user.calls[-1]
     assert user.run("verify --set web", PODS=two)[0] == user.run("verify", PODS="")[0] == 3
     assert user.run("version --set b", PODS=two)[1].splitlines()[1:] == ["b-0: 9.9.9", "b-1: 9.9.9"]
@@ -203,7 +215,7 @@ def test_json_output_of_move(user):
     assert move(user, "", step("clients")) == (0, "paused", "kubectl usher move --from-set db --to-set etcd -ojson --clients=moved")
     assert move(user, "", step("refuse")) == (3, "refused", 'the "refuse" step')
     assert move(user, "--snapshot none/x.db", step("prepare"))[:2] == (2, "failed") and not [call for call in user.calls if "preflight" in call]
-    assert move(user, "--from-set missing") == (3, "refused", "the old side has no StatefulSet missing. Name it with --from-set")
+    assert move(user, "--from-set missing") == (3, "refused", "the source StatefulSet missing does not exist. Select it with --from-set")
 
 
 def test_json_output_of_the_other_migration_commands(user):
@@ -229,7 +241,7 @@ def test_words_that_kubectl_users_type(user):
     assert user.run("replace pods/etcd-0 --dry-run")[0] == user.run("replace po/etcd-0 --dry-run")[0] == 0
     assert user.run("hosts --context west --from-set db")[0] == user.run("names --context west --sets")[0] == 0
     code, _, err = user.run("rescue --set missing -n prod")
-    assert code == 3 and "no StatefulSet missing in namespace prod of context here. Name it with --set" in err
+    assert code == 3 and "no StatefulSet missing in namespace prod of context here. Select it with --set" in err
 
 
 def read_until(stream, pattern):
@@ -242,7 +254,7 @@ def test_names_keep_reports_failures_and_its_end(user):
     read_until(process.stdout, "Published 1 addresses of etcd in east")
     read_until(process.stdout, "Keeping the names current")
     (user.home / "offline").touch()
-    read_until(process.stderr, "cannot update the names")
+    read_until(process.stderr, "cannot update the DNS names")
     (user.home / "offline").unlink()
     read_until(process.stdout, "current again")
     os.killpg(process.pid, signal.SIGINT)
@@ -257,7 +269,7 @@ RESUMES = None  # the message ends with the command that was typed
 @pytest.mark.parametrize("line, blocked_call, answer, state", [
     ("status", "pods", "", "Nothing was changed."), ("version", "exec", "", "Nothing was changed."), ("verify", "verify", "", "Nothing was changed."),
     ("verify", "version", "", "Nothing was changed."), ("replace etcd-0 --wait", "--timeout=5s", "", "Nothing was changed."),
-    ("snapshot save x.db", "snapshot", "", RESUMES), ("snapshot save file:/x", "snapshot", "", "only then."),
+    ("snapshot save x.db", "snapshot", "", RESUMES), ("snapshot save file:/x", "snapshot", "", "file:/x once it is complete."),
     ("snapshot list file:/x", "--list", "", "Nothing was changed."), ("snapshot verify file:/x", "--check", "", "Nothing was changed."),
     ("replace etcd-0 -y", "--timeout=15s", "", "Nothing was changed."), ("replace etcd-0 -y", "--dry-run=false", '{"ok":true}', RESUMES),
     ("replace etcd-0 --wait", "pod", "", "kubectl usher replace etcd-0 --wait --context here"), ("approve etcd-0", "question", "", "Nothing was changed."),

@@ -106,7 +106,7 @@ initContainers:
       - {name: usher-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
       # - {name: etcd-client-certs, mountPath: /opt/bitnami/etcd/certs/client, readOnly: true}
 
-# It and its rights outlive the release, because the agents of a deleted StatefulSet need the API while their pods terminate.
+# The ServiceAccount and its RBAC outlive the release, because the agents of a deleted StatefulSet need the API while their pods terminate.
 serviceAccount:
   create: true
   annotations: {helm.sh/resource-policy: keep}
