@@ -337,7 +337,7 @@ def test_readme_of_the_manifests(follow, town):
 # -- docs/drop-in.md --
 
 SECTIONS = {"bitnami-11-12": "bitnami/etcd 11 and 12", "bitnami-8-10": "bitnami/etcd 8 to 10", "groundhog2k": "groundhog2k/etcd",
-            "cloudpirates": "CloudPirates etcd", "kamaji-etcd": "kamaji-etcd", "vcluster": "vcluster", "plain-statefulset": "A StatefulSet of your own"}
+            "cloudpirates": "CloudPirates etcd", "kamaji-etcd": "kamaji-etcd", "vcluster": "vcluster", "plain-statefulset": "Your own StatefulSet"}
 CERTIFIED = {"kamaji-etcd": ("/etc/etcd/pki/", "ca.crt", "peer.pem", "peer-key.pem"),
              "vcluster": ("/run/config/pki/", "etcd-ca.crt", "etcd-peer.crt", "etcd-peer.key")}  # where the chart has its certificates
 
@@ -404,12 +404,12 @@ def test_drop_in(follow, more_images, tmp_path, dropin):
     else:
         release.lab.helm("install", "db", walk.words["CHART"], "-n", release.namespace, "-f", tmp_path / "values.yaml")
     release.lab.wait(release.serving, "a member without us", 60)
-    walk.run("A cluster that runs already / Before")
+    walk.run("Existing clusters / Before")
     assert not launched(release)
     before = release.member_id("db-etcd-0")
     walk.run(SECTIONS[dropin])
     release.lab.wait(lambda: launched(release) and "usher" in first_containers(release), "the pod was rolled", 120)
-    walk.run("A cluster that runs already / After")
+    walk.run("Existing clusters / After")
     release.check(3)
     assert release.member_id("db-etcd-0") == before
     release.scale(2)
