@@ -104,7 +104,7 @@ class Scenario:
         set_s3_credentials(target, WRITER)
         self.shell.run(f"kubectl usher values --from here -n {source.namespace} --to-namespace {target.namespace} >east.yaml")
         self.shell.run(f"helm install {target.name} {ROOT}/charts/etcd -f east.yaml --set {backups},{HOSTILE_TO_ROLLOUTS} >/dev/null")
-        self.shell.run(f"kubectl usher move --from-namespace {source.namespace} --to-namespace {target.namespace} --to-set {target.name} --clients=moved")
+        self.shell.run(f"kubectl usher migrate --from-namespace {source.namespace} --to-namespace {target.namespace} --to-set {target.name} --clients=moved")
         log_in(target)
         target.check(3)
         self.check_clients()
@@ -142,7 +142,7 @@ class Scenario:
             return cluster_id(release), workload(release), [(release.restarts(pod, "etcd"), replaced_archives(release, pod)) for pod in self.pods]
         release = self.release
         before = state()
-        assert "Nothing was changed now" in self.shell.run(f"{command} --yes")
+        assert "--again" in self.shell.run(f"{command} --yes")
         assert state() == before and not lost_writes(release, self.expected_writes())
 
     def listed_snapshots(self):
