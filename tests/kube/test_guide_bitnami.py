@@ -63,7 +63,7 @@ def test_with_a_password(town, walk):
     flags = re.search(r"add `(--set auth[^`]+)`", walk.guide.text).group(1)
     walk.guide.block("Install the target").lines[0] += f" {flags}"
     walk.run("Install the target")
-    done = walk.shell(walk.filled("kubectl usher move -n NAMESPACE --from-set OLD --to-set etcd --clients=moved --snapshot=none"))
+    done = walk.shell(walk.filled("kubectl usher migrate -n NAMESPACE --from-set OLD --to-set etcd --clients=moved --snapshot=none"))
     print(done.stdout, done.stderr)
     assert done.returncode == 0 and "pass word" not in done.stdout + done.stderr
     new = Release(town, old.namespace)

@@ -112,7 +112,7 @@ def test_old_pods_restart_on_the_way(sides):
         assert done.returncode == 0, done.stderr
     move = Terminal(person, "move", "--from=west", "--to=east", "--snapshot=none")
     try:
-        west.lab.wait(lambda: "Have they moved?" in move.said or move.popen.poll() is not None, lambda: f"both sides serve: {move.said[-2000:]}", 300)
+        west.lab.wait(lambda: "Have all clients switched?" in move.said or move.popen.poll() is not None, lambda: f"both sides serve: {move.said[-2000:]}", 300)
         before = set(west.addresses())
         for pod in ("etcd-2", "etcd-1", "etcd-0"):
             west.delete_pod(pod)
@@ -148,7 +148,7 @@ def test_bad_luck_on_the_way(sides):
     killed.end()
     move = Terminal(person, *orders)
     try:
-        west.lab.wait(lambda: "Have they moved?" in move.said or move.popen.poll() is not None, "both sides serve", 300)
+        west.lab.wait(lambda: "Have all clients switched?" in move.said or move.popen.poll() is not None, "both sides serve", 300)
         east.kubectl("scale", "statefulset", "etcd-b", "--replicas=2")
         west.lab.wait(lambda: voters(west) == 5, "a colleague took one out", 120)
         east.lab.power_off(1)
@@ -175,7 +175,7 @@ def test_where_names_cannot_be_made(sides):
     east.kubectl("create", "service", "clusterip", "etcd", "--tcp=80")
     uid = east.kubectl("get", "service", "etcd", "-o", "jsonpath={.metadata.uid}")
     code, said = person.types(*move)
-    assert code == 3 and "east has a Service" in said and "nothing was changed" in said, said
+    assert code == 3 and f"Service {person.space}/etcd" in said and "nothing was changed" in said.lower(), said
     assert east.kubectl("get", "service", "etcd", "-o", "jsonpath={.metadata.uid}") == uid and not ours(east)
     east.kubectl("delete", "service", "etcd")
     west.lab.links[0].cut()
@@ -183,7 +183,7 @@ def test_where_names_cannot_be_made(sides):
         code, said = person.types(*move)
     finally:
         west.lab.links[0].mend()
-    assert code == 3 and said.index("give each pod a Service of its own") < said.index("(no-cluster)"), said
+    assert code == 3 and said.index("--services source") < said.index("(no-cluster)"), said
     assert voters(west) == 3
     east.lab.wait(lambda: not east.pods(), "the errand's pod is gone", 60)
     person.types("names", "--from=west", "--to=east", "--remove")

@@ -79,7 +79,7 @@ def test_restarts_and_a_lost_node_during_the_pause(sides):
     person, west, east = sides
     walk = guides.Walk(GUIDE, person.folder, person.env, {})
     writer = east.write([west])
-    walk.run("In three lines")
+    walk.run("Migrate with the plugin")
     keep_names = re.search(r"stays on: kubectl usher (names .* --keep)", walk.said)[1]
 
     # Without the plugin, one restart cuts a member off from the other side. Both kinds of `status` name the remedy.
