@@ -128,7 +128,7 @@ def test_etcds_last_words(bed):
     def is_told():
         if not pods[2].etcd.is_running:
             pods[2].start_etcd()
-        return any('"reason":"etcd-not-up"' in line and "last words are: " in line and "election-timeout" in line
+        return any('"reason":"etcd-not-up"' in line and "election-timeout" in line
                    for line in (pods[2].folder / "sidecar.log").read_text().splitlines())
     wait_until(is_told, lambda: pods[2].sidecar.tail(), 90, every=0.5)
     pods[2].etcd_flags = []

@@ -114,7 +114,7 @@ def test_a_place_that_is_closed_is_named_and_can_be_opened(machines):
     first = machines[0]
     first.type_well("install -d -o etcd /etc/etcd/data\nsed -i 's|^ETCD_DATA_DIR=.*|ETCD_DATA_DIR=/etc/etcd/data|' /etc/etcd.env\n"
                     "systemctl start --no-block etcd")
-    wait_until(lambda: "ReadWritePaths= opens a directory" in first.type("journalctl -o cat").stdout, first.tails)
+    wait_until(lambda: "to ReadWritePaths=" in first.type("journalctl -o cat").stdout, first.tails)
     for unit in ("etcd", "etcd-usher"):
         first.type_well(f"mkdir /etc/systemd/system/{unit}.service.d\n"
                         f"printf '[Service]\\nReadWritePaths=/etc/etcd/data\\n' >/etc/systemd/system/{unit}.service.d/override.conf")

@@ -141,9 +141,9 @@ def test_keys_of_the_v2_api_are_reported(bed):
     try:
         command = [USHER, "snapshot", bed.folder / "etcd.db", f"--endpoints={old.endpoints}", "--output=json"]
         done = subprocess.run(command, capture_output=True, text=True, check=True, timeout=60)
-        assert json.loads(done.stdout)["has_v2_keys"] is False and "v2 API" not in done.stderr
+        assert json.loads(done.stdout)["has_v2_keys"] is False and "v2 keys" not in done.stderr
         old.v2("PUT", "/config", value="only in v2")
         done = subprocess.run(command, capture_output=True, text=True, check=True, timeout=60)
-        assert json.loads(done.stdout)["has_v2_keys"] is True and "warning: this cluster has keys of the v2 API" in done.stderr
+        assert json.loads(done.stdout)["has_v2_keys"] is True and "v2 keys" in done.stderr
     finally:
         old.close()

@@ -74,7 +74,7 @@ static void out_of_time_has_its_date(void **state)
     static const struct {
         long from_s, until_s;
         const char *words; /* NULL: it holds */
-    } rows[] = {{-10 * DAY_S, DAY_S, NULL}, {-10 * DAY_S, -DAY_S, "it ended on "}, {DAY_S, 10 * DAY_S, "it does not hold before "}};
+    } rows[] = {{-10 * DAY_S, DAY_S, NULL}, {-10 * DAY_S, -DAY_S, "it expired on "}, {DAY_S, 10 * DAY_S, "it is not valid before "}};
     const char *path = scratch_path("%s/etcd.crt", (const char *)*state);
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -87,7 +87,7 @@ static void out_of_time_has_its_date(void **state)
         if (rows[i].words == NULL)
             continue;
         certificate_write_time(rows[i].from_s > 0 ? facts.times.from_s : facts.times.until_s, date);
-        snprintf(expected, sizeof expected, "%s%s (here it is 2", rows[i].words, date);
+        snprintf(expected, sizeof expected, "%s%s (it is now 2", rows[i].words, date);
         assert_ptr_equal(strstr(text, expected), text);
     }
 }
@@ -112,7 +112,7 @@ static void what_is_none(void **state)
     scratch_write(path, "no certificate", 14);
     certificate_read(path, "", &facts);
     assert_int_equal(facts.state, CERTIFICATE_UNREADABLE);
-    assert_string_equal(facts.problem, "no certificate in PEM");
+    assert_string_equal(facts.problem, "no PEM certificate found");
     assert_int_equal(facts.serves, TRI_UNKNOWN);
 }
 

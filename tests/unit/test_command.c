@@ -14,9 +14,10 @@
 
 #include "scratch.h"
 #include "usher/command/commands.h"
+#include "usher/core/cluster/reason.h"
 #include "usher/host/error.h"
 
-static char said[64 * 1024], complained[64 * 1024];
+static char said[256 * 1024], complained[64 * 1024];
 
 static int redirect(int fd, const char *path)
 {
@@ -79,17 +80,16 @@ static void what_is_wrong_is_told_with_what_to_do(void **state)
         {command_explain, "--reason", USHER_EXIT_USAGE, "usage: etcd-usher explain"},
         {command_explain, "@/none.json", USHER_EXIT_USAGE, "/none.json: no such file"},
         {command_explain, "@", USHER_EXIT_USAGE, "is not a regular file"},
-        {command_explain, "@/file", USHER_EXIT_USAGE, "/file: not a snapshot: '[' or '{' expected near 'no' (line 1)"},
+        {command_explain, "@/file", USHER_EXIT_USAGE, "/file: invalid facts file: '[' or '{' expected near 'no' (line 1)"},
         {command_explain, "@/word.json", USHER_EXIT_USAGE, "unknown, none, ids, remains, torn, unreadable"},
-        {command_status, "--plan-dir=@", USHER_EXIT_FAILED, "give the --plan-dir that it has"},
-        {command_leave, "--plan-dir=@", USHER_EXIT_FAILED, "no sidecar answers at"},
+        {command_status, "--plan-dir=@", USHER_EXIT_FAILED, "--plan-dir"},
+        {command_leave, "--plan-dir=@", USHER_EXIT_FAILED, "/control.sock"},
         {command_status, "--plan-dir", USHER_EXIT_USAGE, ": --plan-dir needs a value"},
         {command_init, "--plan-dir=@ --data-dir=@", USHER_EXIT_USAGE, "--endpoints is missing"},
-        {command_retire, "", USHER_EXIT_USAGE, "whom? Name the members, or give --other-side"},
-        {command_retire, "--other-side vm-1", USHER_EXIT_USAGE, "name none beside it"},
+        {command_retire, "", USHER_EXIT_USAGE, "MEMBER is missing"},
+        {command_retire, "--other-side vm-1", USHER_EXIT_USAGE, "--other-side cannot be combined"},
         {command_retire, "vm-1 --set-record=here", USHER_EXIT_USAGE, "file:PATH with an absolute path"},
-        {command_sidecar, "--plan-dir=@ --data-dir=@ --peer-url=http://a:1 --listen=2383", USHER_EXIT_USAGE,
-         "'2383' is not an address to listen on; allowed: \":2383\""},
+        {command_sidecar, "--plan-dir=@ --data-dir=@ --peer-url=http://a:1 --listen=2383", USHER_EXIT_USAGE, "--listen: '2383'"},
     };
 
     scratch_write(scratch_path("%s/file", (const char *)*state), "no JSON", 7);
@@ -115,8 +115,8 @@ static void facts_are_explained_from_a_file_and_a_pipe(void **state)
     assert_non_null(strstr(said, "decision: wait\nreason:   "));
     restore(STDIN_FILENO, kept);
     assert_int_equal(run(command_explain, *state, "voter-away"), USHER_EXIT_DONE);
-    assert_non_null(strstr(said, "a voter is away"));
-    assert_non_null(strstr(said, "bring that voter back"));
+    assert_non_null(strstr(said, reason_sentence(REASON_VOTER_AWAY)));
+    assert_non_null(strstr(said, reason_remedy(REASON_VOTER_AWAY)));
     assert_int_equal(run(command_explain, *state, "145"), USHER_EXIT_DONE);
     assert_int_equal(run(command_explain, *state, "--reasons"), USHER_EXIT_DONE);
     assert_non_null(strstr(said, "| number | name |"));

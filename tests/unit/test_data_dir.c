@@ -106,7 +106,7 @@ static void a_running_etcd_is_left_alone(void **state)
     fd = open(scratch_path("%s/member/snap/db", data_dir), O_RDWR | O_CLOEXEC);
     assert_true(fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0);
     assert_false(data_dir_archive(data_dir, "", "left", id, path, sizeof path, &err));
-    assert_non_null(strstr(err.text, "member/snap/db is in use, so the data is not touched"));
+    assert_non_null(strstr(err.text, "member/snap/db, which etcd may be using"));
     assert_string_equal(path, "untouched");
     assert_false(data_dir_has_archive(data_dir));
     assert_false(data_dir_delete_member(data_dir, "", true, &err));
@@ -125,7 +125,7 @@ static void what_cannot_be_locked_is_not_touched(void **state)
     assert_int_equal(symlink("db", scratch_path("%s/member/snap/db", data_dir)), 0);
     assert_false(data_dir_archive(data_dir, "", "left", id, path, sizeof path, &err));
     assert_non_null(strstr(err.text, "cannot open"));
-    assert_non_null(strstr(err.text, "so the data is not touched"));
+    assert_non_null(strstr(err.text, "left unchanged: cannot open"));
     assert_true(scratch_exists(scratch_path("%s/member/snap/db", data_dir)));
 }
 
@@ -153,7 +153,7 @@ static void deleting_needs_that_no_wal_lies_there(void **state)
 
     lay_member(data_dir);
     assert_false(data_dir_delete_member(data_dir, "", false, &err));
-    assert_non_null(strstr(err.text, "nothing is deleted"));
+    assert_non_null(strstr(err.text, "contains a WAL"));
     assert_true(scratch_exists(scratch_path("%s/member/snap/db", data_dir)));
     unlink(scratch_path("%s/member/wal/0.wal", data_dir));
     scratch_write(scratch_path("%s/0.wal", wal_dir), "wal", 3);
@@ -306,12 +306,12 @@ static void a_wrong_place_is_named(void **state)
     assert_int_equal(data_dir_place(data_dir, "", false, detail, sizeof detail), PLACE_GOOD);
     assert_string_equal(detail, "");
     assert_int_equal(data_dir_place(data_dir, scratch_path("%s/absent/wal", root), false, detail, sizeof detail), PLACE_MISSING);
-    assert_non_null(strstr(detail, "/absent, where --wal-dir lies, is not a directory"));
+    assert_non_null(strstr(detail, "/absent, the parent of the WAL directory, is not a directory"));
     assert_int_equal(data_dir_place(data_dir, scratch_path("%s/wal", root), false, detail, sizeof detail), PLACE_GOOD);
     assert_int_equal(data_dir_place("/proc", "", true, detail, sizeof detail), PLACE_GOOD); /* a mount of its own */
     assert_int_equal(data_dir_place("/proc", "/proc/wal", true, detail, sizeof detail), PLACE_GOOD);
     assert_int_equal(data_dir_place("/proc", "/wal-of-another-container", true, detail, sizeof detail), PLACE_NOT_MOUNTED);
-    assert_string_equal(detail, "/wal-of-another-container is in the container's own file system");
+    assert_string_equal(detail, "/wal-of-another-container is in the container's file system, not on a volume");
     assert_true(data_dir_free_bytes(data_dir) > 0);
     assert_int_equal(data_dir_free_bytes(scratch_path("%s/absent", root)), -1);
 }

@@ -44,7 +44,7 @@ static void who_is_shut_in_learns_how_to_open_a_directory(void **state)
     assert_string_equal(err.text, "cannot write /a: Read-only file system");
     setenv("INVOCATION_ID", "0123", 1); /* as systemd does */
     usher_error_errno(&err, EROFS, "cannot write /a");
-    assert_non_null(strstr(err.text, "cannot write /a: Read-only file system (for this unit; ReadWritePaths="));
+    assert_non_null(strstr(err.text, "cannot write /a: Read-only file system (in this systemd unit; add the directory to ReadWritePaths="));
     usher_error_errno(&err, EIO, "cannot write /a");
     assert_null(strstr(err.text, "unit"));
     unsetenv("INVOCATION_ID");

@@ -62,23 +62,23 @@ static void damaged_records_are_refused_whole(void **state)
         const char *text, *message;
     } rows[] = {
         {"{", "the set record is not a JSON object"},
-        {"[]", "the set record is not a JSON object: another kind of value"},
+        {"[]", "the set record is not a JSON object: found another JSON type"},
         {"{\"claim\": {}, \"claim\": {}}", "duplicate"},
-        {"{\"claim\": \"etcd-0\"}", "\"claim\" has a value of a wrong kind"},
-        {"{\"claim\": {\"slot\": 3}}", "\"slot\" has a value of a wrong kind"},
-        {"{\"claim\": {\"nonce\": \"n\"}}", "\"claim\" has a value of a wrong kind"},
-        {"{\"claim\": {\"Slot\": \"a\", \"nonce\": \"n\"}, \"cluster-id\": \"ab\"}", "\"claim\" has a value of a wrong kind"},
-        {"{\"claim\": {}}", "\"claim\" has a value of a wrong kind"},
-        {"{\"cluster-id\": 7}", "\"cluster-id\" has a value of a wrong kind"},
-        {"{\"cluster-id\": \"0\"}", "\"cluster-id\" has a value of a wrong kind"},
-        {"{\"cluster-id\": \"\"}", "\"cluster-id\" has a value of a wrong kind"},
-        {"{\"cluster-id\": null}", "\"cluster-id\" has a value of a wrong kind"},
-        {"{\"slots\": []}", "\"slots\" has a value of a wrong kind"},
-        {"{\"slots\": {\"a\": \"xyz\"}}", "\"slots\" has a value of a wrong kind"},
-        {"{\"endpoints\": {}}", "\"endpoints\" has a value of a wrong kind"},
-        {"{\"endpoints\": [null]}", "\"endpoints\" has a value of a wrong kind"},
-        {"{\"forgotten\": [\"0\"]}", "\"forgotten\" has a value of a wrong kind"},
-        {"{\"permit\": [\"start=a\"]}", "\"permit\" has a value of a wrong kind"},
+        {"{\"claim\": \"etcd-0\"}", "\"claim\" has an invalid value"},
+        {"{\"claim\": {\"slot\": 3}}", "\"slot\" has an invalid value"},
+        {"{\"claim\": {\"nonce\": \"n\"}}", "\"claim\" has an invalid value"},
+        {"{\"claim\": {\"Slot\": \"a\", \"nonce\": \"n\"}, \"cluster-id\": \"ab\"}", "\"claim\" has an invalid value"},
+        {"{\"claim\": {}}", "\"claim\" has an invalid value"},
+        {"{\"cluster-id\": 7}", "\"cluster-id\" has an invalid value"},
+        {"{\"cluster-id\": \"0\"}", "\"cluster-id\" has an invalid value"},
+        {"{\"cluster-id\": \"\"}", "\"cluster-id\" has an invalid value"},
+        {"{\"cluster-id\": null}", "\"cluster-id\" has an invalid value"},
+        {"{\"slots\": []}", "\"slots\" has an invalid value"},
+        {"{\"slots\": {\"a\": \"xyz\"}}", "\"slots\" has an invalid value"},
+        {"{\"endpoints\": {}}", "\"endpoints\" has an invalid value"},
+        {"{\"endpoints\": [null]}", "\"endpoints\" has an invalid value"},
+        {"{\"forgotten\": [\"0\"]}", "\"forgotten\" has an invalid value"},
+        {"{\"permit\": [\"start=a\"]}", "\"permit\" has an invalid value"},
     };
 
     (void)state;
@@ -125,7 +125,7 @@ static void nothing_is_left_out_in_silence(void **state)
             permit_list_parse(&record.permits, "start=\xff", PERMIT_FROM_RECORD);
         if (record_json_write(&record, NULL, 0, &text, &err))
             fail_msg("row %d: %s", row, bounded_text_c(&text));
-        assert_non_null(strstr(err.text, "not UTF-8"));
+        assert_non_null(strstr(err.text, "UTF-8"));
     }
     bounded_text_done(&text);
 }
@@ -138,14 +138,14 @@ static void unreadable_is_never_empty(void **state)
 
     assert_false(record_file_read(path, soon, &record, &err)); /* not mounted */
     assert_non_null(strstr(err.text, "set record /"));
-    assert_non_null(strstr(err.text, "/shared cannot be read (not mounted?)"));
+    assert_non_null(strstr(err.text, "/shared (is it mounted?)"));
     scratch_mkdir(scratch_path("%s/shared", (const char *)*state));
     assert_true(record_file_read(path, soon, &record, &err));
     assert_int_equal(record.state, RECORD_EMPTY);
     assert_false(record_file_read(path, deadline_in_ms(-1), &record, &err));
     scratch_write(path, "", 0); /* cut short, not absent */
     assert_false(record_file_read(path, soon, &record, &err));
-    assert_non_null(strstr(err.text, "holds nothing"));
+    assert_non_null(strstr(err.text, "is empty"));
     scratch_write(path, "{}", 1);
     assert_false(record_file_read(path, soon, &record, &err));
     unlink(path);
@@ -178,7 +178,7 @@ static void a_swap_needs_what_was_read(void **state)
     set_record_claim(stale, "etcd-1", "fedcba9876543210fedcba9876543210", "now");
     assert_false(record_file_swap(path, stale, soon, &is_conflict, &err));
     assert_true(is_conflict);
-    assert_non_null(strstr(err.text, "somebody else wrote the set record first"));
+    assert_non_null(strstr(err.text, "concurrently"));
     assert_true(record_file_read(path, soon, stale, &err));
     assert_string_equal(stale->claim.slot, "etcd-0");
     assert_int_equal(stale->state, RECORD_CLAIMED);

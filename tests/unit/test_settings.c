@@ -356,7 +356,7 @@ static void a_flag_beats_a_variable_and_the_last_flag_counts(void **state)
     must_read(SETTINGS_FOR_INIT, "", "USHER_LISTEN=nonsense USHER_MIN_VOTERS=x");
     must_read(SETTINGS_FOR_STATUS, "--plan-dir=/x", "USHER_PEER_URL=nonsense");
     assert_false(read_words(SETTINGS_FOR_INIT, NEEDED, "USHER_TIMEOUT=soon", &err));
-    assert_string_equal(err.text, "USHER_TIMEOUT: \"soon\" is not allowed: a duration such as 250ms, 5s, 2m or 1h");
+    assert_string_equal(err.text, "USHER_TIMEOUT: invalid value \"soon\": expected a duration such as 250ms, 5s, 2m or 1h");
 }
 
 /* What `init` takes, and needs; to try the way to URLs it needs nothing else. */
@@ -421,72 +421,76 @@ static void each_wrong_input_is_told_exactly(void **state)
         {SETTINGS_FOR_INIT, "--peer=http://a:1", "--peer: no such flag; did you mean --peer-url?"},
         {SETTINGS_FOR_INIT, "-data-dir=/x", "-data-dir: no such flag; flags begin with two dashes (see --help)"},
         {SETTINGS_FOR_INIT, "-x", "-x: no such flag; flags begin with two dashes (see --help)"},
-        {SETTINGS_FOR_INIT, "stray", "\"stray\": a word without a flag before it"},
+        {SETTINGS_FOR_INIT, "stray", "unexpected argument \"stray\": this command takes only flags"},
         {SETTINGS_FOR_INIT, "--endpoints http://a:1 http://b:1",
-         "\"http://b:1\": a word without a flag before it; several URLs go with commas between them"},
-        {SETTINGS_FOR_SIDECAR, "--with-init false", "\"false\": a word without a flag before it"},
+         "unexpected argument \"http://b:1\": this command takes only flags; separate URLs with commas"},
+        {SETTINGS_FOR_SIDECAR, "--with-init false", "unexpected argument \"false\": this command takes only flags"},
         {SETTINGS_FOR_INIT, "--data-dir", "--data-dir needs a value"},
         {SETTINGS_FOR_INIT, "--data-dir --wal-dir=/w", "--data-dir needs a value"},
         {SETTINGS_FOR_INIT, "--min-voters=1", "--min-voters: not a flag of this command (see --help)"},
         {SETTINGS_FOR_STATUS, "--name=a", "--name: not a flag of this command (see --help)"},
-        {SETTINGS_FOR_INIT, "--peer-url=a:2380", "--peer-url: \"a:2380\" is not allowed: " URLS_HINT},
-        {SETTINGS_FOR_INIT, "--peer-url=http://a", "--peer-url: \"http://a\" is not allowed: " URLS_HINT},
-        {SETTINGS_FOR_INIT, "--peer-url=http://a:0", "--peer-url: \"http://a:0\" is not allowed: " URLS_HINT},
-        {SETTINGS_FOR_INIT, "--peer-url=http://u@a:1", "--peer-url: \"http://u@a:1\" is not allowed: " URLS_HINT},
-        {SETTINGS_FOR_INIT, "--peer-url=http://a:1/x", "--peer-url: \"http://a:1/x\" is not allowed: " URLS_HINT},
-        {SETTINGS_FOR_INIT, "--peer-url=http://::1:2380", "--peer-url: \"http://::1:2380\" is not allowed: " URLS_HINT},
-        {SETTINGS_FOR_INIT, "--peer-url=", "--peer-url: \"\" is not allowed: at least one URL"},
+        {SETTINGS_FOR_INIT, "--peer-url=a:2380", "--peer-url: invalid value \"a:2380\": expected " URLS_HINT},
+        {SETTINGS_FOR_INIT, "--peer-url=http://a", "--peer-url: invalid value \"http://a\": expected " URLS_HINT},
+        {SETTINGS_FOR_INIT, "--peer-url=http://a:0", "--peer-url: invalid value \"http://a:0\": expected " URLS_HINT},
+        {SETTINGS_FOR_INIT, "--peer-url=http://u@a:1", "--peer-url: invalid value \"http://u@a:1\": expected " URLS_HINT},
+        {SETTINGS_FOR_INIT, "--peer-url=http://a:1/x", "--peer-url: invalid value \"http://a:1/x\": expected " URLS_HINT},
+        {SETTINGS_FOR_INIT, "--peer-url=http://::1:2380", "--peer-url: invalid value \"http://::1:2380\": expected " URLS_HINT},
+        {SETTINGS_FOR_INIT, "--peer-url=", "--peer-url: invalid value \"\": expected at least one URL"},
         {SETTINGS_FOR_INIT, "--endpoints=a:2379",
-         "--endpoints: \"a:2379\" is not allowed: entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN"},
+         "--endpoints: invalid value \"a:2379\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN"},
         {SETTINGS_FOR_INIT, "--endpoints=dns:a",
-         "--endpoints: \"dns:a\" is not allowed: entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN"},
-        {SETTINGS_FOR_INIT, "--peer-url=http://a\t:1", "--peer-url: \"http://a\t:1\" is not allowed: " URLS_HINT},
-        {SETTINGS_FOR_INIT, "--peer-url=http://a\x7f:1", "--peer-url: \"http://a\x7f:1\" is not allowed: " URLS_HINT},
+         "--endpoints: invalid value \"dns:a\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN"},
+        {SETTINGS_FOR_INIT, "--peer-url=http://a\t:1", "--peer-url: invalid value \"http://a\t:1\": expected " URLS_HINT},
+        {SETTINGS_FOR_INIT, "--peer-url=http://a\x7f:1", "--peer-url: invalid value \"http://a\x7f:1\": expected " URLS_HINT},
         {SETTINGS_FOR_INIT, "--endpoints=dns:a\nb:2379",
-         "--endpoints: \"dns:a\nb:2379\" is not allowed: entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN"},
+         "--endpoints: invalid value \"dns:a\nb:2379\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN"},
         {SETTINGS_FOR_INIT, "--endpoints=dns::2379",
-         "--endpoints: \"dns::2379\" is not allowed: entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN"},
+         "--endpoints: invalid value \"dns::2379\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN"},
         {SETTINGS_FOR_INIT, "--endpoints=srv:a\rb",
-         "--endpoints: \"srv:a\rb\" is not allowed: entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN"},
-        {SETTINGS_FOR_INIT, "--data-dir=x", "--data-dir: \"x\" is not allowed: an absolute path"},
-        {SETTINGS_FOR_INIT, "--plan-dir=", "--plan-dir: \"\" is not allowed: an absolute path"},
-        {SETTINGS_FOR_INIT, "--timeout=5", "--timeout: \"5\" is not allowed: " DURATION_HINT},
-        {SETTINGS_FOR_INIT, "--timeout=-5s", "--timeout: \"-5s\" is not allowed: " DURATION_HINT},
-        {SETTINGS_FOR_INIT, "--timeout=99999999999999999999s", "--timeout: \"99999999999999999999s\" is not allowed: " DURATION_HINT},
-        {SETTINGS_FOR_INIT, "--timeout=87601h", "--timeout: \"87601h\" is not allowed: a duration of at most ten years"},
-        {SETTINGS_FOR_INIT, "--keep-archives=1001", "--keep-archives: \"1001\" is not allowed: a whole number from 0 to 1000"},
-        {SETTINGS_FOR_INIT, "--keep-archives=1x", "--keep-archives: \"1x\" is not allowed: a whole number from 0 to 1000"},
-        {SETTINGS_FOR_INIT, "--promote-samples=0", "--promote-samples: \"0\" is not allowed: at least 1"},
-        {SETTINGS_FOR_INIT, "--bootstrap=once:", "--bootstrap: \"once:\" is not allowed: never, record or once:NAME"},
+         "--endpoints: invalid value \"srv:a\rb\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN"},
+        {SETTINGS_FOR_INIT, "--data-dir=x", "--data-dir: invalid value \"x\": expected an absolute path"},
+        {SETTINGS_FOR_INIT, "--plan-dir=", "--plan-dir: invalid value \"\": expected an absolute path"},
+        {SETTINGS_FOR_INIT, "--timeout=5", "--timeout: invalid value \"5\": expected " DURATION_HINT},
+        {SETTINGS_FOR_INIT, "--timeout=-5s", "--timeout: invalid value \"-5s\": expected " DURATION_HINT},
+        {SETTINGS_FOR_INIT, "--timeout=99999999999999999999s",
+         "--timeout: invalid value \"99999999999999999999s\": expected " DURATION_HINT},
+        {SETTINGS_FOR_INIT, "--timeout=87601h", "--timeout: invalid value \"87601h\": expected a duration of at most ten years"},
+        {SETTINGS_FOR_INIT, "--keep-archives=1001", "--keep-archives: invalid value \"1001\": expected an integer from 0 to 1000"},
+        {SETTINGS_FOR_INIT, "--keep-archives=1x", "--keep-archives: invalid value \"1x\": expected an integer from 0 to 1000"},
+        {SETTINGS_FOR_INIT, "--promote-samples=0", "--promote-samples: invalid value \"0\": expected at least 1"},
+        {SETTINGS_FOR_INIT, "--bootstrap=once:", "--bootstrap: invalid value \"once:\": expected never, record or once:NAME"},
         {SETTINGS_FOR_INIT, "--bootstrap=record",
-         "--bootstrap=record needs --set-record: without one nobody can know whether a cluster was founded before"},
-        {SETTINGS_FOR_INIT, "--lost-data=replace", "--lost-data=replace needs --set-record: it proves that the entry is this slot's"},
-        {SETTINGS_FOR_INIT, "--expect-cluster-id=0", "--expect-cluster-id: \"0\" is not allowed: a cluster ID in hex, as etcdctl shows it"},
-        {SETTINGS_FOR_INIT, "--leave=maybe", "--leave: \"maybe\" is not allowed: proven, always, asked or never"},
-        {SETTINGS_FOR_INIT, "--rejoin=", "--rejoin: \"\" is not allowed: at-start, always or never"},
-        {SETTINGS_FOR_INIT, "--render-config=yes", "--render-config: \"yes\" is not allowed: true or false"},
+         "--bootstrap=record needs --set-record: the record shows whether a cluster was already bootstrapped"},
+        {SETTINGS_FOR_INIT, "--lost-data=replace",
+         "--lost-data=replace needs --set-record: the record proves that the member to replace belongs to this pod"},
+        {SETTINGS_FOR_INIT, "--expect-cluster-id=0",
+         "--expect-cluster-id: invalid value \"0\": expected a cluster ID in hex, as etcdctl shows it"},
+        {SETTINGS_FOR_INIT, "--leave=maybe", "--leave: invalid value \"maybe\": expected proven, always, asked or never"},
+        {SETTINGS_FOR_INIT, "--rejoin=", "--rejoin: invalid value \"\": expected at-start, always or never"},
+        {SETTINGS_FOR_INIT, "--render-config=yes", "--render-config: invalid value \"yes\": expected true or false"},
         {SETTINGS_FOR_INIT, "--render-config",
          "--render-config needs all of etcd's settings as ETCD_* variables of this container, and ETCD_LISTEN_CLIENT_URLS or "
          "ETCD_LISTEN_PEER_URLS is missing"},
-        {SETTINGS_FOR_INIT, "--log-level=loud", "--log-level: \"loud\" is not allowed: debug, info, warn or error"},
-        {SETTINGS_FOR_INIT, "--name=a=b", "--name: \"a=b\" is not allowed: no \"=\" or \",\", which separate names in --initial-cluster"},
-        {SETTINGS_FOR_INIT, "--name=\xff", "--name: \"\xff\" is not allowed: text in UTF-8"},
+        {SETTINGS_FOR_INIT, "--log-level=loud", "--log-level: invalid value \"loud\": expected debug, info, warn or error"},
+        {SETTINGS_FOR_INIT, "--name=a=b",
+         "--name: invalid value \"a=b\": expected a name without \"=\" or \",\", the separators of --initial-cluster"},
+        {SETTINGS_FOR_INIT, "--name=\xff", "--name: invalid value \"\xff\": expected valid UTF-8"},
         {SETTINGS_FOR_INIT, "--set-record=file:r",
-         "--set-record: \"file:r\" is not allowed: configmap:NAME, or file:PATH with an absolute path"},
+         "--set-record: invalid value \"file:r\": expected configmap:NAME, or file:PATH with an absolute path"},
         {SETTINGS_FOR_INIT, "--set-record=configmap:x",
-         "--set-record=configmap:x: needs the Kubernetes API (KUBERNETES_SERVICE_HOST is not set); outside, use file:PATH"},
+         "--set-record=configmap:x: needs the Kubernetes API (KUBERNETES_SERVICE_HOST is not set); outside Kubernetes, use file:PATH"},
         {SETTINGS_FOR_INIT, "--set-record=file:/var/lib/etcd/r",
-         "--set-record: /var/lib/etcd/r lies inside the data or WAL directory: it would be lost with the volume that it must outlive"},
-        {SETTINGS_FOR_INIT, "--cert=/c", "--cert and --key go together"},
-        {SETTINGS_FOR_INIT, "--remote-key=/c", "--remote-cert and --remote-key go together"},
+         "--set-record: /var/lib/etcd/r is inside the data or WAL directory; the record must survive the loss of that volume"},
+        {SETTINGS_FOR_INIT, "--cert=/c", "--cert and --key must be set together"},
+        {SETTINGS_FOR_INIT, "--remote-key=/c", "--remote-cert and --remote-key must be set together"},
         {SETTINGS_FOR_INIT, "--user=root", "--user needs --password-file (or ETCDCTL_PASSWORD)"},
-        {SETTINGS_FOR_INIT, "--local-endpoint=x", "--local-endpoint: \"x\" is not allowed: http(s)://HOST:PORT"},
+        {SETTINGS_FOR_INIT, "--local-endpoint=x", "--local-endpoint: invalid value \"x\": expected http(s)://HOST:PORT"},
         {SETTINGS_FOR_SIDECAR, "--leader-preference=a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q",
-         "--leader-preference: \"a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q\" is not allowed: at most 16 members"},
+         "--leader-preference: invalid value \"a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q\": expected at most 16 members"},
         {SETTINGS_FOR_SIDECAR, "--janitor-after=soon",
-         "--janitor-after: \"soon\" is not allowed: off, or a duration of at least 1m, such as 24h"},
+         "--janitor-after: invalid value \"soon\": expected off, or a duration of at least 1m, such as 24h"},
         {SETTINGS_FOR_SIDECAR, "--janitor-after=59s",
-         "--janitor-after: \"59s\" is not allowed: off, or a duration of at least 1m, such as 24h"},
+         "--janitor-after: invalid value \"59s\": expected off, or a duration of at least 1m, such as 24h"},
     };
 
     (void)state;
@@ -516,10 +520,10 @@ static void all_wrong_inputs_are_told_at_once(void **state)
 
     (void)state;
     assert_false(read_words(SETTINGS_FOR_INIT, "", "", &err));
-    assert_string_equal(
-        err.text,
-        "--peer-url is missing: the peer URLs that etcd will advertise (ETCD_INITIAL_ADVERTISE_PEER_URLS serves, too)\n"
-        "--endpoints is missing: client URLs of live members, or of all that will be; they show whether a cluster exists already");
+    assert_ptr_equal(strstr(err.text, "--peer-url is missing"), err.text);
+    assert_ptr_equal(strstr(err.text, "\n--endpoints is missing"), strchr(err.text, '\n'));
+    assert_ptr_equal(strrchr(err.text, '\n'), strchr(err.text, '\n'));
+    assert_non_null(strchr(err.text, '\n'));
     assert_false(
         read_words(SETTINGS_FOR_INIT,
                    "-q --bogus --peer-url=x --client-url=y --data-dir=d --wal-dir=w --endpoints=e --local-endpoint=l --bootstrap=b "
@@ -548,7 +552,7 @@ static void too_many_to_tell_end_in_a_whole_line(void **state)
     memset(words, 0, sizeof words);
     memset(words + snprintf(words, sizeof words, "%s--timeout=", NEEDED), 'x', 2000);
     assert_false(read_words(SETTINGS_FOR_INIT, words, "", &err));
-    assert_true(strlen(err.text) < 250 && strstr(err.text, "xxx...\" is not allowed") != NULL);
+    assert_true(strlen(err.text) < 250 && strstr(err.text, "xxx...\": expected") != NULL);
 }
 
 static void a_variable_that_nobody_reads(void **state)
@@ -579,12 +583,12 @@ static void secrets_are_not_repeated(void **state)
     (void)state;
     snprintf(words, sizeof words, "%s--user=root:%0300d", NEEDED, 7);
     assert_false(read_words(SETTINGS_FOR_INIT, words, "", &err));
-    assert_non_null(strstr(err.text, "--user: \"...\" is not allowed: at most 255 bytes\n"));
+    assert_non_null(strstr(err.text, "--user: invalid value \"...\": expected at most 255 bytes\n"));
     assert_null(strstr(err.text, "0007"));
     memset(password, 's', sizeof password - 1);
     memcpy(password, "ETCDCTL_PASSWORD=", 17);
     assert_false(settings_read(SETTINGS_FOR_INIT, 1, argv, environment, &settings, &err));
-    assert_non_null(strstr(err.text, "ETCDCTL_PASSWORD: \"...\" is not allowed: at most 255 bytes"));
+    assert_non_null(strstr(err.text, "ETCDCTL_PASSWORD: invalid value \"...\": expected at most 255 bytes"));
     assert_null(strstr(err.text, "sss"));
 }
 

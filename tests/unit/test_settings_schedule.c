@@ -48,7 +48,7 @@ static void how_often_and_where_to(void **state)
         {{"--snapshot-every=6", "--snapshot-to=file:/snapshots"}, "off, or a duration such as 6h", 0},
         {{"--snapshot-every=10ms", "--snapshot-to=file:/snapshots"}, "off, or a duration such as 6h", 0},
         {{"--snapshot-every=6h", "--snapshot-to=/snapshots"}, "s3://BUCKET/PREFIX or file:/DIR", 0},
-        {{"--snapshot-every=6h", "--snapshot-to=file:/snapshots/one.db"}, "a name of its own", 0},
+        {{"--snapshot-every=6h", "--snapshot-to=file:/snapshots/one.db"}, "without a file name", 0},
     };
     char *const nothing[] = {NULL};
 

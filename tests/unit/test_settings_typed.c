@@ -40,13 +40,13 @@ static void the_cause_is_named(void **state)
     static const struct {
         const char *variable, *cause;
     } rows[] = {
-        {"USHER_PEER_URL=http://a:2380\r", "it has a Windows line end"},
-        {"USHER_LEAVE=asked\r", "it has a Windows line end"},
-        {"USHER_NAME=a\r", "it has a Windows line end"},
-        {"USHER_PEER_URL=\"http://a:2380\"", "the quotes are taken as a part of it"},
-        {"USHER_LEAVE='asked'", "the quotes are taken as a part of it"},
-        {"USHER_ENDPOINTS=\xef\xbb\xbfhttp://b:2379", "it begins with a byte-order mark"},
-        {"USHER_LEAVE=asked ", "there is a blank around it"},
+        {"USHER_PEER_URL=http://a:2380\r", "Windows line ending"},
+        {"USHER_LEAVE=asked\r", "Windows line ending"},
+        {"USHER_NAME=a\r", "Windows line ending"},
+        {"USHER_PEER_URL=\"http://a:2380\"", "quotes"},
+        {"USHER_LEAVE='asked'", "quotes"},
+        {"USHER_ENDPOINTS=\xef\xbb\xbfhttp://b:2379", "byte-order mark"},
+        {"USHER_LEAVE=asked ", "whitespace"},
     };
     struct usher_error err;
 
@@ -89,7 +89,7 @@ static void where_keys_of_the_v2_api_go(void **state)
     }
     argv[2] = no_slash;
     assert_false(settings_read(SETTINGS_FOR_IMPORT_V2, 5, argv, environment, &settings, &err));
-    assert_non_null(strstr(err.text, "begin with"));
+    assert_non_null(strstr(err.text, "starts with \"/\""));
 }
 
 int main(void)

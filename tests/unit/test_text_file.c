@@ -35,7 +35,7 @@ static void unreadable_is_never_absent(void **state)
     assert_int_equal(read_state(path, 10, &err), TEXT_FILE_READ);
     assert_int_equal(read_state(scratch_path("%s/below", path), 10, &err), TEXT_FILE_ABSENT); /* ENOTDIR */
     assert_int_equal(read_state(path, 9, &err), TEXT_FILE_UNREADABLE);
-    assert_non_null(strstr(err.text, "/file is longer than 9 bytes"));
+    assert_non_null(strstr(err.text, "/file is larger than 9 bytes"));
     assert_int_equal(read_state(folder, 10, &err), TEXT_FILE_UNREADABLE);
     path = scratch_path("%s/loop", folder);
     assert_int_equal(symlink("loop", path), 0);

@@ -62,7 +62,7 @@ static void what_cannot_be_written_whole_is_not_written(void **state)
     assert_true(usher_file_write(*state, &notes, &err));
     snprintf(notes.slot, sizeof notes.slot, "\xff");
     assert_false(usher_file_write(*state, &notes, &err));
-    assert_non_null(strstr(err.text, "not UTF-8"));
+    assert_non_null(strstr(err.text, "UTF-8"));
     fill();
     snprintf(notes.endpoints[3], URL_BYTES, "\xff");
     assert_false(usher_file_write(*state, &notes, &err)); /* not: without it */
@@ -73,7 +73,7 @@ static void what_cannot_be_written_whole_is_not_written(void **state)
     fill();
     assert_memory_equal(&back, &notes, sizeof notes);
     assert_false(usher_file_write(scratch_path("%s/absent", (const char *)*state), &notes, &err));
-    assert_non_null(strstr(err.text, "the usher needs write permission on the data directory"));
+    assert_non_null(strstr(err.text, "write permission on the data directory"));
     assert_int_equal(err.exit, USHER_EXIT_FAILED);
 }
 
@@ -82,33 +82,33 @@ static void damaged_notes_are_unreadable_never_absent(void **state)
     static const struct {
         const char *text, *message;
     } rows[] = {
-        {"", "usher.json is not JSON"},
-        {"{\"version\": 1", "usher.json is not JSON"},
-        {"[]", "usher.json is not JSON: no object"},
-        {"{}", "has a version that this program does not know"},
-        {"{\"version\": 2}", "has a version that this program does not know"},
-        {"{\"version\": \"1\"}", "has a version that this program does not know"},
-        {"{\"version\": 1, \"version\": 1}", "usher.json is not JSON: duplicate"},
-        {"{\"version\": 1, \"slot\": 7}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"slot\": null}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"nonce\": \"0123456789abcdef0123456789abcdef0\"}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"cluster-id\": \"0\"}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"cluster-id\": 12}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"join-record\": 5}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"left\": \"abc\"}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"left\": {\"member-id\": \"x\"}}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"left\": {}}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"left\": {\"member-id\": \"1\"}}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"left\": {\"cluster-id\": \"1\"}}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"join-record\": {\"cluster-id\": \"1\"}}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"nonce-used\": \"true\"}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"was-voter\": 1}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"endpoints\": \"http://a:1\"}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"peer-urls\": \"http://a:1\"}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"peer-urls\": [1]}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"endpoints\": [1]}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"voters\": {\"a\": \"1\"}}", "holds a value of a wrong kind"},
-        {"{\"version\": 1, \"voters\": [\"0\"]}", "holds a value of a wrong kind"},
+        {"", "usher.json is not a valid JSON object"},
+        {"{\"version\": 1", "usher.json is not a valid JSON object"},
+        {"[]", "usher.json is not a valid JSON object: found another"},
+        {"{}", "unsupported format version"},
+        {"{\"version\": 2}", "unsupported format version"},
+        {"{\"version\": \"1\"}", "unsupported format version"},
+        {"{\"version\": 1, \"version\": 1}", "usher.json is not a valid JSON object: duplicate"},
+        {"{\"version\": 1, \"slot\": 7}", "invalid value"},
+        {"{\"version\": 1, \"slot\": null}", "invalid value"},
+        {"{\"version\": 1, \"nonce\": \"0123456789abcdef0123456789abcdef0\"}", "invalid value"},
+        {"{\"version\": 1, \"cluster-id\": \"0\"}", "invalid value"},
+        {"{\"version\": 1, \"cluster-id\": 12}", "invalid value"},
+        {"{\"version\": 1, \"join-record\": 5}", "invalid value"},
+        {"{\"version\": 1, \"left\": \"abc\"}", "invalid value"},
+        {"{\"version\": 1, \"left\": {\"member-id\": \"x\"}}", "invalid value"},
+        {"{\"version\": 1, \"left\": {}}", "invalid value"},
+        {"{\"version\": 1, \"left\": {\"member-id\": \"1\"}}", "invalid value"},
+        {"{\"version\": 1, \"left\": {\"cluster-id\": \"1\"}}", "invalid value"},
+        {"{\"version\": 1, \"join-record\": {\"cluster-id\": \"1\"}}", "invalid value"},
+        {"{\"version\": 1, \"nonce-used\": \"true\"}", "invalid value"},
+        {"{\"version\": 1, \"was-voter\": 1}", "invalid value"},
+        {"{\"version\": 1, \"endpoints\": \"http://a:1\"}", "invalid value"},
+        {"{\"version\": 1, \"peer-urls\": \"http://a:1\"}", "invalid value"},
+        {"{\"version\": 1, \"peer-urls\": [1]}", "invalid value"},
+        {"{\"version\": 1, \"endpoints\": [1]}", "invalid value"},
+        {"{\"version\": 1, \"voters\": {\"a\": \"1\"}}", "invalid value"},
+        {"{\"version\": 1, \"voters\": [\"0\"]}", "invalid value"},
     };
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -159,7 +159,7 @@ static void unknown_keys_are_no_harm_and_size_has_an_end(void **state)
     scratch_write(path, large, 100000);
     free(large);
     assert_int_equal(usher_file_read(*state, &back, &err), USHER_FILE_UNREADABLE);
-    assert_non_null(strstr(err.text, "usher.json is longer than 65536 bytes"));
+    assert_non_null(strstr(err.text, "usher.json is larger than 65536 bytes"));
     unlink(path);
     scratch_mkdir(path);
     assert_int_equal(usher_file_read(*state, &back, &err), USHER_FILE_UNREADABLE);

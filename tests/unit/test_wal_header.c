@@ -166,7 +166,7 @@ static void assert_state(const char *data_dir, const char *wal_dir, enum wal_sta
     wal_header_read(data_dir, wal_dir, &facts, &err);
     if (facts.state != expected || strstr(err.text, words) == NULL)
         fail_msg("state %d instead of %d: \"%s\"", (int)facts.state, (int)expected, err.text);
-    if (expected != WAL_IDS && strstr(err.text, "names a member, but") == NULL) /* whose log it is, is known without a database */
+    if (expected != WAL_IDS && strstr(err.text, "belongs to a member, but") == NULL) /* whose log it is, is known without a database */
         assert_true(facts.cluster.value == 0 && facts.member.value == 0);
     assert_null(strstr(err.text, "Success"));
 }
@@ -192,10 +192,10 @@ static void a_directory_is_called_what_it_is(void **state)
     assert_int_equal(facts.state, WAL_IDS); /* the lowest name counts */
     assert_true(facts.member.value == headers[0].member && facts.cluster.value == headers[0].cluster);
     unlink(scratch_path("%s/member/snap/db", data_dir));
-    assert_state(data_dir, "", WAL_UNREADABLE, "names a member, but");
+    assert_state(data_dir, "", WAL_UNREADABLE, "belongs to a member, but");
     lay_db(data_dir);
     scratch_write(scratch_path("%s/member/wal/0000000000000000-0000000000000000.wal", data_dir), "", 0);
-    assert_state(data_dir, "", WAL_TORN, "0000000000000000-0000000000000000.wal: it does not begin with a WAL's checksum record");
+    assert_state(data_dir, "", WAL_TORN, "0000000000000000-0000000000000000.wal: the WAL does not start with a checksum record");
 }
 
 /* Where the first three records end: checksum, metadata, the empty snapshot. */
@@ -223,7 +223,7 @@ static void a_wal_that_was_never_written_to_is_remains(void **state)
         memcpy(bytes, headers[i].bytes, length);
         lay_db(data_dir);
         scratch_write(scratch_path("%s/member/wal/0.wal", data_dir), bytes, sizeof bytes);
-        assert_state(data_dir, "", WAL_REMAINS, "ended before it saved anything");
+        assert_state(data_dir, "", WAL_REMAINS, "only a member ID");
         bytes[length] = 1; /* something follows */
         scratch_write(scratch_path("%s/member/wal/0.wal", data_dir), bytes, sizeof bytes);
         assert_state(data_dir, "", WAL_IDS, "");
@@ -251,9 +251,9 @@ static void unreadable_is_never_none(void **state)
     assert_state(data_dir, "", WAL_UNREADABLE, "Too many levels of symbolic links");
     unlink(wal);
     assert_int_equal(symlink("/nonexistent/volume", wal), 0); /* the volume is not mounted: its WAL is not gone */
-    assert_state(data_dir, "", WAL_UNREADABLE, "cannot look into");
+    assert_state(data_dir, "", WAL_UNREADABLE, "cannot list");
     lay_db(data_dir);
-    assert_state(data_dir, "", WAL_UNREADABLE, "cannot look into");
+    assert_state(data_dir, "", WAL_UNREADABLE, "cannot list");
     unlink(wal);
     scratch_write(wal, "a file", 6);
     assert_state(data_dir, "", WAL_UNREADABLE, "Not a directory");
@@ -314,8 +314,8 @@ static void data_of_another_user_says_whose_it_is(void **state)
     wal_header_read(*state, "", &facts, &err);
     assert_int_equal(seteuid(0), 0);
     assert_true(facts.state == WAL_UNREADABLE && facts.is_denied);
-    assert_non_null(strstr(err.text, "this program runs as user 65534, and "));
-    assert_non_null(strstr(err.text, "/member belongs to user 0: cannot look into "));
+    assert_non_null(strstr(err.text, "runs as UID 65534, and "));
+    assert_non_null(strstr(err.text, "/member is owned by UID 0: cannot list "));
 }
 
 static void a_held_lock_is_seen(void **state)

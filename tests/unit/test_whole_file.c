@@ -199,7 +199,7 @@ static void no_room_is_said_before(void **state)
 
     assert_true(whole_file_begin(&file, path, NULL));
     assert_false(whole_file_has_room(&file, UINT64_MAX / 4, &err));
-    assert_non_null(strstr(err.text, "no room for "));
+    assert_non_null(strstr(err.text, "not enough free space for "));
     whole_file_drop(&file);
 }
 
