@@ -373,7 +373,7 @@ static const struct preflight_row rows[] = {
      "etcd {our-version} here, {their-versions} in the cluster: the cluster version then rises to the newer one",
      "To keep a rollback possible, run the cluster's version here:\n--set image.tag=v{their-version}"},
     {SEVERITY_WARN, "log-may-be-too-old", log_may_be_too_old,
-     "if etcd 3.5 bootstrapped this cluster, this pod's etcd may exit while replaying its Raft log",
+     "if etcd 3.5 bootstrapped the cluster, this pod's etcd may exit replaying its Raft log",
      "etcd {our-version} here, {their-versions} in the cluster, and too few writes so far for a Raft snapshot",
      "If so, restart each existing member with --snapshot-count=1, write a key, and restart it without that flag"},
     {SEVERITY_WARN, "version-known-bad", is_known_bad, "an etcd version in use has a known bug that affects data or membership",

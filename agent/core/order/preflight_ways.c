@@ -293,6 +293,6 @@ static const struct preflight_row rows[] = {
      "Peer TLS is used by {whom}, and this pod's certificate was not specified",
      "Pass the files that etcd will use:\n--etcd-flags='--peer-cert-file=FILE --peer-key-file=FILE --peer-trusted-ca-file=FILE'"},
     {SEVERITY_NOTE, "certificate-unreadable", a_certificate_is_unreadable, "not checked: a certificate that cannot be read here",
-     "{certificates}", "Mount the file in this container too, or run this command where etcd runs"},
+     "{certificates}", "Mount the file here too, or run this command where etcd runs"},
 };
 const struct preflight_table preflight_way_rows = PREFLIGHT_TABLE(rows);
