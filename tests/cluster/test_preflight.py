@@ -60,7 +60,7 @@ def test_a_good_pair_and_mistakes(bed):
     flags = found["flags-not-told"]["paste"].removeprefix("--etcd-flags='").removesuffix("'")
     assert not {"flags-not-told", "flags-differ"} & preflight(east, f"--etcd-flags={flags}").keys()
     found = preflight(east, "--etcd-flags=--election-timeout=1000 --max-request-bytes=5")
-    assert "--election-timeout=500, here it is 1000" in found["flags-differ"]["seen"], found
+    assert "--election-timeout=500, but this pod has 1000" in found["flags-differ"]["seen"], found
     assert "max-request-bytes" not in found["flags-differ"]["seen"] and "flags-hidden" in found, "the members may set it by a variable"
 
     small = preflight(east, ETCD_QUOTA_BACKEND_BYTES="1000")
@@ -111,7 +111,7 @@ def test_both_ways(bed):
     assert waiting.wait(30) == 0 and "(way-back)" in waiting.tail(100), waiting.tail(100)  # each member's machine has come: it ends
     assert tried()[:2] == (3, "refused")
     east.start_and_wait()
-    assert tried()[0] == 0 and "an etcd answers" in tried()[2]
+    assert tried()[0] == 0 and "etcd responds" in tried()[2]
     assert "already-member" in preflight(east)
 
 

@@ -8,6 +8,7 @@ from bed import call
 from bed.bed import USHER, etcd_binary
 from bed.client import read_keys
 from bed.process import wait_until
+from bed.reasons import message_of
 from test_restore import archives_of, edit_record, identity_of, put
 
 
@@ -42,7 +43,7 @@ def test_one_volume_of_three_is_left(bed):
     pods[2].start()  # its etcd serves nobody: it has had no quorum since it was started
     refused = order(pods[2], "rescue")
     assert refused.returncode == 3 and f"{pods[1].name} (" in refused.stderr, refused.stderr
-    assert "lost" in refused.stdout and "not heard of" in refused.stdout
+    assert "lost" in refused.stdout and "no response" in refused.stdout
     assert order(pods[2], "rescue", "--gone=etcd-9").returncode == 2
     allowed = order(pods[2], "rescue", f"--gone={pods[1].name}")
     assert allowed.returncode == 0 and allowed.stdout.splitlines()[-1].startswith(f"{pods[2].name} "), allowed.stdout
@@ -86,14 +87,14 @@ def test_a_damaged_volume_is_no_choice(bed):
     for pod in pods[1:]:
         pod.start()
     refused = order(pods[2], "rescue")
-    assert refused.returncode == 3 and f"{pods[1].name} (" in refused.stderr and "does not tell" in refused.stderr, refused.stderr
+    assert refused.returncode == 3 and f"{pods[1].name} (" in refused.stderr and message_of("rescue-unread") in refused.stderr, refused.stderr
     allowed = order(pods[2], "rescue", "--timeout=1s", f"--gone={pods[1].name}")
     assert allowed.returncode == 0 and allowed.stdout.splitlines()[-1].startswith(f"{pods[2].name} "), allowed.stdout
     file = bed.folder / "rescued.db"
     assert order(pods[1], "snapshot", file, "--from-volume").returncode == 1 and not file.exists()
     member = allowed.stdout.splitlines()[-1].split("(")[1].split(",")[0]
     mistaken = order(pods[1], "snapshot", file, member, "--from-volume")
-    assert mistaken.returncode == 1 and "this volume is of the member" in mistaken.stderr and not file.exists()
+    assert mistaken.returncode == 1 and "this volume belongs to member" in mistaken.stderr and not file.exists()
     assert order(pods[2], "snapshot", file, member, "--from-volume").returncode == 0
 
 
@@ -109,4 +110,4 @@ def test_corrupt_data_is_no_choice(bed):
     pods[0].begin()
     pods[1].start()
     refused = order(pods[1], "rescue")
-    assert refused.returncode == 3 and f"{pods[1].name} (" in refused.stderr and "does not tell" in refused.stderr, refused.stderr
+    assert refused.returncode == 3 and f"{pods[1].name} (" in refused.stderr and message_of("rescue-unread") in refused.stderr, refused.stderr

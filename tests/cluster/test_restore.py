@@ -61,7 +61,7 @@ def test_a_copy_of_a_cluster(bed):
     assert set(keys) <= read_keys(pods[2].client)
     assert after[0] != before[0] and not after[1] & before[1] and after[2] == {pod.peer for pod in pods}
     if bed.version == "3.4":
-        assert "restart what watches keys" in (pods[0].folder / "etcd.log").read_text()
+        assert "restart clients that watch keys" in (pods[0].folder / "etcd.log").read_text()
     else:
         assert revision_of(pods[0]) > revision + BUMP
     wait_until(lambda: not any(left_over(pod) for pod in pods), lambda: [left_over(pod) for pod in pods])
@@ -86,7 +86,7 @@ def test_after_all_volumes_are_lost(bed):
         pod.flags["restore-from"] = f"file:{bed.folder}/none.db"
         pod.begin()
     told = wait_until(lambda: [line for line in (pods[0].folder / "init.log").read_text().splitlines() if "To allow it once" in line], "the permit is offered")
-    assert "from the snapshot of --restore-from" in told[-1]
+    assert "snapshot in --restore-from" in told[-1]
     pods[0].permit(f"forget={before[0]:x}")
     wait_until(lambda: "no-snapshot" in (pods[0].folder / "init.log").read_text(), "the founder waits for the snapshot")
     assert "claim" not in bed.record() and pods[0].launch()["state"] == "hold"

@@ -176,7 +176,7 @@ def test_success_is_recorded_despite_a_conflict(bed, deploy):
     west.api.answer_write_of("verified", 409, is_stored=False)
     assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == COMPLETE
     assert west.request["state"] == "verified" and not west.api.write_faults
-    assert "Nothing was changed now" in west.kubectl.usher("restore", "--from", snapshot, "--yes").output
+    assert "This run changed nothing" in west.kubectl.usher("restore", "--from", snapshot, "--yes").output
 
 
 @pytest.mark.slow
@@ -223,7 +223,7 @@ def test_a_restore_is_undone_from_the_archive(bed, deploy):
     west, snapshot, original = start_with_snapshot(deploy, pods)
     assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == COMPLETE
     mistaken = assert_replaced(original, pods, lacks=["later"])
-    manual = (Path(__file__).parents[2] / "docs/operations.md").read_text()
+    manual = (Path(__file__).parents[2] / "docs/backup-restore.md").read_text()
     path = re.search(r"etcd-usher restore /var/lib/etcd/ARCHIVE/(\S+) --yes", manual)[1]
     undone = west.exec(pods[1], "restore", archives_of(pods[1])[0] / path, "--yes")
     assert undone.returncode == 0, undone.stderr

@@ -6,6 +6,7 @@ import pytest
 from bed import Writer, call
 from bed.bed import USHER
 from bed.process import Process, wait_until
+from bed.reasons import message_of
 from test_orders import leader_of, order
 
 
@@ -77,10 +78,10 @@ def test_other_side(bed, machines):
     writer = Writer(lambda: [pod.client for pod in pods])
     writer.start()
     told = retire(pods[1], "--other-side", "--dry-run")
-    assert told.returncode == 0 and told.stdout.count("would remove") == 3 and "would move the leadership from vm-" in told.stdout, told
+    assert told.returncode == 0 and told.stdout.count("would remove") == 3 and "would transfer leadership from vm-" in told.stdout, told
     assert len(bed.members(pods[0])) == 6
     told = retire(pods[1], "--other-side")
-    assert told.returncode == 0 and told.stdout.count("removing vm-") == 3 and "its data is dead" in told.stdout, told
+    assert told.returncode == 0 and told.stdout.count("removing vm-") == 3 and message_of("retire-done") in told.stdout, told
     bed.check(pods, writer)
     wait_until(lambda: not any(machine.etcd.is_running for machine in machines), "the old ones end by themselves")
     told = retire(pods[1], "--other-side")
@@ -97,7 +98,7 @@ def test_dead_and_interrupted(bed, machines):
         line = next(line for line in first.stdout if "removing" in line)
         wait_until(lambda: len(bed.members(pods[0])) < 6, "one is out")
         first.kill()
-    assert "vm-1" in line and "which does not answer" in line, line
+    assert "vm-1" in line and "which does not respond" in line, line
     told = order(pods[0], "retire", *ids, endpoints=f"http://{pods[0].client}")
     assert told.returncode == 0 and "removing vm-1" not in told.stdout, told
     bed.check(pods)
@@ -108,7 +109,7 @@ def test_on_the_wrong_side(bed):
     west = bed.grow(bed.set(3, "west"))
     east = bed.grow(bed.set(3, "east", join=west, bootstrap="never"))
     told = retire(west[0], "--other-side", "--listen=:1")
-    assert told.returncode == 3 and "may be the new one" in told.stderr and east[2].client in told.stderr, told
+    assert told.returncode == 3 and message_of("retire-newer-side") in told.stderr and east[2].client in told.stderr, told
     assert len(bed.members(west[0])) == 6
 
 
@@ -117,7 +118,7 @@ def test_one_by_one(bed, machines):
     """A single old machine, which leads and advertises an address that leads nowhere, and a single new pod."""
     pods = join(bed, machines, 1)
     told = retire(pods[0], "vm-0")
-    assert told.returncode == 0 and "moving the leadership from vm-0" in told.stdout and "does not answer" not in told.stdout, told
+    assert told.returncode == 0 and "transferring leadership from vm-0" in told.stdout and "does not respond" not in told.stdout, told
     bed.check(pods)
 
 
@@ -125,19 +126,19 @@ def test_refused(bed, machines):
     """Too much, too early, or the wrong ones: nothing is changed."""
     pods = join(bed, machines, 1)
     told = retire(pods[0], "--other-side")
-    assert told.returncode == 3 and "more voters would go than stay" in told.stderr, told
+    assert told.returncode == 3 and message_of("retire-too-few-stay") in told.stderr, told
     told = order(pods[0], "retire", *(machine.name for machine in machines), f"{pods[0].member_id:x}", endpoints=f"http://{machines[0].client}")
-    assert told.returncode == 3 and "an etcd-usher looks after it" in told.stderr, told
+    assert told.returncode == 3 and message_of("retire-has-agent") in told.stderr, told
     told = retire(pods[0], pods[0].name)
     assert told.returncode == 3 and "kubectl scale" in told.stderr, told
     told = order(pods[0], "retire", "--other-side")
-    assert told.returncode == 3 and "no set record" in told.stderr, told
+    assert told.returncode == 3 and message_of("retire-no-record") in told.stderr, told
     record = bed.record_path("east")
     record.write_text(json.dumps({**json.loads(record.read_text()), "cluster-id": "abc"}))
     told = retire(pods[0], "--other-side")
-    assert told.returncode == 3 and "no set record" in told.stderr, told
+    assert told.returncode == 3 and message_of("retire-no-record") in told.stderr, told
     told = retire(pods[0], "vm-7")
-    assert told.returncode == 2 and "It has: " in told.stderr, told
+    assert told.returncode == 2 and '"vm-7"' in told.stderr and machines[0].name in told.stderr, told
     told = order(pods[0], "retire")
     assert told.returncode == 2 and "--other-side" in told.stderr, told
     assert names(bed, pods[0]) == ["etcd-0", "vm-0", "vm-1", "vm-2"]

@@ -76,7 +76,7 @@ def test_founder_is_not_ready_before_the_record_has_its_cluster(bed):
     pod.start_sidecar()
     pod.wait_serving()
     wait_until(lambda: "[+]quorum-read ok" in pod.probe("/readyz?verbose")[1], "the sidecar reads")
-    wait_until(lambda: "will be written later" in (pod.folder / "sidecar.log").read_text(), "the sidecar has tried to write the record")
+    wait_until(lambda: "cannot write the set record" in (pod.folder / "sidecar.log").read_text(), "the sidecar has tried to write the record")
     status, text = pod.probe("/readyz?verbose")
     assert status != 200 and "[-]founding-recorded" in text, text
     record.write_text(claimed)
@@ -98,7 +98,7 @@ def test_founder_finds_another_cluster_recorded(bed):
     assert pod.probe()[0] != 200
     pod.etcd.kill()
     pod.start_etcd()
-    wait_until(lambda: "holding etcd back" in pod.etcd.tail(), "the launcher holds etcd back")
+    wait_until(lambda: "etcd start on hold" in pod.etcd.tail(), "the launcher holds etcd back")
 
 
 def test_forget_after_the_member_folder_is_gone(bed):
@@ -165,7 +165,7 @@ def test_local_endpoint_of_another_member(bed):
     pods[2].flags.update({"local-endpoint": f"http://{pods[0].client}", "leave-timeout": "10s"})
     pods[2].start_sidecar()
     wait_until(lambda: pods[2].probe("/livez")[0] == 200, "the sidecar runs")
-    wait_until(lambda: "--data-dir its directory" in pods[2].sidecar.tail(), "it has looked")  # which of the two is wrong nobody can know
+    wait_until(lambda: "--local-endpoint is a different member" in pods[2].sidecar.tail(), "it has looked")  # which of the two is wrong nobody can know
     wait_until(lambda: "\netcd_usher_turns_total 0\n" not in pods[2].probe("/metrics")[1], "it has published what it saw")
     assert pods[2].probe()[0] == 503
     subprocess.run([USHER, "leave", f"--plan-dir={pods[2].plan}"], capture_output=True, text=True, timeout=60)

@@ -224,7 +224,7 @@ def test_a_stray_answer_holds_up_no_member(bed):
     pods[1].stop()
     pods[1].flags["endpoints"] = f"http://{other.client},http://{pods[0].client}"
     pods[1].start_and_wait()
-    assert f"ignoring the answer of http://{other.client}" in (pods[1].folder / "init.log").read_text()
+    assert f"ignoring the response of http://{other.client}" in (pods[1].folder / "init.log").read_text()
     bed.check(pods)
     assert pods[1].member_id == before and len(bed.members(other)) == 1
 

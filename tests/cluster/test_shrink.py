@@ -9,6 +9,7 @@ import pytest
 from bed.bed import USHER, unless_refused
 from bed.client import Writer, call, encode
 from bed.process import Process, wait_until
+from bed.reasons import message_of
 from test_orders import leader_of, order
 from test_tls_and_auth import enable_auth, secret  # noqa: F401 (a fixture)
 
@@ -75,15 +76,15 @@ def test_shrink(bed):
     writer.start()
     wait_until(lambda: len(writer.acknowledged) > 60, "all that was filled in is history by now")
     told = order(pods[1], "shrink", "--dry-run", "--keep=50")
-    assert told.returncode == 0 and told.stdout.count("would shrink") == 3, told
+    assert told.returncode == 0 and told.stdout.count("would defragment") == 3, told
     told = order(pods[1], "shrink")
-    assert told.returncode == 0 and told.stdout.count("left alone") == 3 and "--keep=" in told.stdout, told  # the history is in use
+    assert told.returncode == 0 and told.stdout.count(message_of("shrink-lean")) == 3 and "--keep=" in told.stdout, told  # the history is in use
     assert leader_of(pods) is leader and min(size_of(pod) for pod in pods) > before * 0.9 and can_read_at(pods[0], 2)
     told = order(pods[1], "shrink", "--keep=50", endpoints=f"http://{pods[0].client}")
     assert told.returncode == 0, told
-    assert re.findall(r"^shrinking (\S+)", told.stdout, re.M)[-1] == leader.name and leader_of(pods) is not leader, told
+    assert re.findall(r"^defragmenting (\S+)", told.stdout, re.M)[-1] == leader.name and leader_of(pods) is not leader, told
     assert max(size_of(pod) for pod in pods) < before * 0.75, told
-    dropped = int(re.search(r"before revision (\d+)", told.stdout)[1])
+    dropped = int(re.search(r"up to revision (\d+)", told.stdout)[1])
     assert can_read_at(pods[0], dropped) and not can_read_at(pods[0], dropped - 1)
     bed.check(pods, writer)
 
@@ -94,28 +95,28 @@ def test_one_after_another(bed):
     fill(pods)
     compact(pods)
     compacted, before = revision_of(pods[0]), {pod.name: size_of(pod) for pod in pods}
-    names = re.findall(r"^would shrink (\S+)", order(pods[0], "shrink", "--dry-run").stdout, re.M)
+    names = re.findall(r"^would defragment (\S+)", order(pods[0], "shrink", "--dry-run").stdout, re.M)
     first, second, last = (next(pod for pod in pods if pod.name == name) for name in names)
     with hold(first) as one, hold(second):
         asked = Process([USHER, "shrink", f"--endpoints=http://{last.client}"], bed.folder / "asked.log", {})
-        wait_until(lambda: f"shrinking {first.name} (" in asked.tail(), "the first one")
+        wait_until(lambda: f"defragmenting {first.name} (" in asked.tail(), "the first one")
         wait_until(lambda: first.probe()[0] == 503, "who stands still is not ready")
         asked.signal(signal.SIGINT)
-        assert asked.wait(20) == 4 and f"shrink: {first.name} (" in asked.tail() and "may still be writing its file anew" in asked.tail(), asked.tail()
+        assert asked.wait(20) == 4 and f"shrink: {first.name} (" in asked.tail() and message_of("shrink-open") in asked.tail(), asked.tail()
         assert size_of(second) == before[second.name] and size_of(last) == before[last.name]
         another = Process([USHER, "shrink", f"--endpoints=http://{last.client}"], bed.folder / "shrink.log", {})
         wait_until(lambda: f"waiting for {first.name} (" in another.tail(), "it waits for who was told by somebody else, too")
         one.close()
-        wait_until(lambda: f"shrinking {second.name} (" in another.tail(), "the next one")
+        wait_until(lambda: f"defragmenting {second.name} (" in another.tail(), "the next one")
         second.etcd.kill()
     second.start_etcd()
     assert another.wait(90) == 0, another.tail()
     said = another.tail()
-    assert "  not yet: " in said and "left alone" in said, said
+    assert "  retrying: " in said and message_of("shrink-lean") in said, said
     assert max(size_of(pod) for pod in pods) < min(before.values()) * 0.75 and can_read_at(last, compacted), said
     last.kill()
     told = order(first, "shrink", "--keep=0", "--timeout=3s")
-    assert told.returncode == 4 and f"{last.name} (" in told.stderr and "does not answer" in told.stderr, told
+    assert told.returncode == 4 and f"{last.name} (" in told.stderr and message_of("shrink-not-fit") in told.stderr, told
     assert can_read_at(first, compacted), "nothing is dropped for a shrinking that cannot begin"
 
 
@@ -129,7 +130,7 @@ def test_alone(bed, secret):
     told = order(pods[0], "shrink", "--keep=0", "--timeout=3s")
     assert told.returncode in (3, 4) and "--user" in told.stderr and can_read_at(pods[0], 2), told
     told = order(pods[0], "shrink", "--keep=0", "--user=root", f"--password-file={secret}")
-    assert told.returncode == 0 and "ALL clients wait" in told.stdout and size_of(pods[0]) < before * 0.75, told
+    assert told.returncode == 0 and message_of("shrink-alone") in told.stdout and size_of(pods[0]) < before * 0.75, told
 
 
 def test_no_space(bed):

@@ -73,7 +73,7 @@ def test_the_lock_is_respected_with_and_without_a_nospace_alarm(bed, secret, tok
     call(pods[0].client, "/v3/maintenance/alarm", {"action": "ACTIVATE", "memberID": str(pods[0].member_id), "alarm": "NOSPACE"})
     second = start_shrink(pods[1], "second", *flags)
     wait_until(lambda: "holds the lock" in second.tail(), second.tail)
-    assert "shrinking" not in first.tail() + second.tail()
+    assert "defragmenting " not in first.tail() + second.tail()
     call(pods[0].client, "/v3/kv/lease/revoke", {"ID": str(LOCK_LEASE)})
     assert (first.wait(90), second.wait(90)) == (0, 0), first.tail() + second.tail()
     login(pods[0])

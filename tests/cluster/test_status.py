@@ -101,7 +101,7 @@ def test_watching_paints_in_place_until_ctrl_c(bed):
     screen = Screen(pod, "--watch", rows=6, NO_COLOR="1")
     screen.read(until="1 voter, 1 healthy")
     pod.sidecar.signal(signal.SIGKILL)
-    screen.read(until="no sidecar answers")
+    screen.read(until="cannot connect to the sidecar")
     pod.start_sidecar()
     frames = screen.text.split("\033[H")
     screen.text = ""
@@ -147,7 +147,7 @@ def test_any_pod_tells_who_does_not_reach_whom(bed, network):
     wait_until(lambda: (now := matrix()) == cut or (now[2] == [True, True] and [now[0], now[1]] in ([cut[0], cut[2]], [cut[2], cut[1]])),
                lambda: f"two do not reach each other: {matrix()}")
     seen, text = matrix(), Screen(pods[2], NO_COLOR="1").end()[0]
-    for row, words in enumerate(("etcd-0 does not reach etcd-1", "etcd-1 does not reach etcd-0")):
+    for row, words in enumerate(("etcd-0 cannot reach etcd-1", "etcd-1 cannot reach etcd-0")):
         if not seen[row][0]:
             assert re.search(f"^network   {words}$", text, re.MULTILINE), text
             assert words in page_of(pods[2])

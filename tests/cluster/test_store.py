@@ -59,14 +59,14 @@ def test_snapshot_in_s3(bed, s3):
 
     s3.stall_after = 1_000_000
     process = begun(USHER_TIMEOUT="1500ms")
-    assert process.wait(30) == 4 and f"it waited for {s3.url[7:]}" in process.tail(), process.tail()
+    assert process.wait(30) == 4 and f"waiting for {s3.url[7:]}" in process.tail(), process.tail()
     process = begun()
     process.signal(signal.SIGTERM)
-    assert process.wait(30) == 1 and "somebody ended it" in process.tail(), process.tail()
+    assert process.wait(30) == 1 and "was interrupted" in process.tail(), process.tail()
     process = begun()
     pod.etcd.kill()
     s3.go_on()
-    assert process.wait(30) == 1 and "was not written. Seen: the snapshot broke off" in process.tail(), process.tail()
+    assert process.wait(30) == 1 and "was not written. Seen: the snapshot stream was interrupted" in process.tail(), process.tail()
     time.sleep(0.1)
     assert list(stored) == [name]
 
@@ -156,10 +156,10 @@ def test_a_real_server(bed, real, tool):
         made = tool("write", place, size, key=WRITER, server=real)
         assert re.fullmatch(f"{place}/{NAME}", made), made
         assert tool("fetch", place, file, server=real) == made and file.read_bytes() == content
-        assert "is there already, and stays as it is" in tool("write", made, size, key=WRITER, server=real)
-        assert "the keys may not read" in tool("fetch", place, file, key=WRITER, server=real)
-    assert "does not know the access key" in tool("write", place, size, key=("AKIAOTHER", "x"), server=real)
-    assert "the secret key does not fit" in tool("write", place, size, key=(KEY[0], "x"), server=real)
+        assert "already exists" in tool("write", made, size, key=WRITER, server=real)
+        assert "access keys are not allowed to read" in tool("fetch", place, file, key=WRITER, server=real)
+    assert "Seen: InvalidAccessKeyId" in tool("write", place, size, key=("AKIAOTHER", "x"), server=real)
+    assert "Seen: SignatureDoesNotMatch" in tool("write", place, size, key=(KEY[0], "x"), server=real)
     pod, = bed.grow(bed.set(1))
     told = ordered(pod, real, "s3://backups/west", "--output=json")
     assert told.returncode == 0 and tool("fetch", "s3://backups/west", file, server=real) == json.loads(told.stdout)["place"] and is_whole(file.read_bytes()), told
@@ -199,10 +199,10 @@ def test_a_check(bed, s3, tool):
     before = sorted(bed.folder.iterdir())
     assert checked("s3://backups/x") == f"{place} is whole: 3.0 MB, SHA-256 {content[-32:].hex()}\n"
     assert f'"sha256":"{content[-32:].hex()}"' in checked("new.db", KEY, "", "--output=json")
-    assert "the keys may not read s3://backups/x" in checked("s3://backups/x", WRITER)
+    assert "access keys are not allowed to read s3://backups/x" in checked("s3://backups/x", WRITER)
     sent = "aws_access_key_id = {}\naws_secret_access_key = {}\n"
     assert "is whole" in checked("s3://backups/x", WRITER, sent.format(*KEY), "--s3-credentials=-"), "what is sent counts, and not what the pod was given"
-    assert "half of the keys" in checked("s3://backups/x", KEY, "aws_access_key_id = x", "--s3-credentials=-")
+    assert "credentials are incomplete" in checked("s3://backups/x", KEY, "aws_access_key_id = x", "--s3-credentials=-")
     s3.objects["backups"][place.removeprefix("s3://backups/")] = content[:-1]
     assert f"{place} is no whole snapshot" in checked("s3://backups/x")
     assert sorted(bed.folder.iterdir()) == before and len(s3.objects["backups"]) == 1
@@ -210,7 +210,7 @@ def test_a_check(bed, s3, tool):
 
 @pytest.mark.one_version
 @pytest.mark.skipif(not can_mount(), reason="needs root and mount namespaces")
-@pytest.mark.parametrize(("size", "said"), [("60m", "there is no room for "), ("120m", "there is no room to restore it here"), ("200m", "")])
+@pytest.mark.parametrize(("size", "said"), [("60m", "not enough free space for "), ("120m", "there is no room to restore it here"), ("200m", "")])
 def test_room_for_a_restore(bed, tool, size, said):
     """Known before a cluster is given up for it; and an etcd that runs on this volume keeps the room that it needs."""
     volume = bed.folder / "volume"
@@ -227,9 +227,9 @@ def test_what_exists_stays(s3, tool):
     stored = s3.objects["backups"]
     stored["x.db"] = b"old"
     for size in SINGLE, PARTS:
-        assert "s3://backups/x.db is there already, and stays as it is" in tool("write", "s3://backups/x.db", size)
+        assert "s3://backups/x.db already exists" in tool("write", "s3://backups/x.db", size)
         s3.knows_conditions = False  # a name that nobody else can have needs none
-        assert "cannot keep an old snapshot from being overwritten" in tool("write", "s3://backups/x.db", size, key=WRITER)
+        assert "does not support conditional writes" in tool("write", "s3://backups/x.db", size, key=WRITER)
         assert "/etcd-" in tool("write", f"s3://backups/{size}", size)
         s3.knows_conditions = True
     assert stored["x.db"] == b"old" and len(stored) == 3 and not s3.uploads
@@ -248,7 +248,7 @@ def test_a_bucket_that_locks(bed, s3, tool):
     (bed.folder / "new.db").write_bytes(content[-100_000:])
     place = tool("write", "s3://backups/x", SINGLE, key=WRITER)
     assert s3.objects["backups"].pop(place.removeprefix("s3://backups/"), None) == content[-100_000:] and s3.requests.count(f"PUT /{place[5:]}") <= 2, place
-    assert "cannot keep an old snapshot" in tool("write", "s3://backups/x.db", SINGLE)
+    assert "does not support conditional writes" in tool("write", "s3://backups/x.db", SINGLE)
     assert "bytes that it announced" in tool("write", "s3://backups/x", 10 * SINGLE, 5) and s3.objects == {"backups": {}} and not s3.uploads
 
 
@@ -260,22 +260,22 @@ def test_what_s3_says(bed, s3, tool):
         assert all(word in said for word in expected), said
         assert s3.objects == {"backups": {}} and not s3.uploads and "secret/" not in said
 
-    fails("does not know the access key. Seen: InvalidAccessKeyId", AWS_ACCESS_KEY_ID="AKIAOTHER")
-    fails("the secret key does not fit the access key. Seen: SignatureDoesNotMatch", AWS_SECRET_ACCESS_KEY="mistyped")
-    fails("there is no bucket backup at", place="s3://backup/x")
+    fails("Seen: InvalidAccessKeyId", "AWS_ACCESS_KEY_ID", AWS_ACCESS_KEY_ID="AKIAOTHER")
+    fails("Seen: SignatureDoesNotMatch", "AWS_SECRET_ACCESS_KEY", AWS_SECRET_ACCESS_KEY="mistyped")
+    fails("bucket backup does not exist", place="s3://backup/x")
     s3.clock_s = 3600
-    fails("this machine's clock is 3600 s behind that of", "Seen: RequestTimeTooSkewed", "keep it by NTP")
+    fails("this machine's clock is 3600 s behind that of", "Seen: RequestTimeTooSkewed", "NTP")
     s3.clock_s, s3.region = 0, "eu-central-1"
     fails("the bucket backups is in another region", "AWS_REGION=eu-central-1")
     s3.region = "us-east-1"
     s3.refuse = Refusal(301, "PermanentRedirect", "Use the specified endpoint.", headers={"x-amz-bucket-region": "eu-west-3"})
     fails("the bucket backups is in another region", "AWS_REGION=eu-west-3")
     s3.refuse = Refusal(403, "AccessDenied", "User: arn:x is not authorized")
-    fails("the keys may not write s3://backups/x/etcd-", "Seen: AccessDenied: User: arn:x is not authorized. Next: allow them s3:PutObject")
+    fails("access keys are not allowed to write s3://backups/x/etcd-", "Seen: AccessDenied: User: arn:x is not authorized. Next: grant them s3:PutObject")
     s3.refuse = Refusal(503, "SlowDown", "Reduce your request rate.")
     fails("is busy. Seen: SlowDown: Reduce your request rate. Next: try again")
     s3.refuse = Refusal(200, "", "")
-    fails("Seen: HTTP status 200", "is that S3?")
+    fails("Seen: HTTP status 200", "--s3-endpoint")
     s3.refuse, s3.room = None, 500_000
     for size in SINGLE, PARTS:
         fails("is full. Seen: XMinioStorageFull", size=size)
@@ -286,12 +286,12 @@ def test_what_s3_says(bed, s3, tool):
         assert s3.objects == {"backups": {}} and not s3.uploads
     s3.cut_after = 500_000
     for size in SINGLE, PARTS:
-        fails(" broke. Seen: after", size=size)
+        fails(" was lost. Seen: after", size=size)
     s3.cut_after, s3.stall_after = None, 500_000
-    fails("has stopped ", "Seen: nothing for ", " s, after ", SILENCE_MS="300")  # reading, or answering: the kernel holds much
+    fails("has stopped ", "Seen: no progress for ", " s, after ", SILENCE_MS="300")  # reading, or answering: the kernel holds much
     port = s3.url.rpartition(":")[2]
-    fails("cannot be reached", AWS_ENDPOINT_URL_S3=f"http://{bed.address(241)}:{port}")
-    fails("does not speak TLS", AWS_ENDPOINT_URL_S3=s3.url.replace("http:", "https:"))
+    fails(f"cannot connect to {bed.address(241)}:{port}", AWS_ENDPOINT_URL_S3=f"http://{bed.address(241)}:{port}")
+    fails("TLS handshake", "http://", AWS_ENDPOINT_URL_S3=s3.url.replace("http:", "https:"))
 
 
 @pytest.mark.one_version
@@ -300,7 +300,7 @@ def test_an_authority_of_its_own(bed, tool):
     server = S3Server(bed.address(242), certificate=authority.server([bed.address(242)]))
     try:
         assert "is not trusted" in tool("write", "s3://backups/x", SINGLE, server=server)
-        assert "cannot be read" in tool("write", "s3://backups/x", SINGLE, server=server, AWS_CA_BUNDLE="/nowhere")
+        assert "cannot read the CA file" in tool("write", "s3://backups/x", SINGLE, server=server, AWS_CA_BUNDLE="/nowhere")
         assert "s3://backups/x/etcd-" in tool("write", "s3://backups/x", SINGLE, server=server, AWS_CA_BUNDLE=str(authority.ca))
     finally:
         server.close()

@@ -53,9 +53,9 @@ def test_write_list_and_read(bed, s3, tool, identity, kind):
     assert tool("fetch", "s3://backups/x", bed.folder / "fetched.db", **env) == newest
     assert len(identity.issued) == 3
     identity.rights = WRITER
-    assert "is there already" in tool("write", newest, SINGLE, **env), "write-only credentials rely on the precondition"
+    assert "already exists" in tool("write", newest, SINGLE, **env), "write-only credentials rely on the precondition"
     denied = tool("newest", "s3://backups/x", **env)
-    assert "may not read" in denied and ("objectViewer" if kind == "gke" else "allow the role s3:GetObject") in denied, denied
+    assert "not allowed to read" in denied and ("objectViewer" if kind == "gke" else "allow the role s3:GetObject") in denied, denied
 
 
 @pytest.mark.parametrize("kind", KINDS)
@@ -91,7 +91,7 @@ def test_credentials_that_expire_early_are_replaced(bed, s3, tool, identity, kin
 
 
 def test_no_service_is_contacted_unless_it_is_needed(bed, s3, tool, identity):
-    assert "there are no keys for S3" in tool("write", "s3://backups/x", SINGLE, **identity.env(None))
+    assert "no S3 credentials" in tool("write", "s3://backups/x", SINGLE, **identity.env(None))
     for kind in KINDS:  # static credentials win, so an upgrade changes nothing
         assert_stored(bed, s3, tool("write", "s3://backups/x", SINGLE, **identity.env(kind) | s3.env(KEY)))
     assert "AWS_EC2_METADATA_DISABLED" in tool("newest", "s3://backups/x", **identity.env("ec2"), AWS_EC2_METADATA_DISABLED="true")

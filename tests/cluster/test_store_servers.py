@@ -70,7 +70,7 @@ def test_a_listing_is_complete_or_fails(s3, tool):
         s3.faults = [("GET", responds(f"<ListBucketResult>{page}</ListBucketResult>".encode()))] * 2
         assert "returned an incomplete listing" in tool("newest", "s3://backups/x"), page
     s3.faults = [("GET", responds(f"<ListBucketResult><IsTruncated>false</IsTruncated>{first}".encode()))] * 5
-    assert "does not list its objects as S3 does" in tool("newest", "s3://backups/x")
+    assert "did not return a valid S3 object listing" in tool("newest", "s3://backups/x")
 
 
 @pytest.mark.parametrize("fault", [BUSY, Refusal(502, "", ""), Refusal(400, "RequestTimeout", "Idle"), Refusal(200, "InternalError", "Again"), hangs_up],
@@ -96,7 +96,7 @@ def test_retries_back_off_and_end(s3, tool):
     s3.faults, s3.requests = [("PUT", BUSY)] * 9, []
     assert "is busy" in tool("write", "s3://backups/x", SINGLE) and len(s3.requests) == 2 + 5, "twice streamed, then from memory"
     s3.faults, s3.requests = [("PUT", Refusal(403, "AccessDenied", "No"))] * 2, []
-    assert "may not write" in tool("write", "s3://backups/x", SINGLE) and len(s3.requests) == 1
+    assert "not allowed to write" in tool("write", "s3://backups/x", SINGLE) and len(s3.requests) == 1
     s3.faults = [("GET", BUSY)] * 6
     done = subprocess.run([USHER, "snapshot", "s3://backups/x", "--check", "--timeout=100ms"], env=s3.env(KEY), capture_output=True, timeout=60)
     assert done.returncode == 4 and len(s3.faults) >= 5, done
@@ -152,7 +152,7 @@ def test_a_server_that_ignores_the_condition(s3, tool):
     set_handler(s3, "check_condition", lambda *_: None)
     s3.objects["backups"]["x.db"] = b"old"
     for size in SINGLE, PARTS:
-        assert "is there already" in tool("write", "s3://backups/x.db", size)
+        assert "already exists" in tool("write", "s3://backups/x.db", size)
     s3.faults = [("GET", BUSY)] * 5
     assert "is busy" in tool("write", "s3://backups/x.db", SINGLE)
     assert s3.objects["backups"] == {"x.db": b"old"}
@@ -181,7 +181,7 @@ def test_messages_name_the_cause(s3, tool):
                              (Refusal(403, "", ""), "the response is not from S3"),
                              (Refusal(413, "", ""), "limits the size of a request")]:
         said = tool("write", "s3://backups/x", SINGLE)
-        assert cause in said and "allow them" not in said, said
+        assert cause in said and "s3:PutObject on the bucket" not in said, said
 
 
 def test_a_dead_proxy(bed, s3, tool):
@@ -193,7 +193,7 @@ def test_a_dead_proxy(bed, s3, tool):
         said = tool("newest", "s3://backups/x", https_proxy=s3.url, AWS_ENDPOINT_URL_S3=f"https://{address}")  # it refuses CONNECT
         assert "through the proxy in https_proxy" in said, said
         said = tool("newest", "s3://backups/x", http_proxy=s3.url, NO_PROXY="*", AWS_ENDPOINT_URL_S3=f"http://{address}")
-        assert f"{address} cannot be reached" in said, said
+        assert f"cannot connect to {address}" in said, said
 
 
 def test_the_bucket_in_the_host_name(bed, tool):
@@ -231,7 +231,7 @@ def test_a_rotated_secret(bed, s3, tool):
     update("..1", WRITER)
     for name in "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY":
         (mount / name).symlink_to(f"..data/{name}")
-    assert "may not read" in tool("newest", "s3://backups/x", **pod)
+    assert "not allowed to read" in tool("newest", "s3://backups/x", **pod)
     assert tool("newest", "s3://backups/x", **{**pod, "key": KEY}) == place, "variables that were set on purpose still win"
     update("..2", KEY)
     assert tool("newest", "s3://backups/x", **pod) == place

@@ -335,7 +335,7 @@ static void killed_at_each_call(void **state)
     fill();
     assert_int_equal(run(true), USHER_EXIT_DONE);
     assert_brought("undisturbed");
-    assert_non_null(strstr(said, "130 are the same in v3"));
+    assert_non_null(strstr(said, "130 are identical in v3"));
     last = calls;
     assert_true(last > 10);
     for (unsigned at = 1; at < last; at++) {
@@ -402,7 +402,7 @@ static void changes_are_followed(void **state)
     fill();
     in_between = change;
     assert_int_equal(run(false), USHER_EXIT_REFUSED);
-    assert_non_null(strstr(err.text, "most keys are gone"));
+    assert_non_null(strstr(err.text, reason_sentence(REASON_IMPORT_MOST_GONE)));
     assert_non_null(find(&v3, "/050"));
     in_between = NULL;
     assert_int_equal(run(true), USHER_EXIT_DONE);
@@ -453,7 +453,7 @@ static void begun_again_after_its_end(void **state)
     in_between = clean_up_slowly;
     assert_int_equal(run(false), USHER_EXIT_TIMEOUT);
     assert_int_equal(v2.count, 0);
-    assert_non_null(strstr(said, "what v3 had by itself stays"));
+    assert_non_null(strstr(said, "keys that v3 clients wrote were kept"));
     drop(&v3, "etcd-usher/import-v2", "etcd-usher/import-v20");
     assert_int_equal(v3.count, before);
 }
@@ -485,7 +485,7 @@ static void an_older_run_writes_no_more(void **state)
     fill();
     in_between = take_over;
     assert_int_equal(run(false), USHER_EXIT_DONE);
-    assert_non_null(strstr(said, "another run"));
+    assert_non_null(strstr(said, "has taken over this import"));
     assert_string_equal(find(&v3, "/001")->value, "001");
 }
 
@@ -495,8 +495,8 @@ static void taken_over_at_once(void **state)
     fill();
     takes_over = true;
     assert_int_equal(run(false), USHER_EXIT_DONE);
-    assert_non_null(strstr(said, "another run"));
-    assert_non_null(strstr(said, "has 130 keys"));
+    assert_non_null(strstr(said, "has taken over this import"));
+    assert_non_null(strstr(said, "found 130 v2 keys"));
 }
 
 int main(void)

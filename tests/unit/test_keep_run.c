@@ -158,15 +158,15 @@ static void what_broke_off_replaces_nothing(void **state)
 static void a_word_is_missing_or_wrong(void **state)
 {
     (void)state;
-    run(&order_snapshot, USHER_EXIT_USAGE, "", "FILE is missing");
+    run(&order_snapshot, USHER_EXIT_USAGE, "", "missing argument FILE");
     name(path);
     name("nobody");
     run(&order_snapshot, USHER_EXIT_USAGE, "", "no member \"nobody\"");
     fake.settings.words[1] = "1,2";
-    run(&order_snapshot, USHER_EXIT_USAGE, "", "several go with blanks between them");
+    run(&order_snapshot, USHER_EXIT_USAGE, "", "separate several members with spaces");
     fake.settings.words[0] = "save";
     fake.settings.words[1] = path;
-    run(&order_snapshot, USHER_EXIT_USAGE, "", "type `etcd-usher snapshot /");
+    run(&order_snapshot, USHER_EXIT_USAGE, "", "run `etcd-usher snapshot /");
     assert_false(scratch_exists(path));
 }
 
@@ -178,10 +178,10 @@ static void without_a_quorum(void **state)
     (void)state;
     fake.view.live = LIVE_NO_QUORUM;
     name(path);
-    run(&order_snapshot, USHER_EXIT_TIMEOUT, "", "name the member to read from");
+    run(&order_snapshot, USHER_EXIT_TIMEOUT, "", reason_sentence(REASON_SNAPSHOT_NO_QUORUM));
     name("3");
     began_ms = monotonic_ms();
-    run(&order_snapshot, USHER_EXIT_DONE, "2", "the last writes may be missing");
+    run(&order_snapshot, USHER_EXIT_DONE, "2", "the latest writes may be missing");
     assert_true(monotonic_ms() - began_ms >= 10 * 1000);
 }
 
@@ -216,10 +216,10 @@ static void one_line_of_json(void **state)
     assert_non_null(strstr(said, ",\"revision\":70,\"bytes\":24608,\"sha256\":\"3031323334353637383961626364656630"));
     assert_non_null(strstr(said, ",\"member\":\"2\""));
     asked[0] = '\0';
-    run(&order_snapshot, USHER_EXIT_FAILED, "1", "x.db is there already, and stays as it is");
+    run(&order_snapshot, USHER_EXIT_FAILED, "1", "x.db already exists");
     asked[0] = '\0';
     fake.settings.words[0] = "s3:/bucket";
-    run(&order_snapshot, USHER_EXIT_USAGE, "", "two slashes belong behind");
+    run(&order_snapshot, USHER_EXIT_USAGE, "", "must be followed by two slashes");
 }
 
 /* --- verify ------------------------------------------------------------------------------------------------------------------------------ */
@@ -230,7 +230,7 @@ static void who_was_asked_is_named(void **state)
     fake.view.live = LIVE_UNREACHABLE;
     fake.view.endpoints[0].state = ENDPOINT_UNREACHABLE;
     snprintf(fake.view.endpoints[0].problem, sizeof fake.view.endpoints[0].problem, "nobody listens");
-    run(&order_verify, USHER_EXIT_TIMEOUT, "", "no quorum answers: nothing was changed. Seen: http://0: unreachable");
+    run(&order_verify, USHER_EXIT_TIMEOUT, "", "nothing was changed. Seen: http://0: unreachable");
     assert_non_null(strstr(err.text, "(nobody listens)"));
     assert_non_null(strstr(said, "  http://0: unreachable"));
 }
@@ -255,7 +255,7 @@ static void who_differs_is_named(void **state)
 {
     (void)state;
     keys[2].hash = 0x99;
-    run(&order_verify, USHER_EXIT_REFUSED, "120", "holds other keys than most. Seen: ");
+    run(&order_verify, USHER_EXIT_REFUSED, "120", reason_sentence(REASON_VERIFY_ONE_DIFFERS));
     assert_non_null(strstr(err.text, "(3, http://2)"));
     assert_non_null(strstr(said, "00000099 differs"));
 }
@@ -266,11 +266,12 @@ static void one_is_silent(void **state)
     (void)state;
     fake.view.endpoints[1].state = ENDPOINT_UNREACHABLE;
     fake.view.endpoints[1].member.value = 0;
-    run(&order_verify, USHER_EXIT_TIMEOUT, "20", "a voter does not answer");
-    assert_non_null(strstr(said, "waiting: a voter does not answer"));
+    run(&order_verify, USHER_EXIT_TIMEOUT, "20", reason_sentence(REASON_VERIFY_SILENT));
+    assert_non_null(strstr(said, "waiting: "));
+    assert_non_null(strstr(said, reason_sentence(REASON_VERIFY_SILENT)));
     asked[0] = '\0';
     keys[2].hash = 0x99;
-    run(&order_verify, USHER_EXIT_REFUSED, "20", "hold different keys");
+    run(&order_verify, USHER_EXIT_REFUSED, "20", reason_sentence(REASON_VERIFY_KEYS_DIFFER));
 }
 
 static void an_old_etcd_cannot_be_asked(void **state)

@@ -116,9 +116,9 @@ static void flags_of_the_others(void **state)
     member->how.ways.of[0].to = preflight->facts.ours;
     member->how.ways.of[0].round_trip_ms = 130;
     fill("{round-trips}", false, out, sizeof out);
-    assert_null(strstr(out, "1 ms away"));
-    assert_non_null(strstr(out, "120 ms away, there and back"));
-    assert_non_null(strstr(out, "are 130 ms apart"));
+    assert_null(strstr(out, " 1 ms"));
+    assert_non_null(strstr(out, "has a round-trip time of 120 ms"));
+    assert_non_null(strstr(out, "130 ms between them"));
 }
 
 static void a_report(void **state)
@@ -127,13 +127,14 @@ static void a_report(void **state)
         {SEVERITY_STOP, "first", "it would fail", "seen \x1b[2J {timing}", "Do this:\n--x={better-timing}", 1, false},
         {SEVERITY_NOTE, "second", "good to know", "seen", "Nothing", 0, false},
     };
-    static const char expected[] = "stop  it would fail (first)\n"
-                                   "      seen ?[2J 1000 ms, the heartbeat 100 ms\n"
-                                   "      Do this:\n"
-                                   "        --x=--heartbeat-interval=100 --election-timeout=1000\n\n"
-                                   "note  good to know (second)\n"
-                                   "      seen\n\n"
-                                   "To mend before the move: 1; to look at: 0; notes: 1. Nothing was changed.\n";
+    static const char expected[] =
+        "stop  it would fail (first)\n"
+        "      seen ?[2J 1000 ms, and the heartbeat interval is 100 ms\n"
+        "      Do this:\n"
+        "        --x=--heartbeat-interval=100 --election-timeout=1000\n\n"
+        "note  good to know (second)\n"
+        "      seen\n\n"
+        "To mend before the move: 1 (checks that block the migration); warnings: 0; notes: 1. Nothing was changed.\n";
     struct bounded_text text;
     const char *name = NULL, *paste = NULL, *member = NULL;
     json_t *root;

@@ -158,13 +158,13 @@ static void what_speaks_against_a_snapshot(void **state)
     lay_snapshot();
     assert_int_equal(truncate(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir), INT64_C(1) << 42), 0);
     assert_int_equal(turn(), REASON_NO_SNAPSHOT);
-    assert_non_null(strstr(usher.message, "to restore it takes 4398174 MB"));
+    assert_non_null(strstr(usher.message, "needs 4398174 MB"));
     assert_int_equal(fake.record.state, RECORD_EMPTY);
     assert_int_equal(truncate(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir), 4711), 0);
     scratch_write(end, "Error: no", 9);
     assert_int_equal(turn(), REASON_FOUND_FROM_SNAPSHOT);
     assert_non_null(strstr(launch, "\ndatabase-bytes=4711\n"));
-    assert_non_null(strstr(usher.message, "the last try to restore it ended with: Error: no"));
+    assert_non_null(strstr(usher.message, "the last restore attempt failed: Error: no"));
 }
 
 /* An etcd goes on with what an older one wrote, and would have to downgrade a newer one's cluster. */
@@ -186,7 +186,7 @@ static void whose_snapshot_it_may_be(void **state)
         scratch_write(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir), pages, sizeof pages);
         assert_int_equal(turn(), rows[i].reason);
         if (rows[i].reason == REASON_SNAPSHOT_TOO_NEW)
-            assert_non_null(strstr(usher.message, "etcd 3.6.0, and this pod runs 3.5.21"));
+            assert_non_null(strstr(usher.message, "etcd 3.6.0, but this pod runs 3.5.21"));
     }
 }
 

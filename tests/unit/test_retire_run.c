@@ -164,9 +164,9 @@ static void the_other_side_goes(void **state)
     assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_DONE);
     assert_members("45677");
     assert_string_equal(written_through, "0333"); /* who led hands over, and who leads then takes out the rest */
-    assert_said(said, "removing vm-1 (2, http://1), which does not answer: voters after that: 5, of whom 2 may fail");
-    assert_said(said, "removing vm-0 (1, http://0): voters after that: 5, of whom 1 may fail"); /* the new one is silent yet */
-    assert_said(said, "its data is dead");
+    assert_said(said, "removing vm-1 (2, http://1), which does not respond. Remaining voters: 5; failures tolerated: 2");
+    assert_said(said, "removing vm-0 (1, http://0). Remaining voters: 5; failures tolerated: 1"); /* the new one is silent yet */
+    assert_said(said, reason_remedy(REASON_RETIRE_DONE));
 }
 
 static bool was_asked; /* in the last look */
@@ -249,7 +249,7 @@ static void a_person_is_asked_which_side_goes(void **state)
     says_yes = false;
     assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_REFUSED);
     assert_members("123456");
-    assert_said(said, "stays  etcd-5 (6, http://5)\ngoes   vm-0 (1, http://0)\n");
+    assert_said(said, "keep    etcd-5 (6, http://5)\nremove  vm-0 (1, http://0)\n");
     assert_said(err.text, "nothing was changed");
     says_yes = true;
     assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_DONE);
@@ -257,7 +257,7 @@ static void a_person_is_asked_which_side_goes(void **state)
     said[0] = '\0';
     order->whom_count = 0, order->was_checked = false;
     assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_DONE); /* nobody is left to be asked about */
-    assert_null(strstr(said, "stays"));
+    assert_null(strstr(said, "keep  "));
 }
 
 static void a_dry_run_tells_all_of_it(void **state)
@@ -267,8 +267,8 @@ static void a_dry_run_tells_all_of_it(void **state)
     assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_DONE);
     assert_members("123456");
     assert_string_equal(written_through, "");
-    assert_said(said, "would move the leadership from vm-0 (1, http://0) to etcd-3 (4, http://3)\nwould remove vm-0 ");
-    assert_said(said, "would remove vm-2 (3, http://2): voters after that: 3, of whom 1 may fail\nthen who was to go is out");
+    assert_said(said, "would transfer leadership from vm-0 (1, http://0) to etcd-3 (4, http://3)\nwould remove vm-0 ");
+    assert_said(said, "would remove vm-2 (3, http://2). Remaining voters: 3; failures tolerated: 1\nexpected result: who was to go is out");
 }
 
 static void a_dry_run_ends_where_it_would_wait(void **state)
@@ -281,8 +281,8 @@ static void a_dry_run_ends_where_it_would_wait(void **state)
     }
     name("vm-0"), name("vm-1"), name("vm-2");
     assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_TIMEOUT);
-    assert_string_equal(said, "would remove vm-1 (2, http://1): voters after that: 3, of whom 1 may fail\n");
-    assert_said(err.text, "a learner that stays has to become a voter first");
+    assert_string_equal(said, "would remove vm-1 (2, http://1). Remaining voters: 3; failures tolerated: 1\n");
+    assert_said(err.text, reason_sentence(REASON_RETIRE_LEARNER_FIRST));
 }
 
 static void etcd_may_refuse_for_a_while(void **state)
@@ -292,9 +292,11 @@ static void etcd_may_refuse_for_a_while(void **state)
     refusals = 5;
     assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_DONE);
     assert_members("12456");
-    assert_string_equal(said, "removing vm-2 (3, http://2): voters after that: 5, of whom 2 may fail\n  not yet: unhealthy cluster\n"
-                              "who was to go is out of the cluster. Next: stop what starts that etcd again (a systemd unit, a StatefulSet, "
-                              "a static pod): its data is dead, and it ends each time\n");
+    char expected[1024];
+    snprintf(expected, sizeof expected,
+             "removing vm-2 (3, http://2). Remaining voters: 5; failures tolerated: 2\n  retrying: unhealthy cluster\n%s. Next: %s\n",
+             reason_sentence(REASON_RETIRE_DONE), reason_remedy(REASON_RETIRE_DONE));
+    assert_string_equal(said, expected);
 }
 
 static void but_not_for_ever(void **state)
@@ -314,7 +316,8 @@ static void who_is_gone_is_told(void **state)
     name("8e9e05c52164694d"), name("vm-2"), name("3");
     assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_DONE);
     assert_members("12456");
-    assert_said(said, "member 8e9e05c52164694d is not in this cluster (any more)\nremoving vm-2 ");
+    assert_said(said,
+                "member 8e9e05c52164694d is not a member of this cluster: it was already removed, or the ID is wrong\nremoving vm-2 ");
 }
 
 static void who_is_waited_for_is_named(void **state)
@@ -324,8 +327,9 @@ static void who_is_waited_for_is_named(void **state)
     silence(4), silence(5);
     assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_TIMEOUT);
     assert_members("123456");
-    assert_said(said, "waiting: of the voters that stay too few are healthy to carry the cluster alone\n"
-                      "  etcd-4 (5, http://4) does not answer\n  etcd-5 (6, http://5) does not answer\n");
+    assert_said(said, reason_sentence(REASON_RETIRE_QUORUM));
+    assert_said(said, "\n"
+                      "  etcd-4 (5, http://4) does not respond\n  etcd-5 (6, http://5) does not respond\n");
 }
 
 /* Once, after 20 s: where to look, and from which side. */
@@ -337,8 +341,8 @@ static void who_does_not_reach_whom_is_told(void **state)
     fake.settings.other_side = true;
     silence(4), silence(5);
     assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_TIMEOUT);
-    assert_said(said, "\nvm-0 (1, http://0) does not reach http://etcd-4.peers:2380\n");
-    assert_said(said, "\nthis pod gets no answer from etcd-4 (5, http://4)\n");
+    assert_said(said, "\nvm-0 (1, http://0) has no peer connection to http://etcd-4.peers:2380\n");
+    assert_said(said, "\nthis pod gets no response from etcd-4 (5, http://4)\n");
     told = strstr(said, "`kubectl usher hosts`");
     assert_true(told != NULL && strstr(told + 1, "`kubectl usher hosts`") == NULL);
 }
@@ -363,7 +367,8 @@ static void so_does_one_of_the_other_side(void **state)
     agents_at = 1 << 2;
     assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_REFUSED);
     assert_members("123456");
-    assert_said(err.text, "vm-2 (3, http://2): the other side may be the new one");
+    assert_said(err.text, "vm-2 (3, http://2): ");
+    assert_said(err.text, reason_sentence(REASON_RETIRE_NEWER_SIDE));
 }
 
 /* Only what the gauges show twice is death. */
@@ -392,7 +397,8 @@ static void sides_are_never_guessed(void **state)
     snprintf(fake.view.list.members[1].peer_urls.url[0], URL_BYTES, "http://etcd-9.example.com:2380");
     snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "http://etcd-3.example.com:2380");
     assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_REFUSED);
-    assert_said(err.text, "vm-1 (2, http://1): nobody can tell");
+    assert_said(err.text, "vm-1 (2, http://1): ");
+    assert_said(err.text, reason_sentence(REASON_RETIRE_SIDE_UNKNOWN));
     assert_members("123456");
 }
 

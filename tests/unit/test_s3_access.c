@@ -45,19 +45,19 @@ static const struct {
     {"backups", "minio.example:9000", "", false, "does not begin with http:// or https://"},
     {"backups", "\"https://minio.example\"", "", false, "does not begin with http:// or https://"},
     {"backups", "s3://backups", "", false, "does not begin with http:// or https://"},
-    {"backups", "https://", "", false, "is mistyped"},
-    {"backups", "https:///backups", "", false, "is mistyped"},
-    {"backups", "https://key:secret@minio.example", "", false, "is mistyped"},
-    {"backups", "https://minio.example/backups", "", false, "the bucket's name stands in the address"},
-    {"backups", "https://minio.example/backups/", "", false, "the bucket's name stands in the address"},
-    {"backups", "https://backups.s3.eu-central-1.amazonaws.com", "", false, "the bucket's name stands in the address"},
+    {"backups", "https://", "", false, "is not a valid URL"},
+    {"backups", "https:///backups", "", false, "is not a valid URL"},
+    {"backups", "https://key:secret@minio.example", "", false, "is not a valid URL"},
+    {"backups", "https://minio.example/backups", "", false, "also contains the bucket name"},
+    {"backups", "https://minio.example/backups/", "", false, "also contains the bucket name"},
+    {"backups", "https://backups.s3.eu-central-1.amazonaws.com", "", false, "also contains the bucket name"},
     {"backups", "https://backups.example.com", "", true, "https://backups.example.com/backups"},
     {"backups", "https://minio.example:443", "", true, "https://minio.example/backups"},
     {"backups", "https://minio.example/old-backups", "", true, "https://minio.example/old-backups/backups"},
     {"backups", "", "eusc-de-east-1", true, "https://backups.s3.eusc-de-east-1.amazonaws.eu"},
     {"backups", "https://backups", "", true, "https://backups/backups"},
-    {"backups", "", "\"eu-central-1\"", false, "the region of S3 is mistyped"},
-    {"backups", "", "eu:s3", false, "the region of S3 is mistyped"},
+    {"backups", "", "\"eu-central-1\"", false, "region is invalid"},
+    {"backups", "", "eu:s3", false, "region is invalid"},
 };
 
 static void where_a_bucket_is(void **state)
@@ -134,13 +134,13 @@ static void what_is_wrong_with_keys(void **state)
     static const struct {
         const char *key, *secret, *more, *expected;
     } rows[] = {
-        {"", "", "", "there are no keys for S3. Next: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or --s3-credentials=FILE"},
+        {"", "", "", "no S3 credentials are configured. Next: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or --s3-credentials=FILE"},
         {"", "", "AWS_WEB_IDENTITY_TOKEN_FILE=/x", "needs both AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE"},
         {"", "", "AWS_CONTAINER_CREDENTIALS_FULL_URI=x", "AWS_CONTAINER_CREDENTIALS_FULL_URI does not give a valid"},
-        {"AKIA", "", "", "half of the keys for S3 is missing"},
-        {"", "wJalr", "", "half of the keys for S3 is missing"},
-        {"AKIA", "\"wJalr\"", "", "AWS_SECRET_ACCESS_KEY has a quote, a blank or a line end in it"},
-        {"AKIA", "wJalr\nwJalr", "", "AWS_SECRET_ACCESS_KEY has a quote, a blank or a line end in it"},
+        {"AKIA", "", "", "credentials are incomplete"},
+        {"", "wJalr", "", "credentials are incomplete"},
+        {"AKIA", "\"wJalr\"", "", "AWS_SECRET_ACCESS_KEY contains a quote, a space or a line break"},
+        {"AKIA", "wJalr\nwJalr", "", "AWS_SECRET_ACCESS_KEY contains a quote, a space or a line break"},
     };
     const struct s3_settings settings = {0};
 
@@ -161,7 +161,8 @@ static void from_a_file(void **state)
 
     snprintf(settings.credentials_file, sizeof settings.credentials_file, "%s", scratch_path("%s/credentials", (char *)*state));
     assert_false(read_access("b", &settings, "", "", ""));
-    assert_non_null(strstr(err.text, "there is no file"));
+    assert_non_null(strstr(err.text, "does not exist"));
+    assert_non_null(strstr(err.text, " keys ")); /* installed plugins match this */
     scratch_write(settings.credentials_file, text, strlen(text));
     assert_true(read_access("b", &settings, "", "", ""));
     assert_string_equal(access.key, "AKIA");
@@ -170,7 +171,7 @@ static void from_a_file(void **state)
     assert_string_equal(access.key, "WEST");
     assert_string_equal(access.token, "token");
     assert_false(read_access("b", &settings, "", "", "AWS_PROFILE=wes"));
-    assert_non_null(strstr(err.text, "/credentials has no keys for the profile wes. Next: "));
+    assert_non_null(strstr(err.text, "/credentials has no credentials for the profile wes. Next: "));
     assert_true(read_access("b", &settings, "AKIA2", "x", "")); /* variables go before the file */
     assert_string_equal(access.key, "AKIA2");
     scratch_write(settings.credentials_file, of_windows, strlen(of_windows));

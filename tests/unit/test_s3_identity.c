@@ -25,13 +25,11 @@ static const struct {
     enum s3_identity_kind wanted;
     const char *environment[5], *expected;
 } selections[] = {
-    {S3_IDENTITY_UNKNOWN, {NULL}, "there are no keys for S3"},
-    {S3_IDENTITY_UNKNOWN,
-     {"AWS_EC2_METADATA_SERVICE_ENDPOINT=http://127.0.0.1", "GCE_METADATA_HOST=127.0.0.1"},
-     "there are no keys for S3"},
+    {S3_IDENTITY_UNKNOWN, {NULL}, "no S3 credentials"},
+    {S3_IDENTITY_UNKNOWN, {"AWS_EC2_METADATA_SERVICE_ENDPOINT=http://127.0.0.1", "GCE_METADATA_HOST=127.0.0.1"}, "no S3 credentials"},
     {S3_IDENTITY_UNKNOWN, {WEB, "AWS_ACCESS_KEY_ID=a", "AWS_SECRET_ACCESS_KEY=b"}, ""},
     {S3_IDENTITY_EC2, {"AWS_ACCESS_KEY_ID=a", "AWS_SECRET_ACCESS_KEY=b"}, ""},
-    {S3_IDENTITY_UNKNOWN, {WEB, "AWS_ACCESS_KEY_ID=a"}, "half of the keys"},
+    {S3_IDENTITY_UNKNOWN, {WEB, "AWS_ACCESS_KEY_ID=a"}, "credentials are incomplete"},
     {S3_IDENTITY_UNKNOWN, {WEB}, "https://sts.us-east-1.amazonaws.com/"},
     {S3_IDENTITY_UNKNOWN, {WEB, "AWS_ENDPOINT_URL=https://minio.example"}, "https://sts.us-east-1.amazonaws.com/"},
     {S3_IDENTITY_UNKNOWN, {WEB, "AWS_ENDPOINT_URL_STS=https://sts.example", FULL "http://127.0.0.1/"}, "https://sts.example"},

@@ -377,11 +377,20 @@ static void expect(enum usher_exit exit, const char *log, const char *words)
     memset(&was, 0, sizeof was);
 }
 
+/* The result is valid until the next call. */
+static const char *with_reason(const char *before, enum reason reason, const char *after)
+{
+    static char text[1024];
+
+    snprintf(text, sizeof text, "%s%s%s", before, reason_sentence(reason), after);
+    return text;
+}
+
 static void the_leader_comes_last_as_a_follower(void **state)
 {
     (void)state;
     expect(USHER_EXIT_DONE, "D2 D3 M2 D1", "--keep=");
-    expect(USHER_EXIT_DONE, "R0 R0", "left alone"); /* once more: there is nothing left to do */
+    expect(USHER_EXIT_DONE, "R0 R0", reason_sentence(REASON_SHRINK_LEAN)); /* once more: there is nothing left to do */
 }
 
 static void nobody_is_left_alone_for_what_was_counted_long_ago(void **state)
@@ -389,7 +398,7 @@ static void nobody_is_left_alone_for_what_was_counted_long_ago(void **state)
     (void)state;
     fake->view.endpoints[1].db_in_use_bytes = fake->view.endpoints[1].db_size_bytes;
     was.is_stale = true;
-    expect(USHER_EXIT_DONE, "R0 R0 D2 D3 M2 D1", "shrinking etcd-1 (2, http://1): 900.0 MB, 450.0 MB in use");
+    expect(USHER_EXIT_DONE, "R0 R0 D2 D3 M2 D1", "defragmenting etcd-1 (2, http://1): 900.0 MB, 450.0 MB in use");
 }
 
 /* All of them have freed the room inside their files before the first one is written anew, and a refusal means just that. */
@@ -398,9 +407,9 @@ static void the_history_goes_first_everywhere(void **state)
     (void)state;
     fake->settings.drops_history = true;
     fake->settings.keep_revisions = 200;
-    expect(USHER_EXIT_DONE, "C1 C2 C3 D2 D3 M2 D1", "before revision 500");
+    expect(USHER_EXIT_DONE, "C1 C2 C3 D2 D3 M2 D1", "up to revision 500");
     was.refusal = REFUSAL_CORRUPT;
-    expect(USHER_EXIT_DONE, "C1 C1 C2 C3 R0 R0", "not yet"); /* another refusal is none */
+    expect(USHER_EXIT_DONE, "C1 C1 C2 C3 R0 R0", "retrying"); /* another refusal is none */
 }
 
 static void nobody_begins_before_the_last_one_is_known_to_be_done(void **state)
@@ -408,7 +417,7 @@ static void nobody_begins_before_the_last_one_is_known_to_be_done(void **state)
     (void)state;
     was.fails = 1;
     was.works_on = true;
-    expect(USHER_EXIT_DONE, "D2 R0 R0 D3 M2 D1", "may still be writing its file anew");
+    expect(USHER_EXIT_DONE, "D2 R0 R0 D3 M2 D1", reason_sentence(REASON_SHRINK_OPEN));
 }
 
 static void once_more_where_it_was_in_vain(void **state)
@@ -431,7 +440,7 @@ static void nothing_begins_while_a_member_is_away(void **state)
     fake->settings.drops_history = true;
     was.silent = 2;
     was.silent_looks = 1000 * 1000;
-    expect(USHER_EXIT_TIMEOUT, "", "etcd-2 (3, http://2): that member does not answer");
+    expect(USHER_EXIT_TIMEOUT, "", with_reason("etcd-2 (3, http://2): ", REASON_SHRINK_NOT_FIT, ""));
 }
 
 static void a_plan_changes_nothing(void **state)
@@ -440,14 +449,14 @@ static void a_plan_changes_nothing(void **state)
     fake->settings.is_dry_run = true;
     fake->settings.drops_history = true;
     was.free_bytes[0] = was.free_bytes[1] = was.free_bytes[2] = (int64_t)2 * FAT * MB;
-    expect(USHER_EXIT_DONE, "", "would shrink etcd-0 (1, http://0): 900.0 MB\nthen the database's files are no larger");
+    expect(USHER_EXIT_DONE, "", with_reason("would defragment etcd-0 (1, http://0): 900.0 MB\nexpected result: ", REASON_SHRINK_DONE, ""));
 }
 
 static void who_is_alone_is_told_before(void **state)
 {
     (void)state;
     fake->view.list.count = fake->view.endpoint_count = 1;
-    expect(USHER_EXIT_DONE, "D1", "ALL clients wait until its file is written anew\n  450.0 MB");
+    expect(USHER_EXIT_DONE, "D1", with_reason("", REASON_SHRINK_ALONE, "\n  now 450.0 MB"));
 }
 
 /* 8 GB take minutes, on a slow disk many; --timeout counts all the same. */
@@ -481,9 +490,9 @@ static void the_lease_of_another_run_is_respected(void **state)
 {
     (void)state;
     was.has_lease = true;
-    expect(USHER_EXIT_TIMEOUT, "", "another `shrink` or `replace` holds the lock");
+    expect(USHER_EXIT_TIMEOUT, "", "another `defrag` or `replace` holds the lock");
     was.has_lease = was.has_no_space = true;
-    expect(USHER_EXIT_TIMEOUT, "", "another `shrink` or `replace` holds the lock");
+    expect(USHER_EXIT_TIMEOUT, "", "another `defrag` or `replace` holds the lock");
 }
 
 static void an_abandoned_role_is_deleted_after_the_ttl(void **state)

@@ -77,7 +77,7 @@ static void what_exists_stays(void **state)
 
     assert_true(write_one(store, 20261231000001, 1, "first", true));
     assert_false(write_one(store, 20261231000002, 1, "second", true));
-    assert_non_null(strstr(err.text, "is there already, and stays as it is"));
+    assert_non_null(strstr(err.text, "already exists"));
     store_close(store);
 }
 
@@ -121,7 +121,7 @@ static void two_clusters_in_one_place(void **state)
     assert_true(write_one(store, 20261231000003, 1, "mine", true));
     assert_false(store_fetch(store, &limits, scratch_path("%s/copy", (char *)*state), &err));
     assert_int_equal(err.exit, USHER_EXIT_REFUSED);
-    assert_non_null(strstr(err.text, "two clusters write their snapshots to the same place"));
+    assert_non_null(strstr(err.text, "two clusters write their snapshots to the same backup location"));
     assert_non_null(strstr(err.text, "T000002Z-7-0000000000000002.db"));
     store_close(store);
 }
@@ -148,7 +148,7 @@ static void a_directory_that_is_missing_is_not_made(void **state)
     struct store *store = open_store("/not-mounted", state);
 
     assert_false(write_one(store, 20261231000001, 1, "keys", true));
-    assert_non_null(strstr(err.text, "cannot be used as a directory. Seen: No such file or directory. Next: mount it"));
+    assert_non_null(strstr(err.text, "cannot be used as a directory. Seen: No such file or directory. Next: mount"));
     assert_int_equal(scratch_count(*state, ""), 0);
     store_close(store);
 }
