@@ -31,7 +31,7 @@ def test_authentication_is_switched_on(bed, secret):  # noqa: F811
     pods[2].stop()
     pods[2].begin()
     wait_until(pods[2].go_on, "init of the restarted pod ends")
-    wait_until(lambda: "etcd-usher has no user" in str(pods[2].probe("/readyz?verbose")), "the restarted pod says why it is not ready")
+    wait_until(lambda: "the agent has no credentials" in str(pods[2].probe("/readyz?verbose")), "the restarted pod says why it is not ready")
     pods[2].flags.update({"user": "root", "password-file": secret})
     pods[2].stop()
     pods[2].start_and_wait()

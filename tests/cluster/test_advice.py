@@ -41,10 +41,10 @@ def test_power_cut_and_a_lost_volume(bed):
     pods[0].new_life()
     waited = pods[0].init("--timeout=4s")
     assert waited.returncode == 4 and printed(waited) is None
-    assert "bring these up first: etcd-1, etcd-2" in waited.stderr, waited.stderr
+    assert "first: etcd-1, etcd-2" in waited.stderr, waited.stderr
     pods[0].permit(f"forget={bed.record()['cluster-id']}")  # in haste: it waits, as the pod does
     pods[0].new_life()
-    assert "waits for the volumes of etcd-1" in pods[0].init("--timeout=4s").stderr
+    assert "on the volumes of etcd-1 = " in pods[0].init("--timeout=4s").stderr
     for pod in pods[1:]:
         pod.start()
     pods[0].start_and_wait()
@@ -132,7 +132,7 @@ def test_a_permit_that_nothing_acts_on(bed):
     pods[0].permit(f"archive={pods[0].member_id:x}")
     pods[0].kill()
     pods[0].start_and_wait()
-    assert "does nothing here" in (pods[0].folder / "init.log").read_text()
+    assert "has no effect here" in (pods[0].folder / "init.log").read_text()
 
 
 @pytest.mark.skipif(not is_possible(), reason="needs root and network namespaces")

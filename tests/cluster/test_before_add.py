@@ -93,7 +93,7 @@ def test_a_quota_below_the_database(bed):
     pods[1].env_extra = {"ETCD_QUOTA_BACKEND_BYTES": str(100 * 1000 * 1000)}
     pods[1].start_and_wait()
     call(pods[0].client, "/v3/kv/put", {"key": "YQ==", "value": "Yg=="})
-    wait_until(lambda: "has --quota-backend-bytes=2147483648, here it is 100000000" in (pods[1].folder / "sidecar.log").read_text(), "the difference is told", 20)
+    wait_until(lambda: "has --quota-backend-bytes=2147483648, but this member has 100000000" in (pods[1].folder / "sidecar.log").read_text(), "the difference is told", 20)
     bed.check(pods)
 
 
@@ -105,7 +105,7 @@ def test_a_restart_with_a_quota_below_the_database(bed):
     pods[2].stop()
     pods[2].etcd_flags = ["--quota-backend-bytes=10000000"]
     pods[2].start()
-    wait_until(lambda: "it would stop all writes" in (pods[2].folder / "etcd.log").read_text(), "its launcher refuses", 30)
+    wait_until(lambda: "--quota-backend-bytes is 10000000" in (pods[2].folder / "etcd.log").read_text(), "its launcher refuses", 30)
     call(pods[0].client, "/v3/kv/put", {"key": "YQ==", "value": "Yg=="})
     pods[2].stop()
     pods[2].etcd_flags = []
@@ -186,8 +186,8 @@ def test_a_new_machine_for_a_dead_one(bed):
     new = bed.pod("etcd-9", leave="asked")
     new.begin()
     waits_for(new, "voter-away", f"{dead:x}", "etcd-2", pods[2].peer)
-    wait_until(lambda: "etcd-usher retire" in said(new), lambda: said(new)[-2000:], 90)
-    command = re.findall(r"etcd-usher (retire [0-9a-f]+)", said(new))[-1]
+    wait_until(lambda: "etcd-usher remove-member" in said(new), lambda: said(new)[-2000:], 90)
+    command = re.findall(r"etcd-usher (remove-member [0-9a-f]+)", said(new))[-1]
     subprocess.run([USHER, *command.split()], env=environment_of(new), timeout=90, check=True)  # in the waiting pod, which has no etcd
     finish(new)
     bed.check([*pods[:2], new], writer)

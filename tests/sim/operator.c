@@ -96,7 +96,7 @@ void operator_reads(int slot, const char *text)
     const char *permit = strstr(text, REPLACE_PERMIT);
     struct plugin_call call = {0};
 
-    if (slot >= 0 && strstr(text, "to return to that cluster, set --bootstrap=never") != NULL)
+    if (slot >= 0 && strstr(text, "to rejoin that cluster, set --bootstrap=never") != NULL)
         advice[pod_set(slot) - sim_pods.sets].is_told_to_return = true;
     if (slot >= 0 && strstr(text, "If they run at other addresses, add one to --endpoints") != NULL)
         advice[pod_set(slot) - sim_pods.sets].is_told_to_add_endpoints = true;

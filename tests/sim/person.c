@@ -104,7 +104,7 @@ void person_reads(int slot, const char *text)
         operator_reads(slot, text);
         return;
     }
-    if (strstr(text, "to return to that cluster, set --bootstrap=never") !=
+    if (strstr(text, "to rejoin that cluster, set --bootstrap=never") !=
         NULL) { /* one of two answers: the other one begins a second cluster */
         if (slot < 0 || !pod_set(slot)->is_another)
             remember(VERB_RETURN, slot, "--bootstrap=never", strlen("--bootstrap=never"));
@@ -118,10 +118,11 @@ void person_reads(int slot, const char *text)
         path += strlen("' > '");
         remember(VERB_PERMIT_FILE, slot, at, (size_t)(path - at) + strcspn(path, "'"));
     }
-    find(slot, text, VERB_REMOVE, "`etcd-usher retire ", " `.,;\n");
+    find(slot, text, VERB_REMOVE, "`etcd-usher remove-member ", " `.,;\n");
     find(slot, text, VERB_REMOVE, "etcdctl member remove ", " `.,;\n");
     find_scale(slot, text);
-    if (sim_is_calm && strstr(text, "anew with podManagementPolicy Parallel") != NULL) /* nobody does that before it is sure to last */
+    if (sim_is_calm &&
+        strstr(text, "StatefulSet with podManagementPolicy Parallel") != NULL) /* nobody does that before it is sure to last */
         remember(VERB_PARALLEL, slot, "Parallel", strlen("Parallel"));
     if (pod != NULL && slot >= 0)
         remember(VERB_DELETE_POD, slot, name, (size_t)snprintf(name, sizeof name, "%d", slot));

@@ -62,7 +62,7 @@ static void one_that_ends_soon_is_told_once(void **state)
     turns(30);
     assert_in_range(fake.events, 1, 2); /* its end is counted from now: a second may pass between two looks */
     assert_string_equal(fake.last_event, "CertificateEnds");
-    assert_non_null(strstr(fake.last_event_text, "the certificate that etcd shows to other members (https://etcd-0.peers:2380) ends on 2"));
+    assert_non_null(strstr(fake.last_event_text, "peer certificate (https://etcd-0.peers:2380) expires on 2"));
     peer_left_s = 365 * DAY_S; /* renewed */
     turns(20);
     assert_string_equal(sidecar.report.certificate_ends, "");
@@ -73,7 +73,7 @@ static void one_that_has_ended_is_told_as_well(void **state)
     (void)state;
     peer_left_s = -DAY_S;
     turns(1);
-    assert_non_null(strstr(fake.last_event_text, " is out of time: it ended on 2"));
+    assert_non_null(strstr(fake.last_event_text, " expired on 2"));
 }
 
 int main(void)

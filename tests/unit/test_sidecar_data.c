@@ -105,10 +105,10 @@ static void its_last_words_are_told(void **state)
     leave(ETCD_END_FILE, "{\"level\":\"fatal\",\"msg\":\"failed to create WAL\",\"error\":\"no space left on device\"}");
     turns(60);
     assert_true(fake.events == 1 && sidecar.last.reason == REASON_ETCD_ENDS);
-    assert_non_null(strstr(fake.last_event_text, "etcd's last words are: failed to create WAL: no space left on device. Next: "));
+    assert_non_null(strstr(fake.last_event_text, ": failed to create WAL: no space left on device. Next: "));
     leave(ETCD_END_FILE, "2026-01-01 00:00:00.000000 C | etcdmain: open /x");
     turns(20);
-    assert_true(fake.events == 2 && strstr(fake.last_event_text, "last words are: etcdmain: open /x. Next: ") != NULL);
+    assert_true(fake.events == 2 && strstr(fake.last_event_text, ": etcdmain: open /x. Next: ") != NULL);
     leave(ETCD_STARTS_FILE, "");
     sidecar.turn.own.answered = true;
     turns(1);

@@ -61,8 +61,8 @@ static void a_difference_is_told_once(void **state)
     assert_int_equal(calls, 1);
     assert_int_equal(fake.events, 1);
     assert_string_equal(fake.last_event, "FlagsDiffer");
-    assert_non_null(strstr(fake.last_event_text, " has --heartbeat-interval=150, here it is 100; "));
-    assert_non_null(strstr(fake.last_event_text, " has --quota-backend-bytes=4294967296, here it is 2147483648. Next: "));
+    assert_non_null(strstr(fake.last_event_text, " has --heartbeat-interval=150, but this member has 100; "));
+    assert_non_null(strstr(fake.last_event_text, " has --quota-backend-bytes=4294967296, but this member has 2147483648. Next: "));
 }
 
 static void the_same_flags_are_no_news(void **state)

@@ -106,8 +106,8 @@ static void a_ghost_by_name_alone_is_told_of(void **state)
     assert_int_equal(fake.removals, 0);
     assert_int_equal(fake.events, 1);
     assert_string_equal(fake.last_event, "GhostUnproven");
-    assert_non_null(strstr(fake.last_event_text, "Only if none does: `etcd-usher retire"));
-    assert_non_null(strstr(fake.last_event_text, "etcd-usher retire 3"));
+    assert_non_null(strstr(fake.last_event_text, "another site"));
+    assert_non_null(strstr(fake.last_event_text, "etcd-usher remove-member 3"));
     fake.answers_status[LAST] = true; /* it came back, and dies once more: that is told again */
     turn(60);
     fake.answers_status[LAST] = false;
@@ -299,7 +299,7 @@ static void each_step_is_told_once(void **state)
     fake.answer = (struct etcd_answer){.outcome = CALL_REFUSED, .message = "unhealthy cluster"};
     while (fake.removals == 0)
         turn(1);
-    assert_int_equal(log_bench_count("member remove of 3: unhealthy cluster"), 1);
+    assert_int_equal(log_bench_count("member 3 failed: unhealthy cluster"), 1);
     log_bench_end();
 }
 

@@ -71,12 +71,12 @@ static void one_that_nobody_reaches_is_not(void **state)
     a_learner();
     fake.shows_connected = false;
     poll_own(390);
-    assert_null(strstr(sidecar.last.text, "not reached from"));
+    assert_null(strstr(sidecar.last.text, "unreachable from"));
     poll_own(20); /* for 20 s by now: a person wants to know more */
     assert_int_equal(fake.promotions, 0);
     assert_int_equal(sidecar.report.promote.reason, REASON_LEARNER_UNREACHED);
-    assert_non_null(strstr(sidecar.last.text, " reach this member at http://"));
-    assert_non_null(strstr(sidecar.last.text, "; it is not reached from "));
+    assert_non_null(strstr(sidecar.last.text, " connect to http://"));
+    assert_non_null(strstr(sidecar.last.text, "unreachable from"));
     assert_non_null(strstr(sidecar.last.text, "kubectl usher hosts"));
     fake.shows_connected = true;
     poll_own(POLLS_TO_VOTER);
@@ -231,11 +231,11 @@ static void a_learner_that_never_started_is_named(void **state)
     assert_string_equal(fake.last_event, "LearnerBlocks");
     assert_non_null(
         strstr(fake.last_event_text, "learner 3 (etcd-2, http://etcd-2.peers:2380) was added but never started, seen for 30 s"));
-    assert_non_null(strstr(fake.last_event_text, "`etcd-usher retire 3`"));
+    assert_non_null(strstr(fake.last_event_text, "`etcd-usher remove-member 3`"));
     sidecar.usher.record.slots[OURS].id.value = 77; /* of another set: its name is not known */
     char text[LEARNER_TEXT_BYTES];
     usher_describe_learner(&sidecar.usher, text, sizeof text);
-    assert_non_null(strstr(text, "(no name yet, "));
+    assert_non_null(strstr(text, "(unnamed, "));
 }
 
 static void only_the_leaders_sidecar_makes_the_event(void **state)

@@ -43,7 +43,7 @@ static void an_order_ends_at_its_deadline(void **state)
     for (int i = 0; i < 100 && fake.verdicts == 0; i++) {
         sidecar.turn.list_read_at_ms = fake.world.now_ms(&fake);
         fake_world_leave(&sidecar, LEAVE_ASKED_ORDER);
-        is_told |= strstr(leaving->last_progress, "not yet: etcd wants a quorum") != NULL;
+        is_told |= strstr(leaving->last_progress, "connected for 5 s") != NULL;
         fake.jumped_ms += 1000;
     }
     assert_true(is_told);
@@ -214,7 +214,7 @@ static void a_dead_member_is_removed_once_it_is_recorded(void **state)
     fake.record.slot_count = 2;
     assert_int_equal(leave_for(10), 10);
     assert_string_equal(fake.last_event, "LeaveHeld");
-    assert_non_null(strstr(fake.last_event_text, "If it was this StatefulSet's pod etcd-2, run `etcd-usher retire 3`"));
+    assert_non_null(strstr(fake.last_event_text, "If it was this StatefulSet's pod etcd-2, run `etcd-usher remove-member 3`"));
     fake.record.slot_count = 3;
     assert_in_range(leave_for(10), 2, 6);
     assert_int_equal(fake.removed.value, 3);

@@ -111,7 +111,7 @@ static void an_alarm_is_told_once_and_stands_while_etcd_is_silent(void **state)
     (void)state;
     own->is_corrupt = true;
     own->corrupt_member.value = 0xbad;
-    assert_int_equal(said_after(3, "an alarm about member bad"), 1);
+    assert_int_equal(said_after(3, "for member bad"), 1);
     assert_int_equal(sidecar.turn.corrupt_member.value, 0xbad);
     own->member.value = 0;
     own->is_corrupt = false;
@@ -125,10 +125,10 @@ static void an_alarm_is_told_once_and_stands_while_etcd_is_silent(void **state)
 static void a_bad_version_is_told_once(void **state)
 {
     (void)state;
-    assert_int_equal(said_after(1, "our etcd is"), 0);
+    assert_int_equal(said_after(1, "etcd is version"), 0);
     snprintf(fake.view.endpoints[0].version, sizeof fake.view.endpoints[0].version, "3.5.2");
-    assert_int_equal(said_after(3, "our etcd is 3.5.2: members may end with different data after a crash"), 1);
-    assert_int_equal(said_after(3, "our etcd is 3.5.2: "), 2); /* and what is no fault of that version alone */
+    assert_int_equal(said_after(3, "etcd issue 13766"), 1);
+    assert_int_equal(said_after(3, "etcd is version 3.5.2: "), 2); /* and what is no fault of that version alone */
 }
 
 /* A certificate in the middle of its exchange is refused once; a wrong one each time. */
@@ -140,13 +140,13 @@ static void who_is_refused_twice_is_told(void **state)
     fake.view.access = REASON_UNKNOWN;
     assert_int_equal(said_after(1, "wants-tls"), 0);
     fake.view.access = REASON_ACCESS_WANTS_TLS;
-    assert_int_equal(said_after(4, "another member said so"), 1);
+    assert_int_equal(said_after(4, "reported by another member"), 1);
     assert_int_equal(said_after(1, " warn "), 1);
     assert_string_equal(fake.last_event, "AccessRefused");
     assert_true(fake.last_event_is_warning);
-    assert_non_null(strstr(fake.last_event_text, "another member said so"));
+    assert_non_null(strstr(fake.last_event_text, "reported by another member"));
     fake.view.access = REASON_UNKNOWN;
-    assert_int_equal(said_after(4, "over: etcd takes our word again"), 1);
+    assert_int_equal(said_after(4, "resolved: "), 1);
 }
 
 /* A wrong --local-endpoint makes nobody ready in another member's name. */
@@ -155,7 +155,7 @@ static void another_member_at_our_address_is_told_once_and_does_not_count(void *
     (void)state;
     scratch_lay_member(fake.settings.data_dir);
     sidecar.turn.standing.start_is_settled = false;
-    assert_int_equal(said_after(3, "what answers at --local-endpoint is not our member"), 1);
+    assert_int_equal(said_after(3, "is a different member"), 1);
     assert_false(sidecar.turn.own.answered || sidecar.turn.own.has_quorum);
     assert_true(sidecar.turn.id.value != 1);
     fake.view.endpoints[0].member = sidecar.turn.id;
@@ -163,7 +163,7 @@ static void another_member_at_our_address_is_told_once_and_does_not_count(void *
     sidecar_look(&sidecar);
     assert_true(sidecar.turn.own.answered);
     fake.view.endpoints[0].member.value = 1;
-    assert_int_equal(said_after(3, "what answers at --local-endpoint is not our member"), 2);
+    assert_int_equal(said_after(3, "is a different member"), 2);
 }
 
 static void unreadable_data_is_not_reported_as_a_wrong_endpoint(void **state)
@@ -175,7 +175,7 @@ static void unreadable_data_is_not_reported_as_a_wrong_endpoint(void **state)
     sidecar.turn.id.value = 0;
     assert_int_equal(said_after(3, "the data directory cannot be read"), 1);
     assert_int_equal(log_bench_count("member/snap/db is missing"), 1);
-    assert_int_equal(log_bench_count("is not our member"), 0);
+    assert_int_equal(log_bench_count("is a different member"), 0);
     assert_false(sidecar.turn.own.answered);
 }
 

@@ -109,8 +109,7 @@ static void and_only_while_a_quorum_is_missing(void **state)
 
 static void the_number_that_heals_is_told_once_an_outage(void **state)
 {
-    static const char words[] =
-        "no quorum, and waiting brings none. Next: scale to at least 2: the volumes of etcd-1 and etcd-2 hold the missing voters";
+    static const char words[] = ". Next: scale the StatefulSet to at least 2: the volumes of etcd-1 and etcd-2 hold the missing voters";
 
     (void)state;
     turns(20);
@@ -118,7 +117,7 @@ static void the_number_that_heals_is_told_once_an_outage(void **state)
     assert_int_equal(sidecar.last.reason, REASON_SEATS_MISSING);
     fake.set.start = 3; /* another answer */
     turns(20);
-    assert_int_equal(log_bench_count("scale to at least 2 with ordinals.start 2: the volumes of"), 1);
+    assert_int_equal(log_bench_count("to at least 2 with ordinals.start 2: the volumes of"), 1);
     fake.set.start = 0;
     sidecar.turn.own.has_quorum = true;
     turns(1);
@@ -132,8 +131,8 @@ static void lost_volumes_are_told_once(void **state)
     (void)state;
     fake.record.slots[1].is_empty = fake.record.slots[2].is_empty = true;
     turns(20);
-    assert_int_equal(log_bench_count("2 of 3 voters came up with empty volumes: no quorum comes back by itself"), 1);
-    assert_int_equal(log_bench_count("waiting brings none"), 0);
+    assert_int_equal(log_bench_count("2 of 3 voters restarted with empty volumes"), 1);
+    assert_int_equal(log_bench_count("to at least"), 0);
     assert_int_equal(sidecar.last.reason, REASON_QUORUM_LOST);
 }
 
@@ -145,11 +144,11 @@ static void who_may_vote_is_awaited(void **state)
     (void)state;
     fake.record.slots[1].is_empty = fake.view.list.members[2].is_learner = true;
     turns(20);
-    assert_int_equal(log_bench_count("no quorum comes back by itself"), 0);
+    assert_int_equal(log_bench_count("restarted with empty volumes"), 0);
     *third = (struct endpoint_view){.member = {3}, .cluster = {FAKE_CLUSTER}, .is_learner = true};
     sidecar.usher.view.endpoint_count = 2;
     turns(20);
-    assert_int_equal(log_bench_count("1 of 2 voters came up with empty volumes: no quorum comes back by itself"), 1);
+    assert_int_equal(log_bench_count("1 of 2 voters restarted with empty volumes"), 1);
 }
 
 /* OrderedReady: the controller makes the next pod only when this one is ready. */

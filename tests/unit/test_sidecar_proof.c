@@ -66,7 +66,7 @@ static void who_says_nothing_is_asked_soon_and_then_less_often(void **state)
         assert_int_equal(leaving->api_pause_ms, pauses_ms[i]);
         let_pass(pauses_ms[i]);
     }
-    assert_int_equal(log_bench_count("about our seat: the test's API server does not say"), sizeof pauses_ms / sizeof pauses_ms[0]);
+    assert_int_equal(log_bench_count("scaled down: the test's API server does not say"), sizeof pauses_ms / sizeof pauses_ms[0]);
     assert_int_equal(log_bench_count("Seen: the test's API server does not say"), 1);
     log_bench_end();
     fake.own_pod.again_in_ms = 600000; /* as it wants; but once more two seconds before the end */

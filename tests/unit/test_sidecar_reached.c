@@ -81,14 +81,13 @@ static void who_is_not_reached_says_by_how_many_it_is(void **state)
     (void)state;
     assert_int_not_equal(after(1000), TRI_YES);
     reached_describe(&reached, &sidecar.turn, REASON_UNREADY_UNREACHED, text, sizeof text);
-    assert_non_null(strstr(text,
-                           "0 of the 2 other voters that it counts on reach this member at http://etcd-0.peers:2380; as seen from here, a "
-                           "connection is taken; it is not reached from etcd-1 (http://1), "));
+    assert_non_null(strstr(text, "0 of the 2 required voters can connect to http://etcd-0.peers:2380; from this pod, the "
+                                 "connection succeeds; it is unreachable from etcd-1 (http://1), "));
     fake.reach = REACH_REFUSED;
     snprintf(sidecar.usher.view.list.members[0].peer_urls.url[0], URL_BYTES, "http://moved:2380");
     assert_int_not_equal(after(1000), TRI_YES);
     reached_describe(&reached, &sidecar.turn, REASON_UNREADY_UNREACHED, text, sizeof text);
-    assert_non_null(strstr(text, "at http://moved:2380; as seen from here, nothing listens there"));
+    assert_non_null(strstr(text, "http://moved:2380; from this pod, the connection is refused"));
 }
 
 static void who_was_reached_once_is_not_asked_about_again(void **state)

@@ -112,7 +112,8 @@ static void the_rescued_side_reports_until_the_old_cluster_stops(void **state)
     rescue_here();
     assert_true(check());
     assert_string_equal(fake.last_event, "TwoClusters");
-    assert_non_null(strstr(sidecar.report.other_cluster_warning, ". Seen: http://10.0.0.9:2379: c2, ours: c1. Next: "));
+    assert_non_null(strstr(sidecar.report.other_cluster_warning,
+                           ". Seen: http://10.0.0.9:2379 belongs to cluster c2, this member to cluster c1. Next: "));
     assert_true(check());
     assert_int_equal(fake.events, 1);
     assert_true(check_after(31 * MINUTE_MS));
