@@ -21,6 +21,8 @@ def test_every_way_to_ask_for_help():
         assert {(done.returncode, done.stdout, done.stderr) for done in results} == {(0, results[0].stdout, "")}
         assert re.search(rf"\n\nusage: etcd-usher {ALIASES.get(command, command)}\s", results[0].stdout)
         assert all(flag.count("default") <= 1 for flag in results[0].stdout.split("\n  --")[1:]), command
+        wrong = run(command, "--bogus")
+        assert wrong.returncode == 2 and f"etcd-usher {command}" in wrong.stderr and not wrong.stdout, wrong
 
 
 @pytest.mark.parametrize("old, new", ALIASES.items())

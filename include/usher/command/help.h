@@ -6,8 +6,7 @@
 
 struct command {
     const char *name;
-    const char *alias; /* the older name; NULL = none */
-    enum usher_exit (*run)(int argc, char *argv[]);
+    const char *alias;              /* the older name; NULL = none */
     const char *group, *summary;    /* its heading and its line in `etcd-usher --help` */
     const char *description;        /* one paragraph */
     const char *usage;              /* the arguments, one form a line */
