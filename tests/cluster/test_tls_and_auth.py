@@ -124,7 +124,7 @@ def test_an_ended_certificate_is_named_with_its_date(bed):
     assert_waits(bed, bed.pod("etcd-8", "ours", endpoints=home.secure, cacert=authority.ca, **ended), "certificate-out-of-time", f"{ended['cert']} expired on {yesterday}")
     authority.sign("server", "/O=etcd", f"subjectAltName=IP:{home.ip}\nextendedKeyUsage=serverAuth,clientAuth\n", days=-1)
     assert_waits(bed, bed.pod("etcd-9", "theirs", endpoints=home.secure, cacert=authority.ca, **mine), "certificate-out-of-time",
-                 f"its certificate expired on {yesterday}")
+                 f"server's certificate expired on {yesterday}")
     home.etcd.stop()  # connections that stand outlive a certificate
     home.start_etcd()
     wait_until(lambda: "certificate-out-of-time" in (home.folder / "sidecar.log").read_text(), "the sidecar beside it says so, too")
