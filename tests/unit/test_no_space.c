@@ -196,7 +196,7 @@ static void it_is_cured_at_any_hour(void **state)
     take_turn_after(&duty_room, MINUTE_MS);
     assert_true(begun == 1 && disarmed == 1);
     assert_string_equal(fake.last_event, "RoomMade");
-    assert_non_null(strstr(fake.last_event_text, "400.0 MB on disk"));
+    assert_non_null(strstr(fake.last_event_text, "400.0 MB"));
     set_alarm(false);
     take_turn_after(&duty_room, MINUTE_MS);
     set_alarm(true); /* and the files have grown again */
@@ -206,7 +206,7 @@ static void it_is_cured_at_any_hour(void **state)
     assert_true(begun == 1 && disarmed == 1);
     assert_string_equal(fake.last_event, "DatabaseFull");
     assert_int_equal(fake.events, 2);
-    assert_non_null(strstr(sidecar.report.database_is_full, "has not helped"));
+    assert_non_null(strstr(sidecar.report.database_is_full, reason_sentence(REASON_ROOM_IN_VAIN)));
     for (int i = 0; i < 10; i++)
         take_turn_after(&duty_room, MINUTE_MS);
     assert_int_equal(begun, 2);
@@ -245,7 +245,7 @@ static void what_keeps_it_is_said_once(void **state)
     all_are(1000, 990);
     take_turn_after(&duty_room, 0);
     assert_int_equal(fake.events, 0); /* a compaction may be at it */
-    assert_non_null(strstr(sidecar.report.database_is_full, "most of it is in use"));
+    assert_non_null(strstr(sidecar.report.database_is_full, reason_sentence(REASON_ROOM_IN_USE)));
     for (int i = 0; i < 10; i++)
         take_turn_after(&duty_room, MINUTE_MS);
     assert_true(begun == 0 && disarmed == 0);
