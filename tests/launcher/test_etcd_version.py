@@ -28,10 +28,10 @@ def held(bed, *args):
 
 
 @pytest.mark.parametrize("ours, members, words", [
-    ("3.6.14", "3.4.23,3.5.33", ["3.6.14", "runs 3.4.23", "one minor version after the other"]),
+    ("3.6.14", "3.4.23,3.5.33", ["3.6.14", "runs 3.4.23", "one minor version at a time"]),
     ("3.7.1", "3.5.33,3.5.33", ["3.7.1", "runs 3.5.33"]),
     ("3.6.14", "3.5.25,3.5.33", ["3.5.37 or later"]),
-    ("3.5.33", "3.6.14,3.6.14", ["start this one with the version that they run"]),
+    ("3.5.33", "3.6.14,3.6.14", ["3.5.33", "runs 3.6.14", "cannot join"]),
 ])
 def test_a_joiner_is_held_back(bed, ours, members, words):  # noqa: F811
     versioned(bed, ours)

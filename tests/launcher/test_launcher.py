@@ -103,7 +103,7 @@ def test_a_quota_that_would_stop_all_writes(bed, database, args, env, code):
     write_plan(bed, database_bytes=database)
     result = run(bed, "etcd", *args, env=env)
     assert result.returncode == code, result.stderr
-    assert code == 0 or "it would stop all writes. Seen: the database takes 3221225472 bytes" in result.stderr
+    assert code == 0 or ("NOSPACE" in result.stderr and "3221225472 bytes" in result.stderr)
 
 
 @pytest.mark.parametrize("quota, code", [("0", 3), (5, 3), (4 * GIB, 0), ("", 0)])
@@ -159,7 +159,7 @@ def test_a_terminal_gets_the_sentence_first(bed):
     os.close(theirs)
     lines = os.read(ours, 4096).decode().splitlines()
     os.close(ours)
-    assert lines[0] == "etcd-usher-exec: refused: with a --config-file etcd ignores all flags and variables", lines
+    assert lines[0] == "etcd-usher-exec: refused: with --config-file, etcd ignores all flags and environment variables", lines
     assert lines[1] == "    Seen: /etc/etcd.yml" and lines[2].startswith("    Next: use "), lines
 
 
@@ -179,7 +179,7 @@ def wait_for_line(process, part):
 
 def test_waits_for_a_plan_that_comes_late(bed):
     process = start(bed, "etcd")
-    wait_for_line(process, "holding etcd back")
+    wait_for_line(process, "on hold")
     write_plan(bed)
     out, _ = process.communicate(timeout=30)
     assert process.returncode == 0 and f"ETCD_INITIAL_CLUSTER={CLUSTER}" in out
@@ -189,7 +189,7 @@ def test_waits_for_a_plan_that_comes_late(bed):
 def test_holds_etcd_back(bed, changes):
     write_plan(bed, **changes)
     process = start(bed, "etcd")
-    wait_for_line(process, "holding etcd back")
+    wait_for_line(process, "on hold")
     assert process.poll() is None
     write_plan(bed)
     out, _ = process.communicate(timeout=30)
@@ -199,7 +199,7 @@ def test_holds_etcd_back(bed, changes):
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
 def test_a_signal_ends_the_waiting(bed, number):
     process = start(bed, "etcd")
-    wait_for_line(process, "holding etcd back")
+    wait_for_line(process, "on hold")
     process.send_signal(number)
     process.communicate(timeout=30)
     assert process.returncode == 128 + number

@@ -89,7 +89,7 @@ def test_older_tools(volume, tool, version):
     if tool == "etcdctl":
         (volume / "etcdutl").rename(volume / "etcdctl")
     result = run(volume, "etcd", env={"VERSION": version})
-    assert result.returncode == 0 and "restart what watches keys" in result.stderr
+    assert result.returncode == 0 and "does not raise the revision" in result.stderr
     call = (volume / "calls").read_text()
     assert call.startswith(f"{volume}/{tool} {'3 ' if tool == 'etcdctl' else ' '}snapshot") and "bump" not in call and "compacted" not in call
 
@@ -110,12 +110,12 @@ def test_revisions_stay_where_that_is_said(volume):
 def test_no_tool(volume):
     (volume / "etcdutl").unlink()
     result = run(volume, "etcd", env={"PATH": str(volume)})
-    assert result.returncode == 3 and "no etcdutl lies beside etcd" in result.stderr
+    assert result.returncode == 3 and "no etcdutl" in result.stderr
     assert beside(volume) == [".usher-restore.db"]
     (volume / "etcdctl").write_text("#!/bin/sh\necho NAME: snapshot\n")  # of 3.6: it shows its help, and ends well
     (volume / "etcdctl").chmod(0o755)
     result = run(volume, "etcd")
-    assert result.returncode == 3 and "no etcdutl lies beside etcd" in result.stderr
+    assert result.returncode == 3 and "no etcdutl" in result.stderr
 
 
 def test_a_tool_that_fails_founds_nothing(volume):
@@ -141,7 +141,7 @@ def test_an_etcd_that_is_older_than_the_snapshot(volume, version, code):
     plan(volume, restore_version="3.6.0")
     process = start(volume, "etcd", env={"VERSION": version})
     if code is None:
-        assert "this etcd is 3.5.33, and the snapshot is of 3.6.0" in process.stderr.readline()
+        assert "3.5.33, but the snapshot is from etcd 3.6.0" in process.stderr.readline()
         process.terminate()
     process.communicate(timeout=30)
     assert process.returncode == (143 if code is None else code) and (volume / "calls").exists() == (code is not None)

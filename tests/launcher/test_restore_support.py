@@ -45,7 +45,7 @@ def test_the_plan_is_read_again_before_exec(volume):  # noqa: F811
     plan(volume)
     make_tool(volume, f"mv {volume}/hold {launch}")
     result = run(volume, "etcd")
-    assert (result.returncode, result.stdout) == (1, "") and "the plan changed" in result.stderr
+    assert (result.returncode, result.stdout) == (1, "") and "plan changed" in result.stderr
 
 
 def limits_while_waiting(folder, *command, env=None):

@@ -64,10 +64,10 @@ static void who_comes_first_names_the_others(void **state)
 
     (void)state;
     assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER);
-    assert_says(". Next: bring these up first: pod-1, pod-2; their volumes may hold the cluster's data");
+    assert_says(" first: pod-1, pod-2;");
     bench->record.slots[1].is_empty = true;
     assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER);
-    assert_says("up first: pod-2;");
+    assert_says(" first: pod-2;");
     free(bench);
 }
 
@@ -79,14 +79,14 @@ static void who_has_no_pod_needs_a_scale_up(void **state)
     (void)state;
     bench->facts.set = (struct stateful_set_facts){.answer = API_FOUND, .name = "pod", .replicas = 1};
     assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER);
-    assert_says(". Next: scale the set to at least 3: ");
+    assert_says(" to at least 3: ");
     bench->facts.set.start = 3; /* `ordinals.start` went past them */
     assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER);
-    assert_says(". Next: scale the set to at least 3 with ordinals.start 1: ");
+    assert_says(" to at least 3 with ordinals.start 1: ");
     bench->facts.set.start = 0;
     bench->facts.set.replicas = 3;
     assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER);
-    assert_says(". Next: bring these up first: pod-1, pod-2;");
+    assert_says(" first: pod-1, pod-2;");
     bench->facts.set = (struct stateful_set_facts){.answer = API_FOUND, .name = "pod", .replicas = -1};
     say(bench);
     assert_null(strstr(text, "scale"));
@@ -109,11 +109,11 @@ static void who_waits_for_a_quorum_says_how_it_comes(void **state)
     bench->facts.has_own_list = true;
     bench->facts.set = (struct stateful_set_facts){.answer = API_FOUND, .name = "pod", .replicas = 2, .created = 2};
     assert_prints_no_command(bench, REASON_NO_QUORUM_WAIT);
-    assert_says(". Next: scale the set to at least 3: ");
+    assert_says(" to at least 3: ");
     bench->facts.set.replicas = 3;
     bench->facts.set.is_ordered = true;
     assert_prints_no_command(bench, REASON_NO_QUORUM_WAIT);
-    assert_says("anew with podManagementPolicy Parallel");
+    assert_says(reason_remedy(REASON_PODS_WAIT_FOR_US));
     bench->facts.set.is_ordered = false;
     say(bench);
     assert_null(strstr(text, "Parallel"));
@@ -130,7 +130,7 @@ static void where_nobody_tells_the_voters_the_record_does(void **state)
     bench->view.endpoints[0].state = ENDPOINT_LEARNER;
     bench->facts.set = (struct stateful_set_facts){.answer = API_FOUND, .name = "pod", .replicas = 1};
     assert_prints_no_command(bench, REASON_NO_QUORUM_WAIT);
-    assert_says(". Next: scale the set to at least 3: ");
+    assert_says(" to at least 3: ");
     free(bench);
 }
 
@@ -141,7 +141,7 @@ static void when_all_came_up_empty_there_is_a_way_on(void **state)
     (void)state;
     bench->record.slots[1].is_empty = bench->record.slots[2].is_empty = true;
     assert_int_equal(say(bench).would_help.kind, PERMIT_FORGET);
-    assert_says("Allowing it gives that cluster up for good and founds a new, empty one");
+    assert_says("abandon that cluster and bootstrap a new, empty one");
     bench->record.endpoint_count = 4; /* somebody outside the set */
     assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER);
     free(bench);
@@ -174,9 +174,9 @@ static void a_hasty_permit_gives_nothing_up(void **state)
     (void)state;
     bench_permit(bench, "forget=c1");
     assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER);
-    assert_says(". The permit to forget that cluster waits for the volumes of pod-1 = a1, pod-2 = a2; of one that is lost for good, say "
-                "replace=ID");
-    assert_says("up first: pod-1, pod-2;");
+    assert_says(" pod-1 = a1, pod-2 = a2;");
+    assert_says("replace=ID");
+    assert_says(" first: pod-1, pod-2;");
     bench->record.slots[1].is_empty = bench->record.slots[2].is_empty = true;
     assert_int_equal(say(bench).action, JOIN_FORGET);
     bench->record.slots[1].is_empty = bench->record.slots[2].is_empty = false;
@@ -236,8 +236,8 @@ static void a_copy_is_shown_its_original(void **state)
     assert_prints_no_command(bench, REASON_FOREIGN_SLOT);
     bench_endpoint(bench, BENCH_OURS, BENCH_CLUSTER, ENDPOINT_SERVING);
     assert_prints_no_command(bench, REASON_FOREIGN_SLOT);
-    assert_says("; that member lives at http://endpoint-4:2379");
-    assert_says("restore it into a cluster of its own");
+    assert_says("running at http://endpoint-4:2379");
+    assert_says("restore it as a separate cluster");
     free(bench);
 }
 
@@ -249,10 +249,10 @@ static void one_permit_answers_one_question(void **state)
     (void)state;
     bench_permit(bench, "start=a0");
     assert_prints_no_command(bench, REASON_ENTRY_ELSEWHERE);
-    assert_says("; the list has it at http://production:2380");
+    assert_says("list has it at http://production:2380");
     bench_endpoint(bench, BENCH_OURS, BENCH_CLUSTER, ENDPOINT_SERVING);
     assert_prints_no_command(bench, REASON_COPY_LIVES);
-    assert_says("; that member lives at http://endpoint-4:2379");
+    assert_says("running at http://endpoint-4:2379");
     free(bench);
 }
 
@@ -305,9 +305,9 @@ static void a_permit_that_does_nothing_is_told_so(void **state)
     static const struct {
         const char *permit, *words;
     } cases[] = {
-        {"archive=a0", ". Next: the permit archive=a0 does nothing here: it moves aside data that was refused"},
-        {"rescue=a0", ". Next: the permit rescue=a0 does nothing here: nothing acts upon it yet"},
-        {"replace=a0", ". Next: the permit replace=a0 does nothing here"},
+        {"archive=a0", ". Next: the permit archive=a0 has no effect here: it only archives"},
+        {"rescue=a0", ". Next: the permit rescue=a0 has no effect here: it is not implemented"},
+        {"replace=a0", ". Next: the permit replace=a0 has no effect here"},
     };
 
     (void)state;
@@ -321,7 +321,7 @@ static void a_permit_that_does_nothing_is_told_so(void **state)
         bench->facts.file_permits.count = 0;
         permit_list_parse(&bench->record.permits, "archive=a1", PERMIT_FROM_RECORD); /* another pod's */
         say(bench);
-        assert_null(strstr(text, "does nothing"));
+        assert_null(strstr(text, "has no effect"));
         free(bench);
     }
 }
@@ -339,8 +339,8 @@ static void a_permit_for_another_one_is_told_so(void **state)
     bench_recorded(bench);
     bench_permit(bench, "replace=etcd-0");
     assert_int_equal(say(bench).reason, REASON_LOST_REFUSED);
-    assert_says("attach the old volume");
-    assert_says("The permit replace=etcd-0 does nothing here: it is about another one");
+    assert_says("--lost-data=replace");
+    assert_says("The permit replace=etcd-0 has no effect here: it names a different");
     free(bench);
 }
 

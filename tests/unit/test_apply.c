@@ -155,7 +155,7 @@ struct ending {
 static const struct ending endings[] = {
     {"done", CALL_OK, REFUSAL_UNKNOWN, FAKE_CLUSTER, APPLY_DONE, ""},
     {"done, by a server that names no cluster", CALL_OK, REFUSAL_UNKNOWN, 0, APPLY_DONE, ""},
-    {"done, in another cluster", CALL_OK, REFUSAL_UNKNOWN, 0xbad, APPLY_AMBIGUOUS, "was not accepted"},
+    {"done, in another cluster", CALL_OK, REFUSAL_UNKNOWN, 0xbad, APPLY_AMBIGUOUS, "no response"},
     {"refused", CALL_REFUSED, REFUSAL_UNHEALTHY_CLUSTER, FAKE_CLUSTER, APPLY_REFUSED, "etcd's own words"},
     {"not sent", CALL_NOT_SENT, REFUSAL_UNKNOWN, 0, APPLY_REFUSED, "etcd's own words"},
     {"lost", CALL_UNKNOWN, REFUSAL_UNKNOWN, 0, APPLY_AMBIGUOUS, "etcd's own words"},

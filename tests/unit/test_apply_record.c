@@ -72,7 +72,7 @@ static void only_what_was_written_stands(void **state)
     assert_false(usher.record.slots[0].is_empty);
     usher.record_store.swap = is_held_by_somebody_else;
     assert_false(apply_record_empty(&usher, &err));
-    assert_non_null(strstr(err.text, "somebody else wrote the set record first"));
+    assert_non_null(strstr(err.text, "modified concurrently"));
     usher.record_store.swap = fake.store.swap;
     fake.swap_fails = false;
     assert_true(apply_record_empty(&usher, &err));
@@ -129,10 +129,10 @@ static void a_permit_is_taken_out_where_it_stands(void **state)
     assert_true(apply_drop_permit(&usher, &fake.record.permits.permits[0], &err));
     assert_int_equal(fake.record.permits.count, 0);
     assert_false(apply_drop_permit(&usher, &(struct permit){.kind = PERMIT_START, .source = PERMIT_FROM_RECORD, .name = "etcd-0"}, &err));
-    assert_non_null(strstr(err.text, "meanwhile"));
+    assert_non_null(strstr(err.text, "removed from the set record"));
     fake.record_is_unreadable = true;
     assert_false(apply_drop_permit(&usher, &(struct permit){.kind = PERMIT_START, .source = PERMIT_FROM_RECORD, .name = "etcd-0"}, &err));
-    assert_non_null(strstr(err.text, "the set record cannot be read: "));
+    assert_non_null(strstr(err.text, "cannot read the set record: "));
 }
 
 static void a_cluster_is_forgotten_or_replaced(void **state)
@@ -142,7 +142,7 @@ static void a_cluster_is_forgotten_or_replaced(void **state)
     (void)state;
     log_bench_begin();
     assert_true(apply_forget(&usher, &permit, &err));
-    assert_int_equal(log_bench_count("forgetting c1 in the set record, as permitted [forget]"), 1);
+    assert_int_equal(log_bench_count("c1 from the set record, as approved by a permit [forget]"), 1);
     log_bench_end();
     assert_true(set_record_forgot(&fake.record, (struct cluster_id){FAKE_CLUSTER}));
     assert_int_equal(fake.record.replaced_count, 0);
@@ -183,13 +183,13 @@ static void a_record_takes_the_cluster_that_it_may(void **state)
     assert_true(adopt(FAKE_CLUSTER)); /* nothing new */
     assert_int_equal(fake.record_swaps, 1);
     assert_false(adopt(7));
-    assert_non_null(strstr(err.text, "another cluster"));
+    assert_non_null(strstr(err.text, "different cluster"));
     usher.record = (struct set_record){.state = RECORD_EMPTY, .forgotten_count = 1, .forgotten = {{7}}};
     assert_false(adopt(7));
-    assert_non_null(strstr(err.text, "gone for good"));
+    assert_non_null(strstr(err.text, "abandoned"));
     usher.record.state = RECORD_UNREADABLE;
     assert_false(adopt(FAKE_CLUSTER));
-    assert_non_null(strstr(err.text, "cannot be read"));
+    assert_non_null(strstr(err.text, "cannot read"));
     assert_int_equal(fake.record_swaps, 1);
     usher.record = (struct set_record){.state = RECORD_EMPTY};
     fake.swap_fails = true;
@@ -201,7 +201,7 @@ static void a_record_takes_the_cluster_that_it_may(void **state)
 /* It was given for an outage that is over. */
 static void a_cluster_that_lives_ends_its_permit(void **state)
 {
-    static const char words[] = "a permit to give this cluster up was taken out of the set record";
+    static const char words[] = "removed a permit";
 
     (void)state;
     log_bench_begin();

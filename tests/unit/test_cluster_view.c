@@ -67,7 +67,7 @@ static void a_mistyped_name_is_told_from_a_cluster_that_is_down(void **state)
     add(0, 0, ENDPOINT_UNKNOWN)->reach = REACH_NO_NAME;
     second = add(0, 0, ENDPOINT_UNREACHABLE);
     for (size_t i = 0; i < 2; i++) {
-        assert_non_null(strstr(cluster_view_remedy(&view, silences[i]), "correct the names in --endpoints"));
+        assert_non_null(strstr(cluster_view_remedy(&view, silences[i]), "names in --endpoints"));
         view.endpoints[0].is_remembered = true; /* nobody typed it */
         assert_string_equal(cluster_view_remedy(&view, silences[i]), reason_remedy(silences[i]));
         view.endpoints[0].is_remembered = false;

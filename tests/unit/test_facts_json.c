@@ -112,7 +112,7 @@ static void a_long_slot_name_is_not_cut(void **state)
         bounded_text_add_c(&text, "x");
     bounded_text_add_c(&text, "\": \"a\"}}}");
     assert_false(facts_json_read(bounded_text_c(&text), text.length_bytes, &storage, &back, &err));
-    assert_non_null(strstr(err.text, "\"slots\" must be an object whose names are of ordinary length"));
+    assert_non_null(strstr(err.text, "\"slots\" must be an object whose keys"));
     bounded_text_done(&text);
     memset(&back, 0xff, sizeof back);
     assert_false(facts_json_read("[", 1, &storage, &back, &err));
@@ -124,16 +124,16 @@ static void broken_files_name_their_first_bad_value(void **state)
     static const struct {
         const char *text, *message;
     } rows[] = {
-        {"", "not a snapshot: '[' or '{' expected"},
+        {"", "invalid facts file: '[' or '{' expected"},
         {"{\"version\": 1,\n\n \"wal\" 3}", "(line 3)"},
-        {"[1]", "not a snapshot: no object"},
+        {"[1]", "not a JSON object"},
         {"{}", "\"version\" must be 1"},
         {"{\"version\": 2}", "\"version\" must be 1"},
-        {"{\"version\": 1, \"wal\": \"eaten\"}", "\"wal\" must be one of the words that a snapshot uses: "},
-        {"{\"version\": 1, \"wal\": 3}", "\"wal\" must be one of the words that a snapshot uses: "},
-        {"{\"version\": 1, \"wal-cluster\": \"xyz\"}", "\"wal-cluster\" must be an ID in hex"},
+        {"{\"version\": 1, \"wal\": \"eaten\"}", "\"wal\" must be one of: "},
+        {"{\"version\": 1, \"wal\": 3}", "\"wal\" must be one of: "},
+        {"{\"version\": 1, \"wal-cluster\": \"xyz\"}", "\"wal-cluster\" must be a hexadecimal ID"},
         {"{\"version\": 1, \"has-plan\": \"no\"}", "\"has-plan\" must be true or false"},
-        {"{\"version\": 1, \"free-bytes\": 1.5}", "\"free-bytes\" must be a whole number"},
+        {"{\"version\": 1, \"free-bytes\": 1.5}", "\"free-bytes\" must be an integer"},
         {"{\"version\": 1, \"file-permits\": [1]}", "\"file-permits\" must be a list of permits"},
         {"{\"version\": 1, \"file-permits\": \"start=a\"}", "\"file-permits\" must be a list of at most 16 permits"},
         {"{\"version\": 1, \"view\": []}", "\"view\" must be an object"},
@@ -143,7 +143,7 @@ static void broken_files_name_their_first_bad_value(void **state)
         {"{\"version\": 1, \"view\": {\"members\": {\"a\": 1}}}", "\"members\" must be a list of at most"},
         {"{\"version\": 1, \"view\": {\"members\": [7]}}", "\"members\" must be a list of objects"},
         {"{\"version\": 1, \"view\": {\"members\": [{\"peer-urls\": \"x\"}]}}", "\"peer-urls\" must be a list of at most 8 URLs"},
-        {"{\"version\": 1, \"view\": {\"endpoints\": [{\"state\": \"dead\"}]}}", "\"state\" must be one of the words"},
+        {"{\"version\": 1, \"view\": {\"endpoints\": [{\"state\": \"dead\"}]}}", "\"state\" must be one of: "},
         {"{\"version\": 1, \"record\": {\"slots\": []}}", "\"slots\" must be an object"},
     };
 

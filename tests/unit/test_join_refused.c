@@ -73,8 +73,8 @@ static void who_is_away_for_long_is_named(void **state)
     usher.waiting_since_ms = fake.world.now_ms(&fake);
     fake.jumped_ms += LONG_MS;
     add();
-    assert_non_null(strstr(err.text, "member 3 (etcd-2, http://etcd-2.peers:2380) does not answer"));
-    assert_non_null(strstr(err.text, "etcd-usher retire 3"));
+    assert_non_null(strstr(err.text, "member 3 (etcd-2, http://etcd-2.peers:2380) does not respond"));
+    assert_non_null(strstr(err.text, "etcd-usher remove-member 3"));
     assert_null(strstr(err.text, "etcd-1"));
 }
 
@@ -85,11 +85,11 @@ static void who_does_not_reach_whom_is_named(void **state)
 
     (void)state;
     whom_describe_away(&usher, "http://1", text, sizeof text);
-    assert_non_null(strstr(text, "member 2 (etcd-1, http://etcd-1.peers:2380) has no connection to member 1 (etcd-0"));
+    assert_non_null(strstr(text, "member 2 (etcd-1, http://etcd-1.peers:2380) has no peer connection to member 1 (etcd-0"));
     assert_null(strstr(text, "remove"));
     fake.shows_connected = true;
     whom_describe_away(&usher, "http://1", text, sizeof text);
-    assert_non_null(strstr(text, "all are there"));
+    assert_non_null(strstr(text, "all voters respond"));
 }
 
 static void ways_are_asked_right_before_an_add_alone(void **state)

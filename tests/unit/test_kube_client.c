@@ -205,7 +205,7 @@ static void a_call_that_gives_way(void **state)
     client.gives_way = true;
     asked = ask("PUT", PATH, "{}", LONG_MS);
     assert_true(!asked.is_good && asked.status == 0 && asked.took_ms < KUBE_CALL_MS - 500);
-    assert_non_null(strstr(asked.problem, "something else came"));
+    assert_non_null(strstr(asked.problem, "interrupted"));
     close(ends[0]);
     close(ends[1]);
     end();

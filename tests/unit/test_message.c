@@ -40,12 +40,12 @@ static void data_of_another_cluster(void **state)
     bench->facts.wal.cluster.value = bench->view.cluster.value = BENCH_OTHER_CLUSTER; /* which has removed it */
     bench_recorded(bench);
     assert_int_equal(say(bench, &details), JOIN_REFUSE);
-    assert_says("Seen: data of member a0 of cluster c2");
+    assert_says("data of member a0 of cluster c2");
     assert_says("the set record names cluster c1");
-    assert_says("the cluster answers [http://endpoint-1:2379: serving, member a1 of cluster c1");
+    assert_says("has quorum [http://endpoint-1:2379: serving, member a1 of cluster c1");
     assert_says(". Next: ");
-    assert_says(". Allowing it moves this data into an archive on the same volume, and the pod joins as a new member. To allow it once: "
-                "echo 'archive=a0' > '/var/lib/etcd/usher-permit'");
+    assert_says("would archive this data");
+    assert_says(". To allow it once: echo 'archive=a0' > '/var/lib/etcd/usher-permit'");
     in_kubernetes.set_record = "configmap:etcd-usher";
     in_kubernetes.pod_namespace = "db";
     say(bench, &in_kubernetes);
@@ -62,10 +62,10 @@ static void a_record_of_before_a_restore(void **state)
     bench_recorded(bench);
     bench->record.cluster.value = BENCH_OTHER_CLUSTER;
     assert_int_equal(say(bench, &details), JOIN_REFUSE);
-    assert_says("Next: correct --endpoints, or the set record: ");
+    assert_says(reason_remedy(REASON_CLUSTERS_DISAGREE));
     bench_with_data(bench), bench_unreachable(bench);
     assert_int_equal(say(bench, &details), JOIN_REFUSE);
-    assert_says(". If you restored it, write its cluster's ID into the set record");
+    assert_says("write its cluster ID into the set record");
     free(bench);
 }
 
@@ -79,14 +79,14 @@ static void a_cluster_is_given_up(void **state)
     bench_recorded(bench);
     bench->record.endpoint_count = bench->record.slot_count = 1;
     assert_int_equal(say(bench, &details), JOIN_WAIT);
-    assert_says("look first whether the disk of each machine is mounted. Allowing it gives that cluster up for good");
+    assert_says("is mounted. ");
+    assert_says("would permanently abandon that cluster");
     bench->facts.has_api = true; /* a data directory that is on no volume is refused there */
     bench->record.slot_count = 3;
     bench->record.slots[1] = (struct record_slot){.name = "pod-1", .id = {0xa1}, .has_left = true};
     bench->record.slots[2] = (struct record_slot){.name = "pod-2", .id = {0xa2}, .has_left = true};
     assert_int_equal(say(bench, &details), JOIN_WAIT);
-    assert_says("the volumes of members that left may hold older data, to restore it from (docs/operations.md, Restore): pod-1, pod-2. "
-                "Allowing it ");
+    assert_says("(docs/disaster-recovery.md): pod-1, pod-2. A permit");
     free(bench);
 }
 
@@ -100,11 +100,12 @@ static void a_copied_peer_url(void **state)
     bench->facts.our_gauge = GAUGE_DOWN;
     bench->facts.looked_for_ms = JOIN_LOOK_MS;
     assert_int_equal(say(bench, &details), JOIN_REFUSE);
-    assert_null(strstr(text, "is called"));
+    assert_null(strstr(text, "--peer-url"));
     bench_set(bench->facts.settings.name, NAME_BYTES, "d");
     assert_int_equal(say(bench, &details), JOIN_REFUSE);
-    assert_says("hat member is called \"pod-0\", and has http://pod-0:2380: if another machine has that place, give this one a --peer-url "
-                "of its own. Allowing it removes");
+    assert_says("named \"pod-0\" and has the peer URL http://pod-0:2380");
+    assert_says("--peer-url");
+    assert_says("would permanently remove");
     free(bench);
 }
 
@@ -116,17 +117,19 @@ static void the_first_newer_member(void **state)
     bench_set(bench->view.list.members[0].version, VERSION_BYTES, "3.5.33");
     bench_set(bench->facts.etcd_version, VERSION_BYTES, "3.5.34");
     assert_int_equal(say(bench, &details), JOIN_ADD);
-    assert_null(strstr(text, "no way back"));
+    assert_null(strstr(text, "rolled back"));
     bench_set(bench->facts.etcd_version, VERSION_BYTES, "3.6.14");
     say(bench, &details);
-    assert_says("this pod's etcd is 3.6.14, a member's 3.5.33: there is no way back once");
+    assert_says("this pod runs etcd 3.6.14");
+    assert_says("member runs 3.5.33");
+    assert_says("rolled back");
     free(bench);
 }
 
 /* Wherever it stands, a person must not wait for it to work. */
 static void a_mistyped_permit_is_named(void **state)
 {
-    static const char sentence[] = ". A permit that was given allows nothing: it is misspelt, or one of too many. ";
+    static const char sentence[] = ". A permit was ignored: ";
     struct bench *bench = bench_new();
 
     (void)state;
@@ -135,7 +138,7 @@ static void a_mistyped_permit_is_named(void **state)
     bench_recorded(bench);
     bench_permit(bench, "start=b0");
     assert_int_equal(say(bench, &details), JOIN_REFUSE);
-    assert_null(strstr(text, "misspelt"));
+    assert_null(strstr(text, "permit was ignored"));
     bench_permit(bench, "archives=a0");
     assert_int_equal(say(bench, &details), JOIN_REFUSE);
     assert_says(sentence);
@@ -172,7 +175,7 @@ static void a_learner_that_is_gone(void **state)
     assert_null(strstr(text, "etcdctl"));
     gone.gone_learner.value = 0xabc;
     message_for_join(&bench->facts, &decision, &gone, text, sizeof text);
-    assert_says("if that is gone for good, remove it: `etcd-usher retire abc`");
+    assert_says("`etcd-usher remove-member abc`");
     free(bench);
 }
 
@@ -200,7 +203,7 @@ static void a_record_that_cannot_be_read(void **state)
     unread.record_problem = "cannot open /shared/record: Permission denied";
     assert_int_equal(say(bench, &unread), JOIN_WAIT);
     assert_says("the set record cannot be read (cannot open /shared/record: Permission denied)");
-    assert_says("; nobody answers [http://endpoint-1:2379: unreachable; ");
+    assert_says("; no endpoint responds [http://endpoint-1:2379: unreachable; ");
     free(bench);
 }
 
@@ -215,7 +218,7 @@ static void a_neighbour_that_takes_a_connection_alone(void **state)
     bench->facts.settings.bootstrap = BOOTSTRAP_RECORD;
     snprintf(bench->facts.founding.silent, URL_BYTES, "http://endpoint-1:2379");
     assert_int_equal(say(bench, &details), JOIN_WAIT);
-    assert_says("; beside http://endpoint-1:2379 an etcd-usher or something else took a connection and says nothing");
+    assert_says("agent port of http://endpoint-1:2379");
     free(bench);
 }
 
@@ -228,10 +231,10 @@ static void nobody_could_be_asked(void **state)
     bench->view.live = LIVE_NO_QUORUM;
     bench->view.endpoints[0].state = ENDPOINT_UNKNOWN;
     assert_int_equal(say(bench, &details), JOIN_WAIT);
-    assert_says("; nobody answers, and not all could be asked [http://endpoint-1:2379: not known; ");
+    assert_says("could not be checked [http://endpoint-1:2379: unknown; ");
     bench->view.endpoints[0].state = ENDPOINT_NO_QUORUM;
     assert_int_equal(say(bench, &details), JOIN_WAIT);
-    assert_says("; something answers, without a quorum that could be read [http://endpoint-1:2379: no quorum; ");
+    assert_says("no linearizable read succeeded [http://endpoint-1:2379: no quorum; ");
     free(bench);
 }
 
@@ -245,7 +248,7 @@ static void another_founder_is_named(void **state)
     snprintf(bench->facts.settings.bootstrap_once_name, NAME_BYTES, "Etcd-0");
     snprintf(bench->facts.settings.name, NAME_BYTES, "etcd-0");
     assert_int_equal(say(bench, &details), JOIN_WAIT);
-    assert_says("; the founder is \"Etcd-0\", and this is \"etcd-0\"");
+    assert_says("bootstrap member is \"Etcd-0\", and this member is \"etcd-0\"");
     free(bench);
 }
 

@@ -132,7 +132,7 @@ static void who_was_left_out_is_named(void **state)
     fake.view.endpoints[1].is_remembered = true;
     log_bench_begin();
     observe_join(&usher);
-    assert_int_equal(log_bench_count("ignoring the answer of http://1 (cluster bad): not our cluster"), 1);
+    assert_int_equal(log_bench_count("http://1 (cluster bad)"), 1);
     log_bench_end();
 }
 
@@ -152,11 +152,11 @@ static void what_was_seen_before_is_no_answer(void **state)
     log_bench_begin();
     observe_cluster(&usher, deadline_never());
     assert_true(usher.view.live == LIVE_REACHABLE && usher.view.endpoint_count > 0 && usher.view.list.count > 0);
-    assert_int_equal(log_bench_count("cannot look"), 0);
+    assert_int_equal(log_bench_count("cannot poll"), 0);
     fake.world.look = cannot_look;
     observe_cluster(&usher, deadline_never());
     assert_true(usher.view.live == LIVE_UNKNOWN && usher.view.endpoint_count == 0 && usher.view.list.count == 0);
-    assert_int_equal(log_bench_count("cannot look at the cluster: no socket is left"), 1);
+    assert_int_equal(log_bench_count("cannot poll the cluster: no socket is left"), 1);
     assert_true(usher.counters.looks == 2 && usher.counters.look_failures == 1);
     log_bench_end();
 }

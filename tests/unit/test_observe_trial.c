@@ -91,7 +91,7 @@ static void each_word_of_the_launcher(void **state)
     fake.settings.with_init = false; /* a person who calls init by hand has to know who tries it again */
     launcher_says("fails\nx");
     assert_int_equal(decide(), REASON_ETCD_CANNOT_START);
-    assert_non_null(strstr(usher.etcd_words, "x (it is tried by `etcd-usher-exec ask-version`"));
+    assert_non_null(strstr(usher.etcd_words, "x (in the test start by `etcd-usher-exec ask-version`"));
 }
 
 /* The sidecar comes first, and etcd's container a moment later, or never. */

@@ -193,11 +193,11 @@ static void an_unknown_version_is_told_once(void **state)
     (void)state;
     log_bench_begin();
     look(1, "3.6.1");
-    assert_int_equal(log_bench_count("is not known"), 0);
+    assert_int_equal(log_bench_count("USHER_ETCD_VERSION"), 0);
     usher.facts.etcd_version[0] = '\0';
     look(1, "3.6.1");
     look(1, "3.6.1");
-    assert_int_equal(log_bench_count("the version of the etcd that will run here is not known"), 1);
+    assert_int_equal(log_bench_count("USHER_ETCD_VERSION"), 1);
     log_bench_end();
 }
 

@@ -122,20 +122,22 @@ static const struct phase {
     struct snapshot *(*make)(void);
     const char *says[4];
 } phases[] = {
-    {"founding", founding, {"no member list was read yet", "etcd-1 is not ready", "<dt class=\"\">since</dt><dd>7 s</dd>"}},
+    {"founding", founding, {"member list has not been read", "etcd-1 is not ready", "<dt class=\"\">since</dt><dd>7 s</dd>"}},
     {"healthy",
      healthy,
      {"3 voters, 3 healthy: 1 may fail", "<b>etcd-0</b> <small>this pod</small> <span class=\"strong\">leader</span>", ">15 clients<",
       ">17 entries behind<"}},
     {"learner",
      learner,
-     {"etcd-0 (east): 40 % of the leader's log, 60000 entries to go, about 12 s", "<progress max=\"100\" value=\"40\"></progress> 40 %",
-      "<h2>east</h2>", "<h2>west</h2>"}},
-    {"two-sides", two_sides, {"east has 3 voters, west has 3 voters: neither may fail as a whole", "6 voters, 6 healthy: 2 may fail"}},
-    {"one-down", one_down, {"nobody reaches etcd-2", "none may fail", "<span class=\"bad\">no answer</span>"}},
-    {"cut-off", cut_off, {"etcd-0 (west), etcd-1 (west) and etcd-2 (west) do not reach etcd-2 (east)"}},
+     {"etcd-0 (east): 40 % of the leader's log applied, 60000 entries to go, about 12 s",
+      "<progress max=\"100\" value=\"40\"></progress> 40 %", "<h2>east</h2>", "<h2>west</h2>"}},
+    {"two-sides",
+     two_sides,
+     {"east has 3 voters, west has 3 voters: quorum survives the loss of neither site", "6 voters, 6 healthy: 2 may fail"}},
+    {"one-down", one_down, {"no member can reach etcd-2", "none may fail", "<span class=\"bad\">no answer</span>"}},
+    {"cut-off", cut_off, {"etcd-0 (west), etcd-1 (west) and etcd-2 (west) cannot reach etcd-2 (east)"}},
     {"no-space", no_space, {"<span class=\"bad\">NOSPACE</span>", "<dt class=\"strong\">next</dt><dd>make room"}},
-    {"refused", refused, {"<dt class=\"bad\">held back</dt>", "<dt class=\"strong\">next</dt>"}},
+    {"refused", refused, {"<dt class=\"bad\">on hold</dt>", "<dt class=\"strong\">next</dt>"}},
 };
 enum { PHASES = sizeof phases / sizeof phases[0] };
 

@@ -84,7 +84,7 @@ static void a_value_with_a_lines_end_is_not_written(void **state)
     (void)state;
     snprintf(plan.initial_cluster, sizeof plan.initial_cluster, "etcd-0=http://a:2380\ninitial-cluster-state=new");
     assert_false(plan_write(&settings, &plan, &err));
-    assert_non_null(strstr(err.text, "holds the end of a line"));
+    assert_non_null(strstr(err.text, "line break"));
     snprintf(plan.initial_cluster, sizeof plan.initial_cluster, "etcd-0=http://a:2380");
     snprintf(settings.client_urls.url[0], URL_BYTES, "http://a:2379\rx");
     assert_false(plan_write(&settings, &plan, &err));
@@ -198,7 +198,7 @@ static void discard_keeps_only_the_memory_of_removal(void **state)
     assert_true(plan_was_removed(&settings));
     scratch_mkdir(in_plan_dir("etcd.env"));
     assert_false(plan_discard(&settings, &err));
-    assert_non_null(strstr(err.text, "cannot discard the plan of an earlier life in"));
+    assert_non_null(strstr(err.text, "cannot delete the start plan"));
 }
 
 static void removal_is_remembered_for_this_pod_alone(void **state)
@@ -244,7 +244,7 @@ static void what_cannot_be_written_says_what_to_do(void **state)
     snprintf(settings.plan_dir + strlen(settings.plan_dir), 16, "/plans");
     assert_false(plan_write(&settings, &plan, &err));
     assert_non_null(strstr(err.text, "cannot write the start plan in /"));
-    assert_non_null(strstr(err.text, "(the usher needs write permission there; etcd waits for it)"));
+    assert_non_null(strstr(err.text, "needs write permission"));
     memset(settings.join.peer_urls.url[0], 'x', URL_BYTES - 1);
     memset(plan.initial_cluster, 'x', sizeof plan.initial_cluster - 1);
     snprintf(settings.plan_dir, sizeof settings.plan_dir, "%s", (const char *)*state);

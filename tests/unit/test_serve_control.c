@@ -120,7 +120,7 @@ static void what_is_not_understood_is_said_so(void **state)
         assert_true(asking.is_answered);
         assert_int_equal(asking.verdict.exit, USHER_EXIT_USAGE);
         assert_string_equal(asking.verdict.reason, "unknown");
-        assert_non_null(strstr(bounded_text_c(&asking.text), "understood: leave asked, leave evaluate exec-hook, status"));
+        assert_non_null(strstr(bounded_text_c(&asking.text), "leave asked, leave evaluate exec-hook, status"));
         bounded_text_done(&asking.text);
     }
     assert_false(leave_request_pending(bench->leave, &how));
@@ -137,12 +137,12 @@ static void the_end_of_the_sidecar_is_told(void **state)
     end_asking(&asking);
     assert_true(asking.is_answered);
     assert_int_equal(asking.verdict.exit, USHER_EXIT_FAILED);
-    assert_string_equal(bounded_text_c(&asking.text), "the sidecar ends without a verdict; look at the member list");
+    assert_non_null(strstr(bounded_text_c(&asking.text), "the sidecar is exiting"));
     bounded_text_done(&asking.text);
     ask_now(&asking, bench->plan_dir, CONTROL_LEAVE_ORDER); /* nobody gives a verdict within 200 ms */
     assert_true(asking.is_answered);
     assert_int_equal(asking.verdict.exit, USHER_EXIT_TIMEOUT);
-    assert_non_null(strstr(bounded_text_c(&asking.text), "did not end in time"));
+    assert_non_null(strstr(bounded_text_c(&asking.text), "timed out"));
     bounded_text_done(&asking.text);
 }
 
@@ -155,7 +155,7 @@ static void a_living_sidecars_socket_is_not_taken(void **state)
     struct asking asking;
 
     assert_false(control_new(&(struct control_parts){.version = "second"}, bench->plan_dir, &second, &err));
-    assert_non_null(strstr(err.text, "another etcd-usher runs with this --plan-dir"));
+    assert_non_null(strstr(err.text, "another etcd-usher is using this --plan-dir"));
     serve_bench_publish_well(bench);
     ask_now(&asking, bench->plan_dir, CONTROL_STATUS);
     assert_true(asking.is_answered);
@@ -249,14 +249,14 @@ static void strange_answers_are_no_verdict(void **state)
     static const struct {
         const char *answer, *message;
     } rows[] = {
-        {"", "the sidecar went away without a verdict; what it did is not known"},
-        {"progress it goes on\n", "the sidecar went away without a verdict"},
-        {"done 0 left it has left", "the sidecar went away without a verdict"}, /* not a whole line */
-        {"done\n", "the sidecar went away without a verdict"},
-        {"done 7 left text\n", "the sidecar's answer has no exit code: '7 left text'"},
-        {"done x\n", "the sidecar's answer has no exit code: 'x'"},
-        {"done 0 \n", "the sidecar's answer has no reason: '0 '"},
-        {"done 0 a-reason-of-more-than-sixty-three-letters-is-none-of-ours-whatever-it-says x\n", "the sidecar's answer has no reason"},
+        {"", "check the member list"},
+        {"progress it goes on\n", "closed the connection"},
+        {"done 0 left it has left", "closed the connection"}, /* not a whole line */
+        {"done\n", "closed the connection"},
+        {"done 7 left text\n", "has no exit code: '7 left text'"},
+        {"done x\n", "has no exit code: 'x'"},
+        {"done 0 \n", "has no reason: '0 '"},
+        {"done 0 a-reason-of-more-than-sixty-three-letters-is-none-of-ours-whatever-it-says x\n", "has no reason"},
     };
     int listening = listen_in(*state);
 
@@ -288,16 +288,16 @@ static void silence_ends_at_the_deadline(void **state)
     end_asking(&asking);
     assert_false(asking.is_answered);
     assert_int_equal(asking.err.exit, USHER_EXIT_TIMEOUT);
-    assert_non_null(strstr(asking.err.text, "whether it acts later is not known"));
+    assert_non_null(strstr(asking.err.text, "may still carry out the request"));
     bounded_text_done(&asking.text);
     close(listening);
     ask_now(&asking, *state, CONTROL_STATUS); /* the socket's file is left, nobody listens */
     assert_false(asking.is_answered);
-    assert_non_null(strstr(asking.err.text, "no sidecar answers at "));
+    assert_non_null(strstr(asking.err.text, "cannot connect to the sidecar at "));
     assert_non_null(strstr(asking.err.text, "Connection refused"));
     bounded_text_done(&asking.text);
     ask_now(&asking, scratch_path("%s/absent", (const char *)*state), CONTROL_STATUS);
-    assert_non_null(strstr(asking.err.text, "Seen: No such file or directory. Next: start it here, or give the --plan-dir"));
+    assert_non_null(strstr(asking.err.text, "Seen: No such file or directory. Next: start the sidecar"));
     assert_int_equal(asking.err.exit, USHER_EXIT_FAILED);
     bounded_text_done(&asking.text);
 }
@@ -313,7 +313,7 @@ static void who_may_not_ask_is_told_so(void **state)
     ask_now(&asking, *state, CONTROL_STATUS);
     assert_true(!is_root || seteuid(0) == 0);
     assert_int_equal(chmod(*state, 0700), 0);
-    assert_non_null(strstr(asking.err.text, "is not open to this user. Next: try again as root"));
+    assert_non_null(strstr(asking.err.text, ". Next: run the command as root"));
     bounded_text_done(&asking.text);
 }
 

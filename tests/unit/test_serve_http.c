@@ -129,7 +129,7 @@ static void other_methods_and_paths_are_told(void **state)
     for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++) {
         enum leave_asked how;
         http_ask(bench, methods[i], "/prestop", 1, &reply);
-        assert_reply(methods[i], 405, TEXT, "only GET and HEAD");
+        assert_reply(methods[i], 405, TEXT, "GET or HEAD");
         assert_string_equal(reply.allow, "GET, HEAD");
         assert_false(leave_request_pending(bench->leave, &how));
     }
@@ -232,8 +232,8 @@ static void a_verdict_that_never_comes_has_a_limit(void **state)
 
     serve_bench_restart(bench, 300);
     http_get(bench, "/prestop", &reply);
-    assert_reply("/prestop", 503, TEXT, "no verdict: the evaluation did not end in time");
-    assert_non_null(strstr(reply.body, "the member keeps its seat unless /status says otherwise"));
+    assert_reply("/prestop", 503, TEXT, "timed out");
+    assert_non_null(strstr(reply.body, "check /status"));
 }
 
 /* One more than may wait: whichever comes last is told at once, the others get the verdict. */
@@ -251,7 +251,7 @@ static void callers_beyond_the_limit_are_told(void **state)
     assert_int_equal(poll(asking, HTTP_PRESTOPS_MAX + 1, GENEROUS_MS), 1);
     while (asking[refused].revents == 0)
         refused++;
-    assert_false(raw_read(asking[refused].fd, text, sizeof text, "too many callers wait already"));
+    assert_false(raw_read(asking[refused].fd, text, sizeof text, "too many requests"));
     assert_int_equal(serve_bench_await_asked(bench), LEAVE_ASKED_HTTP);
     leave_request_done(bench->leave, USHER_EXIT_DONE, REASON_LEFT, "it has left", true);
     for (size_t i = 0; i < HTTP_PRESTOPS_MAX + 1; i++) {
@@ -270,7 +270,7 @@ static void who_waits_at_the_end_is_told(void **state)
 
     (void)serve_bench_await_asked(bench);
     serve_bench_restart(bench, GENEROUS_MS);
-    end_prestop(asking, 503, "no verdict: the sidecar ends");
+    end_prestop(asking, 503, "the sidecar is exiting");
 }
 
 /* -- crowds -- */

@@ -107,7 +107,7 @@ static void each_part_fails_alone(void **state)
     fill_well(&snapshot, 1000);
     snapshot.health.is_voter = false;
     snapshot.health.is_learner = true;
-    assert_text(&snapshot, PROBE_READY, 1000, false, "[-]voter failed: our member is still a learner\n");
+    assert_text(&snapshot, PROBE_READY, 1000, false, "[-]voter failed: this member is still a learner\n");
     fill_well(&snapshot, 1000);
     snapshot.health.was_removed = true;
     assert_text(&snapshot, PROBE_READY, 1000, false, "[-]seat failed: ");

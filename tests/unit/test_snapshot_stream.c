@@ -149,20 +149,20 @@ static const struct bad {
     const char *what, *text, *says;
     size_t length; /* 0 = strlen */
 } bad[] = {
-    {"nothing", "", "broke off", 0},
-    {"empty lines", "\n\n\n", "broke off", 0},
-    {"garbage", "SSH-2.0-OpenSSH_9.2\r\n", "etcd ended", 0},
-    {"zero bytes", "\0\0\0\n", "etcd ended", 4},
+    {"nothing", "", "interrupted", 0},
+    {"empty lines", "\n\n\n", "interrupted", 0},
+    {"garbage", "SSH-2.0-OpenSSH_9.2\r\n", "etcd aborted", 0},
+    {"zero bytes", "\0\0\0\n", "etcd aborted", 4},
     {"an error of 3.4", "{\"error\":{\"grpc_code\":14,\"http_code\":503,\"message\":\"etcdserver: server stopped\"}}\n", "server stopped",
      0},
     {"an error of 3.6", "{\"error\":{\"code\":14,\"message\":\"etcdserver: server stopped\",\"details\":[]}}\n", "server stopped", 0},
-    {"no base64", "{\"result\":{\"blob\":\"!!!!\"}}\n", "no base64", 0},
-    {"half of it", "{\"result\":{\"blob\":\"QUJ\"}}\n", "no base64", 0},
-    {"padding alone", "{\"result\":{\"blob\":\"====\"}}\n", "broke off", 0},
-    {"a number", "{\"result\":{\"blob\":17}}\n", "no base64", 0},
-    {"no result", "{\"blob\":\"QUJD\"}\n", "etcd ended", 0},
-    {"a list", "[{\"result\":{\"blob\":\"QUJD\"}}]\n", "etcd ended", 0},
-    {"a checksum alone", "{\"result\":{\"blob\":\"47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=\"}}\n", "broke off", 0}, /* of nothing */
+    {"no base64", "{\"result\":{\"blob\":\"!!!!\"}}\n", "invalid base64", 0},
+    {"half of it", "{\"result\":{\"blob\":\"QUJ\"}}\n", "invalid base64", 0},
+    {"padding alone", "{\"result\":{\"blob\":\"====\"}}\n", "interrupted", 0},
+    {"a number", "{\"result\":{\"blob\":17}}\n", "invalid base64", 0},
+    {"no result", "{\"blob\":\"QUJD\"}\n", "etcd aborted", 0},
+    {"a list", "[{\"result\":{\"blob\":\"QUJD\"}}]\n", "etcd aborted", 0},
+    {"a checksum alone", "{\"result\":{\"blob\":\"47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=\"}}\n", "interrupted", 0}, /* of nothing */
 };
 
 static void what_else_may_come(void **state)
@@ -178,7 +178,7 @@ static void what_else_may_come(void **state)
     assert_non_null(long_line);
     memset(long_line, 'A', 2 * SNAPSHOT_LINE_BYTES);
     assert_false(is_whole(long_line, 2 * SNAPSHOT_LINE_BYTES, 16384, &err));
-    assert_non_null(strstr(err.text, "a line of more than"));
+    assert_non_null(strstr(err.text, "a line exceeds"));
     free(long_line);
 }
 
@@ -304,14 +304,14 @@ static void it_breaks_off(void **state)
 
     bench->sends = strlen(text) / 2;
     assert_false(ask(bench, &patient, &err));
-    assert_non_null(strstr(err.text, "broke off after"));
+    assert_non_null(strstr(err.text, "interrupted after"));
     bench->stays = true;
     assert_false(ask(bench, &silent, &err));
-    assert_non_null(strstr(err.text, "nothing came for"));
+    assert_non_null(strstr(err.text, "stalled"));
     assert_false(ask(bench, &told, &err));
-    assert_non_null(strstr(err.text, "somebody ended it"));
+    assert_non_null(strstr(err.text, "canceled"));
     assert_false(ask(bench, &short_of_time, &err));
-    assert_non_null(strstr(err.text, "no answer in time"));
+    assert_non_null(strstr(err.text, "timed out"));
     bench->sends = strlen(text);
     taken.full_after = taken.length = DATABASE_BYTES / 2;
     assert_false(ask(bench, &patient, &err)); /* at once, though the server would go on */

@@ -123,9 +123,9 @@ static void a_learner_under_way(void **state)
                  "> etcd-3  30000000000000a0  learner  3.6.17   12.3 MB    62 %  600        -  healthy\n"
                  "\n"
                  "quorum    3 voters, 3 healthy: 1 may fail\n"
-                 "this pod  etcd-3 is not ready: our member is still a learner\n"
-                 "learner   40 % of the leader's log, 600 entries to go, about 12 s\n"
-                 "next      it votes when it is in sync\n");
+                 "this pod  etcd-3 is not ready: this member is still a learner\n"
+                 "learner   40 % of the leader's log applied, 600 entries to go, about 12 s\n"
+                 "next      the learner is promoted to voter automatically once it has caught up\n");
 }
 
 static void a_lost_quorum(void **state)
@@ -151,10 +151,10 @@ static void who_is_not_asked_is_not_down(void **state)
 
     (void)state;
     snapshot->members[1].is_healthy = snapshot->members[2].is_healthy = TRI_UNKNOWN;
-    assert_says(snapshot, &wide, "quorum    3 voters, and a quorum answers, 2 not asked: how many may fail is not known\n");
+    assert_says(snapshot, &wide, "quorum    3 voters, quorum is available, 2 not checked: failure tolerance is unknown\n");
     snapshot = scene_well();
     snapshot->members[2].is_healthy = TRI_UNKNOWN;
-    assert_says(snapshot, &wide, "quorum    3 voters, 2 healthy, 1 not asked: whether one may fail is not known\n");
+    assert_says(snapshot, &wide, "quorum    3 voters, 2 healthy, 1 not checked: failure tolerance is unknown\n");
     snapshot = scene_well();
     snapshot->members[1].has_lag = false; /* asked by the loop alone, and not with the others: no lag can be told */
     assert_says(snapshot, &wide, " 62 %    -        -  healthy\n");
@@ -169,18 +169,18 @@ static void a_pod_that_is_held_back(void **state)
     snapshot->plan = PLAN_REFUSED;
     snapshot->last_reason = REASON_COPY_LIVES;
     snprintf(snapshot->last_text, sizeof snapshot->last_text, "an etcd elsewhere answers as our member. Next: stop that etcd");
-    assert_says(snapshot, &wide, "\nheld back an etcd elsewhere answers as our member\nnext      stop that etcd\n");
+    assert_says(snapshot, &wide, "\non hold   an etcd elsewhere answers as our member\nnext      stop that etcd\n");
     snapshot = scene_nothing();
     snapshot->plan = PLAN_REFUSED;
     snprintf(snapshot->last_text, sizeof snapshot->last_text, "it is a copy. Seen: http://b answers as it. Next: stop it");
-    assert_says(snapshot, &wide, "\nheld back it is a copy\nseen      http://b answers as it\nnext      stop it\n");
+    assert_says(snapshot, &wide, "\non hold   it is a copy\nseen      http://b answers as it\nnext      stop it\n");
     snapshot = scene_nothing();
     snapshot->waiting_for = snapshot->last_reason = REASON_NO_QUORUM_WAIT;
     snapshot->waiting_since_ms = SCENE_NOW_MS - 7000;
     snprintf(snapshot->waiting_text, sizeof snapshot->waiting_text, "the cluster lives, but has no");
     snprintf(snapshot->last_text, sizeof snapshot->last_text, "the cluster lives, but has no quorum. Next: bring its other members back");
     assert_says(snapshot, &wide,
-                "\nwaits for the cluster lives, but has no quorum\nnext      bring its other members back\nsince     7 s\n");
+                "\nwaiting   the cluster lives, but has no quorum\nnext      bring its other members back\nsince     7 s\n");
 }
 
 static void one_that_never_started_has_its_slots_name(void **state)
@@ -203,7 +203,7 @@ static void who_keeps_others_from_joining_is_named_with_the_way_out(void **state
     snapshot->other_learner.id.value = 0xa3;
     snapshot->other_learner.since_ms = SCENE_NOW_MS - 31000;
     snprintf(snapshot->other_learner.text, sizeof snapshot->other_learner.text, "learner a3 was added but never started");
-    assert_says(snapshot, &wide, "never started\nnext      start the learner, or remove it with `etcd-usher retire a3`");
+    assert_says(snapshot, &wide, "never started\nnext      start the learner, or remove it with `etcd-usher remove-member a3`");
 }
 
 /* The sidecar of one that joins tells how far it is before its etcd answers anybody; what it told is old once the list has it as a voter. */
@@ -215,8 +215,9 @@ static void one_that_joins_is_not_down(void **state)
     (void)state;
     joiner->is_learner = true;
     joiner->learner = (struct snapshot_learner){.is_known = true, .is_measured = true, .fraction = 0.9, .entries_to_go = 8, .left_ms = -1};
-    assert_says(snapshot, &wide,
-                "  joining\n\nquorum    3 voters, 3 healthy: 1 may fail\nlearner   etcd-3: 90 % of the leader's log, 8 entries to go\n");
+    assert_says(
+        snapshot, &wide,
+        "  joining\n\nquorum    3 voters, 3 healthy: 1 may fail\nlearner   etcd-3: 90 % of the leader's log applied, 8 entries to go\n");
     snapshot = scene_well();
     snapshot->members[2].learner = (struct snapshot_learner){.is_known = true, .left_ms = -1};
     assert_says(snapshot, &wide, "1 may fail\nthis pod");
@@ -259,8 +260,7 @@ static void snapshots_by_the_schedule(void **state)
     snapshot = scene_well();
     snapshot->schedule = (struct snapshot_schedule){.every_ms = 3600 * 1000, .last = last};
     snapshot->members[1].snapshot_failed = true;
-    assert_says(snapshot, &wide,
-                "warning   etcd-1 could not take the snapshot that was due\nnext      `etcd-usher status` there says why\n");
+    assert_says(snapshot, &wide, "warning   etcd-1 failed to take the last scheduled snapshot\nnext      run `etcd-usher status`");
 }
 
 static void nothing_known_is_said_so(void **state)
@@ -270,11 +270,11 @@ static void nothing_known_is_said_so(void **state)
                                                       "name", 7, "warnings", 7, "waiting", "clients", "x", "snapshots", "last");
 
     (void)state;
-    assert_says(scene_nothing(), &wide, "quorum    no member list was read yet\n");
+    assert_says(scene_nothing(), &wide, "quorum    the member list has not been read yet\n");
     bounded_text_init(&table, 4096);
     bounded_text_init(&small, 10);
     assert_true(status_table_write(nothing, &wide, &table));
-    assert_non_null(strstr(bounded_text_c(&table), "this pod  it is not ready"));
+    assert_non_null(strstr(bounded_text_c(&table), "this pod  the member is not ready"));
     assert_non_null(odd);
     assert_true(status_table_write(odd, &wide, &table));
     assert_false(status_table_write(NULL, &wide, &small));
@@ -342,7 +342,7 @@ static void a_move_has_two_sides(void **state)
     (void)state;
     snapshot->members[5].is_learner = true;
     assert_table(snapshot, &wide,
-                 "  NAME    SIDE  ID                ROLE     VERSION  DB SIZE  IN USE  LAG  CLIENTS  STATE\n"
+                 "  NAME    SITE  ID                ROLE     VERSION  DB SIZE  IN USE  LAG  CLIENTS  STATE\n"
                  "  etcd-0  east  30000000000000a0  voter    3.6.17   12.3 MB    62 %    3        -  healthy\n"
                  "  etcd-1  east  40000000000000a0  voter    3.6.17   12.3 MB    62 %    4        -  healthy\n"
                  "  etcd-2  east  50000000000000a0  learner  3.6.17   12.3 MB    62 %    5        -  healthy\n"
@@ -351,10 +351,11 @@ static void a_move_has_two_sides(void **state)
                  "  etcd-2  west  20000000000000a0  voter    3.6.17   12.3 MB    62 %    2        -  healthy\n"
                  "\n"
                  "quorum    5 voters, 5 healthy: 2 may fail\n"
-                 "sides     east has 2 voters and 1 learner, west has 3 voters: east may fail as a whole; without west\n"
-                 "          nobody can write\n"
+                 "sites     east has 2 voters and 1 learner, west has 3 voters: quorum survives the loss of east;\n"
+                 "          losing west stops all writes\n"
                  "this pod  etcd-0 (west) is ready\n");
-    assert_says(two_sides_new(true, false), &wide, "sides     east has 3 voters, west has 3 voters: neither may fail as a whole\n");
+    assert_says(two_sides_new(true, false), &wide,
+                "sites     east has 3 voters, west has 3 voters: quorum survives the loss of neither site\n");
     assert_says(two_sides_new(false, false), &wide, "> etcd-0  a0 "); /* nothing tells them apart */
 }
 
@@ -364,7 +365,7 @@ static void who_does_not_reach_whom(void **state)
 
     (void)state;
     snapshot->members[1].reaches[5] = TRI_NO;
-    assert_says(snapshot, &wide, "\nnetwork   etcd-1 (west) does not reach etcd-2 (east)\nthis pod");
+    assert_says(snapshot, &wide, "\nnetwork   etcd-1 (west) cannot reach etcd-2 (east)\nthis pod");
     snapshot = two_sides_new(true, false);
     for (int i = 0; i < 6; i++)
         snprintf(snapshot->members[i].peer_url, URL_BYTES, "http://%s-%d.db.default.svc:2380", i < 3 ? "west" : "east", i % 3);
@@ -374,7 +375,7 @@ static void who_does_not_reach_whom(void **state)
     scene_connect(snapshot);
     snapshot->members[0].reaches[2] = snapshot->members[1].reaches[2] = TRI_NO;
     snapshot->members[2].reaches[0] = snapshot->members[2].reaches[1] = TRI_NO;
-    assert_says(snapshot, &wide, "1 may fail\nnetwork   nobody reaches etcd-2\nthis pod");
+    assert_says(snapshot, &wide, "1 may fail\nnetwork   no member can reach etcd-2\nthis pod");
     snapshot = scene_well();
     scene_add(snapshot, "etcd-3", TRI_YES);
     scene_connect(snapshot);
@@ -383,7 +384,7 @@ static void who_does_not_reach_whom(void **state)
             snapshot->members[i].reaches[k] = i / 2 == k / 2 ? snapshot->members[i].reaches[k] : TRI_NO;
     assert_says(
         snapshot, &wide,
-        "\nnetwork   etcd-0 and etcd-1 do not reach etcd-2 and etcd-3\nnetwork   etcd-2 and etcd-3 do not reach etcd-0 and etcd-1\n");
+        "\nnetwork   etcd-0 and etcd-1 cannot reach etcd-2 and etcd-3\nnetwork   etcd-2 and etcd-3 cannot reach etcd-0 and etcd-1\n");
 }
 
 static void the_document_has_the_whole_matrix(void **state)

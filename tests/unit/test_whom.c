@@ -1,4 +1,5 @@
 /* A learner that keeps the one place for learners, and whether it is gone: only a machine that says "nobody listens here", all the time, shows that. */
+#include <fnmatch.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -126,6 +127,13 @@ static void each_of_its_urls_has_to_say_so(void **state)
     }
 }
 
+/* `pattern` has the facts of a message, and `*` for its wording. */
+static void assert_matches(const char *text, const char *pattern)
+{
+    if (fnmatch(pattern, text, 0) != 0)
+        fail_msg("\"%s\" does not match: %s", pattern, text);
+}
+
 /* A sentence of a reason is for everybody; behind it stands whom or what it is about here. */
 static void each_reason_names_whom_it_is_about(void **state)
 {
@@ -133,27 +141,26 @@ static void each_reason_names_whom_it_is_about(void **state)
         enum reason reason;
         const char *words;
     } rows[] = {
-        {REASON_LEARNER_BEFORE_US, "learner 9 (no name yet, http://learner:2380) was added but never started, seen for 0 s"},
-        {REASON_LEARNER_LEFT_BEHIND, "learner 9 (no name yet, http://learner:2380) was added but never started, seen for 0 s"},
-        {REASON_VOLUME_TOO_SMALL, "the database takes 300 MB, and 200 MB are free for it beside etcd's log"},
-        {REASON_QUOTA_TOO_SMALL, "the database takes 300 MB, and etcd's quota here is 250 MB"},
+        {REASON_LEARNER_BEFORE_US, "learner 9 (unnamed, http://learner:2380)*never started* 0 s"},
+        {REASON_LEARNER_LEFT_BEHIND, "learner 9 (unnamed, http://learner:2380)*never started* 0 s"},
+        {REASON_VOLUME_TOO_SMALL, "* 300 MB* 200 MB are free*"},
+        {REASON_QUOTA_TOO_SMALL, "* 300 MB*quota* 250 MB"},
         {REASON_ETCD_CANNOT_START, "its last words"},
         {REASON_FOUND_FROM_SNAPSHOT, "of a snapshot"},
         {REASON_SNAPSHOT_COMES, "of a snapshot"},
         {REASON_NO_SNAPSHOT, "of a snapshot"},
         {REASON_SNAPSHOT_TOO_NEW, "of a snapshot"},
-        {REASON_OWN_URL_UNKNOWN, "no address for http://etcd-0.peers:2380"},
-        {REASON_OWN_URL_HELD, "http://held leads to 10.0.0.1, where member 2 (etcd-1, http://etcd-1.peers:2380) lives"},
+        {REASON_OWN_URL_UNKNOWN, "*resolve http://etcd-0.peers:2380"},
+        {REASON_OWN_URL_HELD, "http://held * 10.0.0.1* member 2 (etcd-1, http://etcd-1.peers:2380)"},
         {REASON_NAME_UNKNOWN, "member 2 (etcd-1, http://etcd-1.peers:2380)"},
         {REASON_MEMBER_ELSEWHERE, "member 2 (etcd-1, http://etcd-1.peers:2380)"},
         {REASON_VERSION_TOO_NEW, "member 2 (etcd-1, http://etcd-1.peers:2380) runs etcd 3.4.1"},
         {REASON_VERSION_NEEDS_PATCH, "member 2 (etcd-1, http://etcd-1.peers:2380) runs etcd 3.4.1"},
         {REASON_VERSION_TOO_OLD, "member 2 (etcd-1, http://etcd-1.peers:2380) runs etcd 3.4.1"},
-        {REASON_DOWNGRADE_IS_ON, "it goes to etcd 3.5"},
-        {REASON_LIVE_TWIN,
-         "member 2 (etcd-1, http://etcd-1.peers:2380) answers at http://1, and the set record knows it by our name, \"etcd-0\""},
-        {REASON_QUORUM_LOST, "no answer from member 3 (etcd-2, http://etcd-2.peers:2380)"},
-        {REASON_NO_QUORUM_WAIT, "no answer from member 3 (etcd-2, http://etcd-2.peers:2380)"},
+        {REASON_DOWNGRADE_IS_ON, "*downgrade* 3.5"},
+        {REASON_LIVE_TWIN, "member 2 (etcd-1, http://etcd-1.peers:2380) * http://1*set record* \"etcd-0\""},
+        {REASON_QUORUM_LOST, "no response from member 3 (etcd-2, http://etcd-2.peers:2380)"},
+        {REASON_NO_QUORUM_WAIT, "no response from member 3 (etcd-2, http://etcd-2.peers:2380)"},
         {REASON_ADD_LEARNER, ""},
     };
     struct join_facts *facts = &usher.facts;
@@ -176,7 +183,7 @@ static void each_reason_names_whom_it_is_about(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct join_decision decision = {.reason = rows[i].reason, .target = {2}};
         whom_describe(&usher, &decision, text, sizeof text);
-        assert_string_equal(text, rows[i].words);
+        assert_matches(text, rows[i].words);
     }
 }
 
@@ -196,16 +203,14 @@ static void why_it_stands_in_our_way(void **state)
 
     (void)state;
     snprintf(holder->url, sizeof holder->url, "http://held");
-    assert_string_equal(described(REASON_OWN_URL_HELD, 0), "a member of this cluster answers at http://held");
-    assert_string_equal(described(REASON_OWN_URL_HELD, 2),
-                        "at http://held each of the others finds itself, as does member 2 (etcd-1, http://etcd-1.peers:2380)");
+    assert_matches(described(REASON_OWN_URL_HELD, 0), "a member * http://held");
+    assert_matches(described(REASON_OWN_URL_HELD, 2), "* http://held *local host* member 2 (etcd-1, http://etcd-1.peers:2380)*");
     fake.settings.join.peer_urls = usher.view.list.members[1].peer_urls;
-    assert_string_equal(described(REASON_LIVE_TWIN, 2),
-                        "member 2 (etcd-1, http://etcd-1.peers:2380) answers at http://1 and has our peer URL");
+    assert_matches(described(REASON_LIVE_TWIN, 2), "member 2 (etcd-1, http://etcd-1.peers:2380) * http://1 *peer URL");
     usher.facts.settings.peer_urls.count = 2;
     snprintf(usher.facts.settings.peer_urls.url[1], URL_BYTES, "http://second");
     usher.facts.ways.ours[1] = REACH_NO_NAME;
-    assert_string_equal(described(REASON_OWN_URL_UNKNOWN, 0), "no address for http://second");
+    assert_matches(described(REASON_OWN_URL_UNKNOWN, 0), "*resolve http://second");
 }
 
 static void only_the_second_answers(void)
@@ -219,12 +224,12 @@ static void only_the_second_answers(void)
 static void all_missing_voters_are_named(void **state)
 {
     (void)state;
-    assert_string_equal(described(REASON_NO_QUORUM_WAIT, 0), ""); /* nobody told a list */
+    assert_matches(described(REASON_NO_QUORUM_WAIT, 0), ""); /* nobody told a list */
     usher.facts.has_own_list = true;
     only_the_second_answers();
     usher.view.list.members[2].peer_urls.count = 0;
-    assert_string_equal(described(REASON_NO_QUORUM_WAIT, 0),
-                        "no answer from member 1 (etcd-0, http://etcd-0.peers:2380), member 3 (etcd-2, no URL)");
+    assert_matches(described(REASON_NO_QUORUM_WAIT, 0),
+                   "no response from member 1 (etcd-0, http://etcd-0.peers:2380), member 3 (etcd-2, no URL)");
 }
 
 /* etcd takes nobody in while a voter is away: that one is named, with both ways out. */
@@ -236,14 +241,12 @@ static void who_is_away_comes_back_or_goes(void **state)
     only_the_second_answers();
     usher.view.list.members[2].client_urls.count = 0;
     whom_describe_away(&usher, "http://1", text, sizeof text);
-    assert_string_equal(text,
-                        "member 1 (etcd-0, http://etcd-0.peers:2380) does not answer; "
-                        "member 3 (etcd-2, http://etcd-2.peers:2380) was added and never started. Next: bring it back; or, if it is gone "
-                        "for good, remove it: `etcd-usher retire 1`, or `etcd-usher retire 3`");
+    assert_matches(text, "member 1 (etcd-0, http://etcd-0.peers:2380) *not respond; member 3 (etcd-2, http://etcd-2.peers:2380) *never "
+                         "started. Next: *`etcd-usher remove-member 1`, or `etcd-usher remove-member 3`");
     fake.shows_connected = true; /* their client URLs lead nowhere from here */
     usher.view.endpoints[0].leader.value = 1;
     whom_describe_away(&usher, "http://1", text, sizeof text);
-    assert_null(strstr(text, "etcd-usher retire"));
+    assert_null(strstr(text, "remove-member"));
 }
 
 /* All answer clients: whose connections to the others are missing is told by the one that was asked. */
@@ -253,20 +256,19 @@ static void or_one_is_not_connected_to_the_others(void **state)
 
     (void)state;
     whom_describe_away(&usher, "http://1", text, sizeof text);
-    assert_string_equal(text,
-                        "member 2 (etcd-1, http://etcd-1.peers:2380) has no connection to member 1 (etcd-0, http://etcd-0.peers:2380); "
-                        "member 2 (etcd-1, http://etcd-1.peers:2380) has no connection to member 3 (etcd-2, http://etcd-2.peers:2380); "
-                        "both answer clients. Next: give the first one the certificates and flags for its peers that the other has, and "
-                        "restart it");
+    assert_matches(text,
+                   "member 2 (etcd-1, http://etcd-1.peers:2380) has no peer connection to member 1 (etcd-0, http://etcd-0.peers:2380); "
+                   "member 2 (etcd-1, http://etcd-1.peers:2380) has no peer connection to member 3 (etcd-2, http://etcd-2.peers:2380); "
+                   "both *. Next: *certificates*");
     whom_describe_away(&usher, "http://0", text, sizeof text);
-    assert_non_null(strstr(text, "member 1 (etcd-0, http://etcd-0.peers:2380) has no connection to member 2"));
+    assert_non_null(strstr(text, "member 1 (etcd-0, http://etcd-0.peers:2380) has no peer connection to member 2"));
     fake.gauges_unread = true; /* unknown is no broken connection */
     whom_describe_away(&usher, "http://1", text, sizeof text);
-    assert_string_equal(text, "all are there; it waits until they have been connected for 5 s");
+    assert_matches(text, "all voters respond* 5 s");
     fake.gauges_unread = false;
     fake.shows_connected = true;
     whom_describe_away(&usher, "http://1", text, sizeof text);
-    assert_string_equal(text, "all are there; it waits until they have been connected for 5 s");
+    assert_matches(text, "all voters respond* 5 s");
 }
 
 int main(void)
