@@ -62,12 +62,12 @@ def move_leader(pods, target):
 
 def main():
     bed = Bed(os.environ.get("VERSION", "3.4"))
-    alarm = threading.Timer(LIMIT_S, lambda: (print("the demo did not end in time", flush=True), bed.close(), os._exit(1)))
+    alarm = threading.Timer(LIMIT_S, lambda: (print("the demo timed out", flush=True), bed.close(), os._exit(1)))
     alarm.daemon = True
     alarm.start()
     show = Show(bed)
     try:
-        show("found: three pods west, one after the other")
+        show("bootstrap: three pods in west, one at a time")
         west = bed.grow(bed.set(3, "west"))
         alive = list(west)
         writer = show.writer = Writer(lambda: [pod.client for pod in alive])
@@ -75,22 +75,22 @@ def main():
         wait_until(lambda: len(writer.acknowledged) > 50, "the client writes")
         east = bed.set(3, "east", join=west, bootstrap="never")
         for pod in east:
-            show(f"stretch: east/{pod.name} joins as a learner, catches up, becomes a voter")
+            show(f"migrate: east/{pod.name} joins as a learner, catches up, becomes a voter")
             pod.start_and_wait()
             alive.append(pod)
-        show("move the leader east")
+        show("migrate: transfer leadership to east")
         move_leader(alive, east[0])
         for pod in reversed(west):
-            show(f"shrink: west/{pod.name} leaves the cluster, then stops")
+            show(f"scale down: west/{pod.name} leaves the cluster, then stops")
             alive.remove(pod)
             pod.stop()
-        show("check: every acknowledged write is there, all hashes are equal")
+        show("verify: every acknowledged write is present, and all hashes match")
         bed.check(east, writer)
         lost = set(writer.acknowledged) - read_keys(east[0].client)
         show("")
         show.stopped.set()
         print("\nmembers now: " + ", ".join(member["name"] + " " + member["peerURLs"][0] for member in bed.members(east[0])))
-        print(f"writes acknowledged {len(writer.acknowledged)}, lost {len(lost)}, longest gap between two {writer.longest_gap * 1000:.0f} ms")
+        print(f"writes acknowledged {len(writer.acknowledged)}, lost {len(lost)}, longest gap between writes {writer.longest_gap * 1000:.0f} ms")
         for step, seconds in show.steps:
             print(f"{seconds:6.1f} s  {step}")
         return 1 if lost else 0
