@@ -2,7 +2,7 @@
  *
  * Product code: the join loop, the sidecar, `etcd-usher restore`, `etcd-usher snapshot`, and the `file:` store with its naming and retention.
  * Modelled here: etcd, etcdutl, the launcher, the plugin, Kubernetes, and the HTTP between agents. A write counts as existing once a database
- * or a snapshot has it; one that is only in a WAL does not (docs/operations.md, Rescue the newest volume). */
+ * or a snapshot has it; one that is only in a WAL does not (docs/disaster-recovery.md, Rescue the newest volume). */
 #ifndef TESTS_SIM_RESTORE_H
 #define TESTS_SIM_RESTORE_H
 

@@ -123,7 +123,7 @@ static void check_backups(const struct request *request, const struct pod_comman
 }
 
 /* A volume whose member was removed, for example by a scale-down, is no longer part of the cluster. One that was scaled away before the set
- * record could be written is unknown to every agent (docs/operations.md, Limits of a restore). */
+ * record could be written is unknown to every agent (docs/limitations.md, Data loss). */
 static bool counts(const struct copy *copy) { return !etcd_was_removed(copy->id) && (pod_is_wanted(copy->slot) || copy->was_recorded); }
 
 static void check_volumes(const struct request *request)
