@@ -10,8 +10,8 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -79,7 +79,8 @@ def main():
         writer.start()
         east = [bed.pod(f"east-{i}", "east", join=west, bootstrap="never") for i in range(2)]
         east[0].start_and_wait()
-        threading.Thread(target=east[1].start, daemon=True).start()
+        starter = ThreadPoolExecutor(1)  # its thread outlives the call: etcd is killed when the thread that started it exits
+        starter.submit(east[1].start)
         seen = []
         for page in pages(east[1]):
             seen.append((from_half_way(page), page, table(east[1])))
