@@ -67,7 +67,7 @@ metadata:
   annotations:
     helm.sh/resource-policy: keep
 rules:
-  # Own pod, and those of the set's other slots. Not by name: names of pods that a later scale will create would be missing.
+  # The pods of this StatefulSet. Not restricted by name, because a scale-up creates new names.
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims]
     verbs: [get]
@@ -106,7 +106,7 @@ subjects:
     namespace: default
 ---
 # Source: etcd/templates/services.yaml
-# For the members among each other, ready or not: a joining learner must be found, and so must one that leaves.
+# DNS names of the members, including unready ones: peers must reach a member while it joins or leaves.
 apiVersion: v1
 kind: Service
 metadata:
@@ -132,7 +132,7 @@ spec:
     - {name: usher, port: 2383, targetPort: 2383, protocol: TCP}
 ---
 # Source: etcd/templates/services.yaml
-# For clients: voters that serve, no learners.
+# For clients. It routes to serving voters, never to learners.
 apiVersion: v1
 kind: Service
 metadata:
@@ -186,7 +186,7 @@ spec:
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
-  # Nothing below depends on the number of replicas or on the chart's version: what does not change restarts nobody.
+  # The pod template depends on neither the number of replicas nor the chart's version, so changing those restarts no pod.
   template:
     metadata:
       labels:
@@ -196,7 +196,7 @@ spec:
     spec:
       serviceAccountName: etcd
       automountServiceAccountToken: false
-      # Services of the namespace would come as ETCD_... variables, which etcd takes for its own.
+      # Service links would set ETCD_... variables, which etcd reads as its configuration.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 300
       topologySpreadConstraints:
@@ -378,7 +378,7 @@ spec:
       volumes:
         - name: usher
           emptyDir: {medium: Memory, sizeLimit: 16Mi}
-        # A token for the usher's containers alone: etcd needs none.
+        # Only the agent's containers mount this token.
         - name: usher-token
           projected:
             defaultMode: 0440
