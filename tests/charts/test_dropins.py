@@ -256,7 +256,7 @@ def test_kubectl_cannot_apply_the_same_twice_with_another_result(kubectl):
     (["cloudpirates", "db-etcd", "ns"], shapes.CLOUDPIRATES.replace("name: etcd\n", "name: store\n"), "whose container `etcd` has a command"),
     (["cloudpirates", "db-etcd", "ns"], shapes.CLOUDPIRATES.replace("http:", "https:"), "etcd has --initial-advertise-peer-urls=https://db-etcd-0."),
     (["cloudpirates", "db-etcd", "ns"], shapes.CLOUDPIRATES.replace("--data-dir=/var/run/etcd", "--data-dir=/data"), "etcd has --data-dir=/data/default.etcd"),
-    (["cloudpirates", "db-etcd", "other"], shapes.CLOUDPIRATES, ".ns.svc.cluster.local:2380, usher.yaml has"),
+    (["cloudpirates", "db-etcd", "other"], shapes.CLOUDPIRATES, ".ns.svc.cluster.local:2380, but usher.yaml has"),
     (["plain-statefulset", "db-etcd", "ns"], shapes.PLAIN.replace("name: etcd\n", "name: store\n"), "whose container `etcd` has a command"),
     (["kamaji-etcd", "db-kamaji-etcd", "ns"], shapes.KAMAJI.replace("name: certs,", "name: server-cert,"), "the pod has no volume certs"),
     (["kamaji-etcd", "db-kamaji-etcd", "ns"], shapes.KAMAJI.replace("kind: Service\nmetadata: {name: db-kamaji-etcd,", "kind: Service\nmetadata: {name: x,"), "publishNotReadyAddresses: true"),

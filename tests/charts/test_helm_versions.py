@@ -82,7 +82,7 @@ def live(tmp_path):
 def running(replicas, last="3"):
     """A live set: installed with `last` members, scaled by kubectl since."""
     annotations = {"meta.helm.sh/release-name": "etcd", "meta.helm.sh/release-namespace": "default", **({"etcd-usher.io/replica-count": last} if last else {})}
-    return {"apiVersion": "apps/v1", "kind": "StatefulSet", "spec": {"replicas": replicas},
+    return {"apiVersion": "apps/v1", "kind": "StatefulSet", "spec": {"replicas": replicas, "template": {"spec": {"containers": []}}},
             "metadata": {"name": "etcd", "namespace": "default", "labels": {"app.kubernetes.io/managed-by": "Helm"}, "annotations": annotations}}
 
 

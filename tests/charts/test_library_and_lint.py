@@ -137,8 +137,8 @@ def test_every_template_that_the_readme_names_is_there_and_the_other_way_round()
 
 @pytest.mark.parametrize("words, expected", [
     (["--set", "usher.peerUrl="], "usher.peerUrl is missing"),
-    (["--set", "usher.mode=both"], 'usher.mode is "both": auto, native or plain'),
-    (["--set", "usher.leaveBy=luck"], 'usher.leaveBy is "luck": hook or leave-first'),
+    (["--set", "usher.mode=both"], 'usher.mode is "both": expected auto, native or plain'),
+    (["--set", "usher.leaveBy=luck"], 'usher.leaveBy is "luck": expected hook or leave-first'),
     (["--set", "usher.api=false"], "usher.leave is proven, but usher.api is false"),
     (["--set-json", "usher.endpoints=[]"], "usher.endpoints is missing"),
 ])

@@ -111,7 +111,7 @@ def test_what_is_somebody_elses_stays(types, api, other):
     write_side(api, "same", "etcd", "etcd", "10.9.2.1")
     write_side(other, "same", "etcd", "etcd", "10.9.2.2")
     code, said = types("-n", "same")
-    assert code == 4 and said.count("\n") == 1 and "east has a Service same/etcd of its own" in said
+    assert code == 4 and said.count("\n") == 1 and "east already has a Service same/etcd" in said
     assert not known(other, "same", "etcd") and not known(api, "same", "etcd")
     assert types("-n", "same", to="west") == (0, "") and not known(api, "same", "etcd")  # one cluster: all know each other
     assert "there is no StatefulSet nobody" in types("-n", "same", "--from-set=nobody")[1]

@@ -169,7 +169,7 @@ def test_a_step_of_the_chart_that_is_wrong_is_seen(tmp_path):
         pod.start(pod.containers["usher"])
         pod.wait_for("startup probe", lambda: pod.probe(pod.containers["usher"]["startupProbe"]))
         assert pod.finish(pod.containers["etcd"]) == 3
-        assert "the plan is for" in pod.log("etcd")
+        assert "does not match the start plan" in pod.log("etcd")
     finally:
         pod.down()
 

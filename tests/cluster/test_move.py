@@ -87,7 +87,7 @@ def test_who_is_not_reached_from_one_pod_is_not_dead(bed, network):
         call(leader.client, "/v3/maintenance/transfer-leadership", {"targetID": str(east[1].member_id)})
     assert step("3:3:plain")[:2] == ["scale-source", "2"]
     network.swallow(east[0], *west)
-    wait_until(lambda: next_step(east[0], "network").count("this pod gets no answer from") == 3, "it sees nobody of the old side")
+    wait_until(lambda: next_step(east[0], "network").count("this pod gets no response from") == 3, "it sees nobody of the old side")
     for side in ("3:3:plain", "2:3:plain", "2:3:agent"):
         for ready in (west, ()):
             assert step(side, ready)[0] != "retire"  # the leader hears them

@@ -178,7 +178,7 @@ def test_what_was_cut_off_is_no_success(person, tmp_path):
 def test_names_that_the_old_side_does_not_know(person):
     """The new members would stay learners for ever: an etcdctl over there says so, where no etcd-usher can."""
     said, state = person({}, "--snapshot=none", etcdctl="dialing: lookup etcd-0.east on 10.96.0.10:53: no such host")
-    assert "its DNS does not know" in said and "nothing was changed" in said and not state["scaled"], said
+    assert "(name-unknown)" in said and "Nothing was changed" in said and not state["scaled"], said
     said, state = person({}, "--snapshot=none", etcdctl="dialing: connection refused")
     assert "warn  not checked: whether members reach this pod's peer URL" in said and state["scaled"], said
 
@@ -225,7 +225,7 @@ def test_a_failed_node_is_named(bed, tmp_path):
         changed = person.state.with_suffix(".changed")
         changed.write_text(json.dumps({**person.seen(), **change}))
         changed.rename(person.state)
-        while said.count(f"no answer from etcd-0 ({failed:x}") < count:
+        while said.count(f"no response from etcd-0 ({failed:x}") < count:
             line = move.stdout.readline()
             assert line, said
             said += line
@@ -320,4 +320,4 @@ def test_who_waits_long_is_told_who_does_not_reach_whom(bed, network, tmp_path):
     os.killpg(move.pid, signal.SIGKILL)
     move.wait()
     print(said)
-    assert f"does not reach {east[0].peer}" in said and "kubectl usher hosts --from west --to east" in said
+    assert f"has no peer connection to {east[0].peer}" in said and "kubectl usher hosts --from west --to east" in said

@@ -41,7 +41,7 @@ def test_replace_the_leader_and_a_pod_on_a_lost_node(bed, install):
     done = west.kubectl.answer_prompt(b"y\n", "replace", f"pod/{leader.name}", "-ojson")
     after = assert_replaced(west, leader, before)
     assert result_of(done) == {"ok": True, "pod": leader.name, "old_member": before[leader.peer], "member": after[leader.peer]}
-    assert "moving the leadership" in done.output and west.kubectl.changes == [f"delete pod {leader.name}"]
+    assert "transferring leadership from" in done.output and west.kubectl.changes == [f"delete pod {leader.name}"]
     assert list(leader.data.glob("usher-archive-*")), "the old data is kept"
 
     west.lose_nodes(pods[0])
@@ -168,7 +168,7 @@ def test_approve(bed, install, native_sidecar):
         assert west.kubectl.answer_prompt(b"n\n", *approve).code == 1
 
     done = west.kubectl.answer_prompt(b"y\n", *approve)
-    assert done.code == 0 and "Allowing it moves this data into an archive" in done.output
+    assert done.code == 0 and "would archive this data" in done.output
     assert west.kubectl.changes[-1] == f"permit replace=abc,drop=def,{permit}" and west.record["permit"] == "replace=abc,drop=def"
     assert west.kubectl.usher("replace", "etcd-1", "--wait").code == 0
     assert_replaced(west, pods[1], before)

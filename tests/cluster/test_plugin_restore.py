@@ -250,7 +250,7 @@ def test_etcd_3_4(bed, deploy):
     put(pods[0], "later")
     original = Cluster.of(pods[0])
     done = west.kubectl.usher("restore", "--from", snapshot, "--yes")
-    assert done.outcome == COMPLETE and "warning: revisions will go back" in done.output and done.answers[-1]["revision"] == revision
+    assert done.outcome == COMPLETE and "warning: the revision will decrease" in done.output and done.answers[-1]["revision"] == revision
     assert_replaced(original, pods, has=["kept"], lacks=["later"])
 
 

@@ -99,10 +99,10 @@ def test_from_a_set_without_usher(sides):
     move = ("move", "--from=west", "--to=east", "--clients=moved", "--snapshot=before.db")
     prepare_east(person, west, east, "--set", f"advertise.peerUrl=http://$(POD_NAME).etcd-headless.{person.space}.svc.cluster.local:2380")
     code, said = person.types(*move)
-    assert code == 3 and "its DNS does not know" in said and "nothing was changed" in said, said
+    assert code == 3 and "(name-unknown)" in said and "Nothing was changed" in said, said
     prepare_east(person, west, east)
     code, plan = person.types(*move, "--dry-run")
-    assert code == 0 and "scale statefulset etcd --replicas=3" in plan and plan.count("etcd-usher retire") == 3, plan
+    assert code == 0 and "scale statefulset etcd --replicas=3" in plan and plan.count("etcd-usher remove-member") == 3, plan
     assert voters(west) == 3 and "etcd-0" not in east.pods()
     for seconds in (4, 15, 15, 12, 9):
         if person.types(*move, killed_after=seconds)[0] == 0:
@@ -131,15 +131,15 @@ def test_mistakes_on_the_way(sides):
     writer = east.write([west])
     move = ("move", "--from=west", "--to=east", "--clients=moved", "--snapshot=none")
     nowhere = "https://$(POD_NAME).etcd-headless.nowhere.svc.east.example:2380"
-    for flags, said_so in ((("--set", "join.endpoints={https://etcd-0.nowhere.example:2379}"), "nobody answers at the given endpoints"),
-                           (("--set", f"advertise.peerUrl={nowhere}"), "its peer URL's name does not exist")):
+    for flags, said_so in ((("--set", "join.endpoints={https://etcd-0.nowhere.example:2379}"), "(no-cluster)"),
+                           (("--set", f"advertise.peerUrl={nowhere}"), "(own-url-unknown)")):
         prepare_east(person, west, east, *flags)
         code, said = person.types(*move)
-        assert code == 3 and said_so in said and "nothing was changed" in said, said
+        assert code == 3 and said_so in said and "Nothing was changed" in said, said
         assert voters(west) == 3 and "etcd-0" not in east.pods()
     prepare_east(person, west, east, "--set", "extraArgs={--quota-backend-bytes=1073741824}")
     assert person.types(*move, killed_when=lambda: "etcd-0" in east.pods())[0] is None
-    assert "the smallest quota counts" in person.said
+    assert "(quota-below-theirs)" in person.said
     west.lab.links[0].cut()
     time.sleep(60)
     west.lab.links[0].mend()
@@ -147,7 +147,7 @@ def test_mistakes_on_the_way(sides):
     person.types(*move, killed_after=20)
     code, said = person.types(*move, killed_after=60)
     if code != 0:
-        assert "scale the old side up" in said or "vote" in said, said
+        assert "scale the old side back up" in said or "vote" in said, said
         west.scale(3)
         prepare_east(person, west, east)  # its pods have other addresses now
         assert person.types(*move)[0] == 0

@@ -95,7 +95,7 @@ def test_flags_of_kubectl_stand_anywhere(user, line):
     ("", "no command was given"), ("stauts", 'unknown command "stauts". Did you mean "status"?'), ("-n prod snap", 'Did you mean "snapshot"?'),
     ("xyzzy", 'unknown command "xyzzy".\n'), ("own", "unknown command"), ("move --form west", '--form: no such flag for migrate. Did you mean "--from"?'),
     ("verify -namespace prod", "a long flag begins with two dashes"), ("verify -n", "-n needs a value"), ("move --from --to east", "--from needs a value"),
-    ("verify -o yaml", '"yaml" is not allowed: table or json'), ("verify -o 'table|json'", "is not allowed"), ("verify etcd-0", 'argument "etcd-0"'),
+    ("verify -o yaml", '"yaml" is not allowed: use table or json'), ("verify -o 'table|json'", "is not allowed"), ("verify etcd-0", 'argument "etcd-0"'),
     ("replace etcd-0 --dry-run=client", "--dry-run takes no value"), ("replace", "one pod"), ("replace etcd-0 etcd-1", "one pod"),
     ("approve etcd", "not the name of a StatefulSet's pod"), ("replace 'etcd-1 x-2'", "not the name of"),
     ("replace etcd-1 --wait --new-volume", "cannot be combined"), ("snapshot", "needs an action"), ("snapshot listt", 'Did you mean "list"?'),
