@@ -70,10 +70,10 @@ def test_from_old_machines_to_new_ones(sides):
 def fill_in(machine, machines):
     """What a person writes into /etc/etcd.env: this machine's name and address, and all members."""
     path = machine.folder / "etc/etcd.env"
-    own, _, shared = path.read_text().partition("# The same on all")
+    own, shared = path.read_text().split("\nUSHER_ENDPOINTS=")
     for i, other in enumerate(machines):
         shared = shared.replace(f"10.0.0.{i + 1}:", f"{other.ip}:")
-    path.write_text(own.replace("NAME=a", f"NAME={machine.name}").replace("10.0.0.1:", f"{machine.ip}:") + "# The same on all" + shared)
+    path.write_text(own.replace("NAME=a", f"NAME={machine.name}").replace("10.0.0.1:", f"{machine.ip}:") + "\nUSHER_ENDPOINTS=" + shared)
 
 
 def wait_ready(*machines):
