@@ -54,7 +54,7 @@ def test_values_stay_out_of_memory(bed, cluster):
     finally:
         follower.kill()
     result = run_import(cluster, 64, "--writers-moved", TMPDIR=str(bed.folder))
-    assert result.returncode == 0 and "120 are the same in v3" in result.stdout, result
+    assert result.returncode == 0 and "120 are identical" in result.stdout, result
     assert cluster.v3_keys() == cluster.v2_keys()
 
 

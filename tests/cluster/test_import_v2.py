@@ -159,7 +159,7 @@ def test_as_etcdctl_migrate_does(bed, old):
     theirs, transformed = migrated(cluster), migrated(cluster, f"--transformer={program}")
     assert len(theirs) == 8 and theirs[b"/control"] == b"a\0b\x01\n" and b"made/folder/nothing-in-it" in transformed
     told = cluster.import_v2("--writers-moved")
-    assert told.returncode == 0 and "8 are the same in v3" in told.stdout, told
+    assert told.returncode == 0 and "8 are identical" in told.stdout, told
     assert cluster.v3_keys() == theirs
     leases = {key: cluster.v3("/kv/lease/timetolive", {"ID": pair["lease"]}) for key, pair in cluster.v3_pairs().items() if "lease" in pair}
     assert {key: int(lease["grantedTTL"]) // 100 for key, lease in leases.items()} == {b"/short": 5, b"/short-folder/key": 2}, leases
@@ -269,7 +269,7 @@ def test_under_writing_clients(bed, old, version):
     wanted = {key: value for key, value in cluster.v2_keys().items() if not key.startswith(b"/alive")}
     told = cluster.import_v2("--writers-moved")
     assert told.returncode == 0, told
-    assert follower.wait(180) == 0 and "another run goes on" in follower.tail(), follower.tail()
+    assert follower.wait(180) == 0 and "another import-v2 process" in follower.tail(), follower.tail()
     found = {key: value for key, value in cluster.v3_keys().items() if not key.startswith(b"/alive")}
     wanted[b"/before/7"] = b"of v3"
     del wanted[b"/before/8"]
@@ -296,25 +296,25 @@ def test_bad_input(bed, old):
     for number in range(100):
         cluster.v2("PUT", f"/fine/{number}", value="x")
     cluster.v3("/kv/put", {"key": encode("/fine/50"), "value": encode("another")})
-    assert "/fine/50" in refuses(cluster, "v3 has this key already, with another value")
+    assert "/fine/50" in refuses(cluster, "already exists in v3")
     cluster.v3("/kv/deleterange", {"key": encode("/fine/50")})
     cluster.v2("PUT", "/large", value="x" * 1_600_000)
-    assert "/large" in refuses(cluster, "larger than etcd takes")
+    assert "/large" in refuses(cluster, "request size limit")
     cluster.v2("DELETE", "/large")
     cluster.v2("PUT", "/odd", value=b"\xff\xfe")
-    assert "/odd" in refuses(cluster, "is no UTF-8")
+    assert "/odd" in refuses(cluster, "not valid UTF-8")
     cluster.v2("DELETE", "/odd")
     cluster.v2("PUT", "/fails", value="x")
     assert "this one I do not take" in refuses(cluster, "the transformer failed", f"--transformer={program}")
-    refuses(cluster, "ends in the middle", "--transformer=cat")
-    refuses(cluster, "the transformer made no key-value of 101 keys", "--transformer=true")
+    refuses(cluster, "truncated", "--transformer=cat")
+    refuses(cluster, "no key-value pairs from 101 keys", "--transformer=true")
     program.write_text("#!/bin/sh\nexec sleep 1000\n")
-    refuses(cluster, "did not end by --timeout", f"--transformer={program}", "--timeout=3s", exit_code=4)
+    refuses(cluster, "within --timeout", f"--transformer={program}", "--timeout=3s", exit_code=4)
     assert "101 would be written" in cluster.import_v2("--dry-run").stdout and not cluster.v3_keys()
     # Somebody cleans up before the end was said.
     assert cluster.import_v2("--timeout=3s").returncode == 4
     cluster.v2("DELETE", "/fine", recursive="true")
-    refuses(cluster, "most keys are gone from the v2 API at once")
+    refuses(cluster, "most v2 keys disappeared")
     told = cluster.import_v2("--writers-moved")
     assert told.returncode == 0 and len(cluster.v3_keys()) == 101, told
 
@@ -338,7 +338,7 @@ def test_guide(bed, old, version):
     assert cluster.endpoints in typed and "10.0.0" not in typed
     done = subprocess.run(["bash", "-eu", "-c", typed], env={"PATH": f"{USHER.parent}:{os.environ['PATH']}"}, capture_output=True, text=True, timeout=90,
                           cwd=bed.folder)
-    assert done.returncode == 0 and "8 are the same in v3" in done.stdout, done
+    assert done.returncode == 0 and "8 are identical" in done.stdout, done
     assert "nodes" not in cluster.v2("GET", "/")["node"], "nothing is left that etcd 3.6 would end on"
 
 
@@ -361,7 +361,7 @@ def test_with_users_of_the_v2_api(bed, old):
     password.write_text("of v3\n")
     assert "1 would be written" in cluster.import_v2("--dry-run", "--user=root", f"--password-file={password}").stdout, "a guest may read"
     auth("PUT", "roles/guest", {"role": "guest", "revoke": {"kv": {"read": ["/*"], "write": ["/*"]}}})
-    refuses(cluster, "does not let us read")
+    refuses(cluster, "denies read access")
     password.write_text("of v2\n")
     told = cluster.import_v2("--writers-moved", "--user=root", f"--password-file={password}")
     assert told.returncode == 0 and cluster.v3_keys() == {b"/secret": b"x"}, told

@@ -104,15 +104,15 @@ def test_no_half_a_file(bed):
     assert told.returncode == 1 and "was not written" in told.stderr and "File too large" in told.stderr and is_untouched(), told
     with open("/dev/full", "wb") as full:
         told = subprocess.run([USHER, "snapshot", "-"], env=settings(pod), stdout=full, stderr=subprocess.PIPE, text=True, timeout=60)
-    assert told.returncode == 1 and "is no snapshot" in told.stderr.splitlines()[-1], told
+    assert told.returncode == 1 and "is not a valid snapshot" in told.stderr.splitlines()[-1], told
     begun().kill()
     assert is_untouched(), beside(folder)
     process = begun()
     process.signal(signal.SIGTERM)
-    assert process.wait(30) == 1 and "somebody ended it" in process.tail() and is_untouched(), process.tail()
+    assert process.wait(30) == 1 and "canceled" in process.tail() and is_untouched(), process.tail()
     process = begun()
     pod.etcd.kill()
-    assert process.wait(30) == 1 and "broke off" in process.tail() and is_untouched(), process.tail()
+    assert process.wait(30) == 1 and "interrupted after" in process.tail() and is_untouched(), process.tail()
 
 
 def says(told, exit_code, words):
@@ -132,7 +132,7 @@ def test_verify(bed):
     hurt, identity = pods[2], f"{pods[2].member_id:x}"
     hurt.stop(hook=False)
     told = order(pods[0], "verify", "--timeout=4s")
-    assert told.returncode == 4 and identity in told.stderr and "does not answer" in told.stderr, told
+    assert told.returncode == 4 and identity in told.stderr and "does not respond" in told.stderr, told
     path = hurt.data / "member/snap/db"
     content = path.read_bytes()
     assert b"green-green-green" in content

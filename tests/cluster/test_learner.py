@@ -169,7 +169,7 @@ def test_a_learner_whose_etcd_stands_still(bed, begin, end):
     end(pods[1])
     pods[1].wait_ready()
     bed.check(pods, writer)
-    assert said(pods[1], "makes progress again") and pods[1].member_id == ours
+    assert said(pods[1], "progress again") and pods[1].member_id == ours
 
 
 @needs_network
@@ -255,8 +255,8 @@ def test_a_learner_that_never_started_is_reported_by_voters(bed):
     blocker, = learners(bed, pods[0])
     pods[2].new_life()
     pods[2].start_sidecar("--with-init")
-    wait_until(lambda: said(pods[0], "blocks the next join"), "the voter says so", limit=STALLED_AFTER + 40)
-    line, = said(pods[0], "blocks the next join")
+    wait_until(lambda: said(pods[0], "blocks new members"), "the voter says so", limit=STALLED_AFTER + 40)
+    line, = said(pods[0], "blocks new members")
     words = re.search(rf"learner {blocker:x} \(etcd-1, {pods[1].peer}\) was added but never started, seen for (\d+) s", line)
     assert words and int(words[1]) >= STALLED_AFTER, line
     waiting = status(pods[2], "waiting")
@@ -303,7 +303,7 @@ def test_an_orphan_is_promoted_by_its_own_set_alone(bed):
     wait_until(lambda: not learners(bed, west[0]), "the orphan is a voter", limit=90)
     took = time.monotonic() - began
     assert took >= 3, f"after {took:.1f} s its own sidecar had not had its chance"
-    assert said(west[0], f"learner {ours:x} of our set was promoted") and not said(west[0], f"learner {theirs:x}")
+    assert said(west[0], f"promoted learner {ours:x}") and not said(west[0], f"learner {theirs:x}")
     west[1].start_sidecar()
     bed.check([*west, east])
 

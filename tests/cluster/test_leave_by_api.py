@@ -157,7 +157,7 @@ def test_a_dead_member_that_was_never_recorded_is_named(bed, api):
     hook = subprocess.Popen([pods[1].launcher, "leave"], env=pods[1].env(), stderr=subprocess.DEVNULL)
     wait_until(lambda: "LeaveHeld" in api.events, "an event reports the wait")
     log = pods[1].sidecar.log.read_text()
-    for text in (f"etcd-2 ({dead}), which refuses connections at {pods[2].peer}", "not in the set record", "0 may fail", "etcd-usher retire"):
+    for text in (f"etcd-2 ({dead}), which refuses connections at {pods[2].peer}", "not in the set record", "0 may fail", "etcd-usher remove-member"):
         assert text in log
     assert len(bed.members(pods[0])) == 3
     subprocess.run([pods[1].usher, "retire", dead], env=environment_of(pods[1]), check=True, timeout=90)

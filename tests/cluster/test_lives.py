@@ -147,7 +147,7 @@ def test_live_twin_is_refused(bed):
     twin.new_life()
     refused = twin.init(limit=90)
     assert refused.returncode == 3 and "live-twin" in refused.stderr, refused.stderr
-    assert "has our peer URL" in refused.stderr, refused.stderr
+    assert "has this member's peer URL" in refused.stderr, refused.stderr
     bed.pods.remove(twin)
     bed.check(pods)
 
@@ -159,7 +159,7 @@ def test_two_machines_of_one_name(bed):
     twin.new_life()
     refused = twin.init(limit=90)
     assert refused.returncode == 3 and "live-twin" in refused.stderr, refused.stderr
-    assert "the set record knows it by our name" in refused.stderr and pods[1].client in refused.stderr, refused.stderr
+    assert "under this member's name" in refused.stderr and pods[1].client in refused.stderr, refused.stderr
     bed.pods.remove(twin)
     bed.check(pods)
 

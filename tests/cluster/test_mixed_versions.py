@@ -98,7 +98,7 @@ def test_two_minors_apart_are_refused(bed, older, newer):
     joiner.new_life()
     result = joiner.init()
     assert result.returncode == 3, result.stderr
-    assert "version-too-new" in result.stderr and "one minor version after the other" in result.stderr
+    assert "version-too-new" in result.stderr and "one minor version" in result.stderr
     check_unhurt(bed, pods, writer)
 
 
@@ -153,7 +153,7 @@ def test_one_of_the_old_version_keeps_silent(bed):
     joiner.new_life()
     result = joiner.init("--timeout=30s")
     pods[3].etcd.signal(signal.SIGCONT)
-    assert result.returncode == 3 and "version-too-new" in result.stderr and "agreed on" in result.stderr, result.stderr
+    assert result.returncode == 3 and "version-too-new" in result.stderr and "still the cluster version" in result.stderr, result.stderr
     bed.check(pods)
 
 

@@ -99,11 +99,11 @@ def test_a_name_of_nothing_founds_nothing(bed, names):
     pod.new_life()
     waited = pod.init("--timeout=2s")
     assert waited.returncode == 4 and "wait-for-cluster" in waited.stderr, waited.stderr
-    assert "nobody.test" in waited.stderr and "make them known to the DNS of this side" in waited.stderr
+    assert "nobody.test" in waited.stderr and "names in --endpoints" in waited.stderr
     assert not bed.record_path("west").exists()
     told = subprocess.run([*pod.wrap, USHER, "handover", "--endpoints=http://nobody.test:2379", "--timeout=1s"], env=pod.env(), capture_output=True,
                           text=True, timeout=60, check=False)
-    assert told.returncode == 4 and "make them known to the DNS of this side" in told.stderr and "bring the voters back" not in told.stderr, told
+    assert told.returncode == 4 and "names in --endpoints" in told.stderr and "start the voters" not in told.stderr, told
 
 
 def test_a_name_that_leads_to_another_cluster(bed, names):

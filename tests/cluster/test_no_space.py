@@ -53,9 +53,9 @@ def test_a_person_drops_the_history(bed):
     pods = set_of(bed, 3, "--auto-compaction-retention=0")
     fill(pods)
     leader = leader_of(pods)
-    wait_until(lambda: "most of it is in use" in warnings(leader), lambda: warnings(leader))
+    wait_until(lambda: "would free too little space" in warnings(leader), lambda: warnings(leader))
     said = warnings(leader)
-    assert "shrink --keep=0" in said and "--auto-compaction-retention is off" in said, said
+    assert "defrag --keep=0" in said and "--auto-compaction-retention is off" in said, said
     follower = next(pod for pod in pods if pod is not leader)
     wait_until(lambda: "NOSPACE" in warnings(follower), lambda: warnings(follower))
     assert max(size_of(pod) for pod in pods) > QUOTA * 0.9 and has_alarm(pods[0])
@@ -82,7 +82,7 @@ def test_cured(bed):
     before = len(writer.acknowledged)
     wait_until(lambda: len(writer.acknowledged) > before + 100, "the client goes on")
     fill(pods)
-    wait_until(lambda: "has not helped" in " ".join(warnings(pod) for pod in pods), "it is not made small again and again", 60)
+    wait_until(lambda: "has not resolved" in " ".join(warnings(pod) for pod in pods), "it is not made small again and again", 60)
     assert has_alarm(pods[0])
     writer.stop()  # no hashes are compared: etcd has none of a revision that it has compacted
     assert set(writer.acknowledged) <= read_keys(pods[0].client)

@@ -79,7 +79,7 @@ def test_orders(bed, machines):
     assert order(pod, "snapshot", bed.folder / "old.db", machines[0].name).returncode == 0
     assert order(pod, "handover", machines[1].name).returncode == 0 and leader_of([pod, *machines]) is machines[1]
     told = order(pod, "shrink")
-    assert told.returncode == 0 and told.stdout.count("shrinking vm-") == 3, told
+    assert told.returncode == 0 and told.stdout.count("defragmenting vm-") == 3, told
     assert retire(pod, machines[2].name).returncode == 0
     assert names(bed, pod) == ["etcd-0", "vm-0", "vm-1"]
 
@@ -95,9 +95,9 @@ def test_from_3_2(bed, machines):
     before = members(machines[0])
     pods[0].new_life()
     told = pods[0].init()
-    assert told.returncode == 3 and "version-too-new" in told.stderr and "may meet 3.3 and newer" in told.stderr, told
+    assert told.returncode == 3 and "version-too-new" in told.stderr and "3.3 or later" in told.stderr, told
     told = order(pods[0], "preflight", "--etcd-version=3.4.45", f"--name={pods[0].name}", f"--peer-url={pods[0].peer}", f"--data-dir={pods[0].data}", endpoints=everywhere)
-    assert told.returncode == 3 and "Upgrade what is older than 3.3 to 3.3 first, where it is" in told.stdout, told
+    assert told.returncode == 3 and "upgrade members older than 3.3" in told.stdout, told
     assert members(machines[0]) == before
     writer = Writer(lambda: [machine.client for machine in machines], api="/v3alpha")
     writer.start()
@@ -149,13 +149,13 @@ def test_orders_beside_3_2(bed, machines):
     assert len(members(machines[0])) == 4
     assert order(pod, "snapshot", bed.folder / "old.db", machines[0].name).returncode == 0
     told = order(pod, "verify")
-    assert told.returncode == 1 and "etcd 3.2 has none: upgrade it to 3.3" in told.stderr, told
+    assert told.returncode == 1 and "upgrade it to 3.3" in told.stderr, told
     if leading(machines) is None:  # the pod's own, which can
         assert order(pod, "handover").returncode == 0
     leader = leading(machines)
     for words in (["handover", pod.name], ["shrink"], ["retire", leader.name]):
         told = order(pod, *words)
-        assert told.returncode == 3 and f"{leader.name} (" in told.stderr and "cannot hand its leadership over" in told.stderr, told
+        assert told.returncode == 3 and f"{leader.name} (" in told.stderr and "does not support leadership transfer" in told.stderr, told
     leader.etcd.stop()
     start_again(leader, "3.2")
     wait_until(lambda: leading(machines) is not leader, "another one leads")

@@ -39,7 +39,7 @@ def grown(bed):
 def test_it_waits_for_those_whom_the_record_names(bed, grown):
     pods = grown()
     pods[0].begin()
-    wait_until(lambda: "bring these up first: etcd-1, etcd-2" in (pods[0].folder / "init.log").read_text(), "it waits", 20)
+    wait_until(lambda: "first: etcd-1, etcd-2" in (pods[0].folder / "init.log").read_text(), "it waits", 20)
     for pod in pods[1:]:
         pod.start()
     wait_until(pods[0].go_on, "it joins anew", 60)

@@ -24,7 +24,7 @@ def test_handover(bed):
     leader = leader_of(pods)
     others = [pod for pod in pods if pod is not leader]
     told = order(leader, "handover", others[0].name, "--dry-run")
-    assert told.returncode == 0 and "would move the leadership" in told.stdout, told
+    assert told.returncode == 0 and "would transfer leadership" in told.stdout, told
     assert leader_of(pods) is leader
     told = order(leader, "handover", f"{others[0].member_id:x}", endpoints=f"http://{others[1].client}")
     assert told.returncode == 0 and others[0].name in told.stdout, told
@@ -33,10 +33,10 @@ def test_handover(bed):
     assert told.returncode == 0, told
     wait_until(lambda: leader_of(pods) is not others[0], "somebody else leads")
     told = order(others[0], "handover")
-    assert told.returncode == 0 and "where it was wanted" in told.stdout, told
+    assert told.returncode == 0 and "transfer is complete" in told.stdout, told
     told = order(pods[0], "handover", "etcd-7")
-    assert told.returncode == 2 and "It has: " in told.stderr and pods[2].name in told.stderr, told
+    assert told.returncode == 2 and "Its members are: " in told.stderr and pods[2].name in told.stderr, told
     away = next(pod for pod in pods if pod is not leader_of(pods))
     away.kill()
     told = order(away, "handover", f"{away.peer}", "--timeout=3s")
-    assert told.returncode == 4 and "does not answer" in told.stderr, told
+    assert told.returncode == 4 and "unreachable" in told.stderr, told
