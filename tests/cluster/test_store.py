@@ -62,7 +62,7 @@ def test_snapshot_in_s3(bed, s3):
     assert process.wait(30) == 4 and f"waiting for {s3.url[7:]}" in process.tail(), process.tail()
     process = begun()
     process.signal(signal.SIGTERM)
-    assert process.wait(30) == 1 and "was interrupted" in process.tail(), process.tail()
+    assert process.wait(30) == 1 and re.search("operation was interrupted|snapshot was canceled", process.tail()), process.tail()
     process = begun()
     pod.etcd.kill()
     s3.go_on()
@@ -184,7 +184,7 @@ def test_the_newest_is_fetched(bed, s3, tool):
     stored["whole.db"], s3.cut_after = content, 1_200_000  # it goes on where it broke off
     assert tool("fetch", "s3://backups/whole.db", file) == "s3://backups/whole.db" and file.read_bytes() == content and s3.requests.count("GET /backups/whole.db") == 3
     s3.cut_after = 1
-    assert "broke. Seen: after 0.0 MB" in tool("fetch", "s3://backups/whole.db", file) and file.read_bytes() == content
+    assert "was lost. Seen: after 0.0 MB" in tool("fetch", "s3://backups/whole.db", file) and file.read_bytes() == content
 
 
 @pytest.mark.one_version
@@ -197,7 +197,7 @@ def test_a_check(bed, s3, tool):
 
     place, content = tool("write", "s3://backups/x", SINGLE), (bed.folder / "new.db").read_bytes()
     before = sorted(bed.folder.iterdir())
-    assert checked("s3://backups/x") == f"{place} is whole: 3.0 MB, SHA-256 {content[-32:].hex()}\n"
+    assert checked("s3://backups/x") == f"{place} is whole: 3.0 MB, intact, SHA-256 {content[-32:].hex()}\n"
     assert f'"sha256":"{content[-32:].hex()}"' in checked("new.db", KEY, "", "--output=json")
     assert "access keys are not allowed to read s3://backups/x" in checked("s3://backups/x", WRITER)
     sent = "aws_access_key_id = {}\naws_secret_access_key = {}\n"
@@ -278,7 +278,7 @@ def test_what_s3_says(bed, s3, tool):
     fails("Seen: HTTP status 200", "--s3-endpoint")
     s3.refuse, s3.room = None, 500_000
     for size in SINGLE, PARTS:
-        fails("is full. Seen: XMinioStorageFull", size=size)
+        fails("out of storage space. Seen: XMinioStorageFull", size=size)
     s3.room = None
     for size in SINGLE, PARTS:
         assert tool("write", "s3://backups/x", size, "drop") == "it was dropped"
