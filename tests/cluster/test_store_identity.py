@@ -7,7 +7,7 @@ import time
 
 import pytest
 import test_store
-from bed.bed import USHER
+from bed.bed import USHER, etcd_binary
 from bed.process import wait_until
 from identity_server import KINDS, ROLE, IdentityServer
 from s3_server import KEY, WRITER, S3Server
@@ -174,6 +174,7 @@ def test_with_tls_and_encryption(bed, tool):
 
 @pytest.mark.parametrize("kind", ["web-identity", "gke"])
 def test_scheduled_snapshots_listing_and_restore(bed, s3, identity, kind):
+    etcd_binary(bed.version, "etcdutl")
     env = identity.env(kind)
     pod = bed.pod("etcd-0", leave="asked")
     pod.env_extra |= {"USHER_SNAPSHOT_EVERY": "10s", "USHER_SNAPSHOT_TO": "s3://backups/etcd", **env}
