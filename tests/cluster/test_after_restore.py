@@ -164,7 +164,7 @@ def test_a_snapshot_from_before_auth_enable(bed, secret):  # noqa: F811
     (pod.folder / "sidecar.log").write_text("")
     prepare_restore(pod, file)
     pod.start_and_wait()
-    wait_until(lambda: "etcdctl auth enable" in warnings_of(pod), lambda: warnings_of(pod))
+    wait_until(lambda: "--enable-auth" in warnings_of(pod), lambda: warnings_of(pod))
     assert metric(pod, "auth_disabled") == 1 and (pod.folder / "sidecar.log").read_text().count('"reason":"auth-disabled"') == 1
 
 
