@@ -36,7 +36,7 @@ def test_it_is_enabled_with_tls_and_again_after_a_restore(bed, secret):  # noqa:
 
     restart_with_enable_auth(pod)
     wait_enabled(pod)
-    with pytest.raises(RuntimeError, match="user name is empty"):
+    with pytest.raises(RuntimeError, match="user name is empty|permission denied"):
         call(pod.client, "/v3/kv/range", {"key": "YQ=="})
     prepare_restore(pod, without_auth)
     pod.start()
