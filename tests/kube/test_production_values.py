@@ -39,7 +39,7 @@ def test_migration_and_restore(labs, tmp_path):
     source.type("kubectl --context east rollout status statefulset/etcd-b")
     source.type("kubectl usher snapshot save etcd.db --context east")
     call(east.addresses()[0], "/v3/kv/put", {"key": encode("after"), "value": encode("x")}, 20)
-    source.type("kubectl usher restore --from etcd.db --yes --context east")
+    source.type("kubectl usher restore --from etcd.db --yes --context east --set etcd-b")
     east.check(3, writer)
     assert "after" not in read_keys(east.addresses()[0])
     source.type("helm --kube-context east test etcd")
