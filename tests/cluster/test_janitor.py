@@ -42,7 +42,7 @@ def test_the_janitor(bed):
     died_at = time.monotonic()
     wait_until(lambda: members(west) == 3, "the janitor took the dead one out", AFTER * 2)
     assert time.monotonic() - died_at > AFTER
-    removed = said(west, "was removed: dead")
+    removed = [line for line in said(west, "was removed: ") if "janitor-remove" in line]
     assert len(removed) == 1 and f"{gone:x}" in removed[0]
     follower = next(pod for pod in west[1:] if pod.member_id != int(west[0].status()["leader"]))
     follower.kill()
