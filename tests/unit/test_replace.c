@@ -96,6 +96,20 @@ static void test_by_the_state_of_the_members(void **state)
     }
 }
 
+static void test_a_scale_down_finishes_first(void **state)
+{
+    (void)state;
+    make("vLv");
+    set.replicas = 1;
+    expect("healthy", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 2);
+    make("dLvv");
+    set.replicas = 3;
+    expect("dead", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
+    make("vLv-");
+    set.replicas = 3;
+    expect("the member has left", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
+}
+
 /* Neither the removal of a member, nor the answer that lets the pod be deleted, may rest on an unknown. */
 static void test_unknown_is_not_absent(void **state)
 {
@@ -190,9 +204,10 @@ static void test_during_a_corrupt_alarm(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_by_the_state_of_the_members),          cmocka_unit_test(test_unknown_is_not_absent),
-        cmocka_unit_test(test_only_the_confirmed_member_is_removed), cmocka_unit_test(test_only_changes_need_the_lock),
-        cmocka_unit_test(test_with_voters_of_other_sites),           cmocka_unit_test(test_during_a_corrupt_alarm)};
+        cmocka_unit_test(test_by_the_state_of_the_members), cmocka_unit_test(test_unknown_is_not_absent),
+        cmocka_unit_test(test_a_scale_down_finishes_first), cmocka_unit_test(test_only_the_confirmed_member_is_removed),
+        cmocka_unit_test(test_only_changes_need_the_lock),  cmocka_unit_test(test_with_voters_of_other_sites),
+        cmocka_unit_test(test_during_a_corrupt_alarm)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -55,6 +55,17 @@ static bool every_pod_has_a_member(const struct leave_facts *cluster)
     return count >= cluster->set->replicas;
 }
 
+/* A member whose pod was scaled away still looks healthy, but is about to stop. */
+static bool is_scaled_away(const struct leave_facts *cluster, struct member_id id)
+{
+    const struct set_record *record = cluster->record;
+
+    for (size_t i = 0; i < record->slot_count; i++)
+        if (member_id_equals(record->slots[i].id, id) && stateful_set_ordinal(cluster->set->name, record->slots[i].name) >= 0)
+            return !is_wanted(cluster->set, record->slots[i].name);
+    return false;
+}
+
 /* The pods of other sites are invisible. With one member in each of three sites, two voters may mean that the third is being replaced. */
 static const struct member *only_other_voter_if_remote(const struct leave_facts *cluster, struct member_id target)
 {
@@ -76,7 +87,7 @@ static struct order_decision object_to_healthy_voter(const struct leave_facts *c
         const struct member *other = &list->members[i];
         bool answers = cluster_view_who_answers_as(cluster->view, cluster->view->cluster, other->id) != NULL;
         bool is_fit = !other->is_learner && cluster->health.is_healthy[i] && (!answers || leave_is_caught_up(cluster, other->id));
-        if (!member_id_equals(other->id, target) && !is_fit)
+        if (!member_id_equals(other->id, target) && (!is_fit || is_scaled_away(cluster, other->id)))
             return decided(ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, other->id);
     }
     if (!every_pod_has_a_member(cluster))
