@@ -5,6 +5,8 @@ replicaCount: 3
 # What sets the number of members during an upgrade. helm: `replicaCount`. kubectl: the current number is kept. Empty: helm with Helm 3;
 # with Helm 4, kubectl until you change `replicaCount`
 scaledBy: ""
+# Compare an upgrade with the running release, and refuse a change that would stall or that Kubernetes forbids
+checkUpgrade: true
 
 # Replaces the chart name in resource names
 nameOverride: ""

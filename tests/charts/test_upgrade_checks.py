@@ -62,6 +62,25 @@ def test_a_single_member_enables_tls_at_once(running):
     assert not running.upgrade("tls.peer.enabled=true,tls.client.enabled=true")
 
 
+def test_a_single_member_with_peers_elsewhere_does_not(running):
+    running.install(replicas=1)
+    running.kubectl("patch", "configmap", "etcd-usher", "--type=merge", "-p", '{"data":{"others":"true"}}')
+    assert "Enable peer TLS" in running.upgrade("tls.peer.enabled=true")
+    assert not running.upgrade("tls.peer.enabled=true,checkUpgrade=false")
+
+
+def test_another_secret_keeps_a_ca(running):
+    old, new = (f"-----BEGIN CERTIFICATE-----\n{text}\n-----END CERTIFICATE-----\n" for text in ("b2xk", "bmV3"))
+    for name, bundle in (("old", old), ("new", new), ("both", new + old.replace("\n", "\r\n"))):
+        running.kubectl("create", "secret", "generic", name, f"--from-literal=ca.crt={bundle}")
+    running.install("tls.peer.enabled=true,tls.peer.existingSecret=old")
+    assert "Rotate the CA" in running.upgrade("tls.peer.existingSecret=new")
+    assert "Rotate the CA" in running.upgrade("tls.peer.existingSecret="), "a generated CA is a new one"
+    assert not running.upgrade("tls.peer.existingSecret=both")
+    assert not running.upgrade("tls.peer.existingSecret=new,checkUpgrade=false")
+    assert not running.upgrade("tls.peer.existingSecret=old,checkUpgrade=true"), "no ready pod uses the Secret that is given up"
+
+
 def test_a_paused_cluster_keeps_its_peer_urls(running):
     running.install(replicas=0)
     assert not running.upgrade("tls.peer.enabled=true"), "it has never had members"

@@ -211,7 +211,7 @@ def test_broken_certificates_stop_a_rollout(release, broken, policy, tmp_path, t
     release.install(3, **values)
     writer = release.write()
     before = {pod: (release.member_id(pod), release.uid(pod)) for pod in release.pods()}
-    release.helm("upgrade", 3, **{**values, f"tls.{broken}.existingSecret": "etcd-broken"})
+    release.helm("upgrade", 3, **{**values, f"tls.{broken}.existingSecret": "etcd-broken"}, checkUpgrade="false")
     release.lab.wait(lambda: release.uids().get("etcd-2", before["etcd-2"][1]) != before["etcd-2"][1] and
                      release.container("etcd-2", "etcd")["state"].get("running"), "etcd-2 runs with the broken certificates", 120)
     release.stays(lambda: sorted(release.ready()) == ["etcd-0", "etcd-1"], "two ready pods", 30)

@@ -1,13 +1,13 @@
 {{- /* Refuses an upgrade that would stall or that Kubernetes forbids, and names the procedure. It compares the values with the running release, so
 it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check takes (list $ STATEFULSET) and prints one line for each problem. */}}
 {{- define "etcd.checkUpgrade" -}}
-{{- with $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "etcd.fullname" .) }}
+{{- with $live := and (ne (toString .Values.checkUpgrade) "false") (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "etcd.fullname" .)) }}
 {{- $problems := list }}
-{{- range list "etcd.tlsProblems" "etcd.versionProblems" "etcd.volumeProblems" }}
+{{- range list "etcd.tlsProblems" "etcd.caProblems" "etcd.versionProblems" "etcd.volumeProblems" }}
 {{- $problems = concat $problems (include . (list $ $live) | splitList "\n" | compact) }}
 {{- end }}
 {{- with $problems }}
-{{- fail (printf "\n\nThe running cluster cannot take this upgrade in one step. Nothing was changed.\n  - %s\n" (join "\n  - " .)) }}
+{{- fail (printf "\n\nThe running cluster cannot take this upgrade in one step. Nothing was changed.\n  - %s\nIf this check is mistaken, for example because a webhook changes the StatefulSet, set checkUpgrade=false.\n" (join "\n  - " .)) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -37,12 +37,11 @@ it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check 
 {{- define "etcd.tlsProblems" -}}
 {{- $root := first . }}
 {{- $live := last . }}
-{{- $isAlone := and (eq (int $live.spec.replicas) 1) (eq (include "etcd.replicas" $root) "1") (not $root.Values.join.endpoints) }}
 {{- range $which := list "peer" "client" }}
 {{- $tls := get $root.Values.tls $which }}
 {{- $wanted := ternary (ternary 1 2 ($tls.keepPlaintext | default false)) 0 $tls.enabled }}
 {{- $current := include "etcd.tlsStage" (list $live.spec.template.spec $which) | atoi }}
-{{- if and (ne $wanted $current) (not $isAlone) }}
+{{- if and (ne $wanted $current) (not (include "etcd.isAlone" (list $root $live))) }}
 {{- $apart := list }}
 {{- range $name, $pod := include "etcd.readyPods" (list $root $live) | fromJson }}
 {{- if eq (include "etcd.tlsStage" (list $pod $which) | atoi) (sub 2 $wanted | int) }}{{ $apart = append $apart $name }}{{ end }}
@@ -56,11 +55,58 @@ it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check 
 {{- end }}
 {{- end }}
 
+{{- /* One key of the live set record. */}}
+{{- define "etcd.recorded" -}}
+{{- $root := first . }}
+{{- dig "data" (last .) "" (lookup "v1" "ConfigMap" $root.Release.Namespace (include "etcd-usher.setRecordName" $root) | default dict) }}
+{{- end }}
+
+{{- /* True for the only member of a cluster, which has no peer to stay compatible with. */}}
+{{- define "etcd.isAlone" -}}
+{{- $root := first . }}
+{{- if and (eq (int (last .).spec.replicas) 1) (eq (include "etcd.replicas" $root) "1") (not $root.Values.join.endpoints) }}
+{{- if ne (include "etcd.recorded" (list $root "others")) "true" }}true{{ end }}
+{{- end }}
+{{- end }}
+
 {{- /* True for a StatefulSet without replicas that has had a cluster of its own. */}}
 {{- define "etcd.isPaused" -}}
 {{- $root := first . }}
 {{- if and (not (int (last .).spec.replicas)) (not $root.Values.join.endpoints) }}
-{{- if dig "data" "cluster-id" "" (lookup "v1" "ConfigMap" $root.Release.Namespace (include "etcd-usher.setRecordName" $root) | default dict) }}true{{ end }}
+{{- if include "etcd.recorded" (list $root "cluster-id") }}true{{ end }}
+{{- end }}
+{{- end }}
+
+{{- /* Takes (list $ SECRET KEY): the certificates in that key, without white space, separated by blanks. Empty if there are none. */}}
+{{- define "etcd.certificatesIn" -}}
+{{- $pem := dig "data" (last .) "" (lookup "v1" "Secret" (first .).Release.Namespace (index . 1) | default dict) | b64dec | nospace }}
+{{- regexFindAll "-BEGINCERTIFICATE-+[^-]+" $pem -1 | join " " }}
+{{- end }}
+
+{{- /* Another Secret must keep a CA of the current one. The CA of a Secret that cert-manager has yet to create is unknown. */}}
+{{- define "etcd.caProblems" -}}
+{{- $root := first . }}
+{{- $live := last . }}
+{{- $generated := include "etcd.generatedCertificates" $root | fromYaml | values }}
+{{- range $which := list "peer" "client" }}
+{{- $name := tpl (include (printf "etcd.%sSecret" $which) $root) $root }}
+{{- range $live.spec.template.spec.volumes }}
+{{- $current := dig "secret" "secretName" $name . }}
+{{- if and (eq .name (printf "%s-tls" $which)) (get $root.Values.tls $which).enabled (ne $current $name) }}
+{{- $old := include "etcd.certificatesIn" (list $root $current $root.Values.tls.caFile) | splitList " " | compact }}
+{{- $new := include "etcd.certificatesIn" (list $root $name $root.Values.tls.caFile) }}
+{{- if has $name $generated }}
+{{- $ca := printf "%s-ca" (include "etcd.fullname" $root) }}
+{{- $new = include "etcd.certificatesIn" (list $root $ca "ca.crt") | default (include "etcd.certificatesIn" (list $root $ca "tls.crt")) | default "new" }}
+{{- end }}
+{{- $isShared := false }}
+{{- range $old }}{{ $isShared = or $isShared (has . (splitList " " $new)) }}{{ end }}
+{{- $isInUse := contains (printf "\"secretName\":%q" $current) (include "etcd.readyPods" (list $root $live)) }}
+{{- if and $old $new (not $isShared) $isInUse (not (include "etcd.isAlone" (list $root $live))) }}
+{{ printf "the Secrets %s and %s have no CA in common, so restarted pods and running pods would reject each other (docs/tls.md, \"Rotate the CA\")" $current $name }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}
 
