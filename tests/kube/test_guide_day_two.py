@@ -59,8 +59,7 @@ class Cluster:
         return {url.split(":")[0] for member in self.release.members() for url in member[kind]}
 
     @contextlib.contextmanager
-    def writing(self, what, restarts):
-        """A member that stops may drop the one write that it has in flight. No other write may fail."""
+    def writing(self, what):
         began, writer = time.monotonic(), CountingWriter(self.release)
         try:
             yield
@@ -70,7 +69,7 @@ class Cluster:
             writer.stop()
         print(f"FIGURES {what}: {seconds:.0f} s, {len(writer.acknowledged)} writes, {len(writer.failed)} failed, {writer.reconnects} reconnects, "
               f"longest gap {writer.longest_gap:.1f} s {writer.failed}")
-        assert len(writer.failed) <= restarts, writer.failed
+        assert not writer.failed, writer.failed
         assert writer.longest_gap < 15
 
 
@@ -86,7 +85,7 @@ def test_a_plaintext_cluster_is_secured(cluster):
     members = release.ids()
 
     cluster.refuses("auth.enabled=true,auth.generatePassword=true,auth.autoEnable=true", "Enable authentication")
-    with cluster.writing("enable authentication", restarts=6):
+    with cluster.writing("enable authentication"):
         walk.run("Enable authentication / Distribute the password")
         client.ROOT_PASSWORD[:] = [(cluster.folder / "password").read_text()]
         assert cluster.shell("helm test etcd").returncode != 0
@@ -94,13 +93,13 @@ def test_a_plaintext_cluster_is_secured(cluster):
         walk.run("Enable authentication / Require it")
 
     cluster.refuses("tls.generate=true,tls.peer.enabled=true", "Enable peer TLS")
-    with cluster.writing("enable peer TLS", restarts=6):
+    with cluster.writing("enable peer TLS"):
         walk.run("Enable peer TLS / Load the certificates")
         walk.run("Enable peer TLS / Switch to TLS")
     assert cluster.urls("peerURLs") == {"https"}
 
     cluster.refuses("tls.client.enabled=true", "Enable client TLS")
-    with cluster.writing("enable client TLS", restarts=6):
+    with cluster.writing("enable client TLS"):
         walk.run("Enable client TLS / Serve both")
         cluster.trust("ca.crt")
         walk.run("Enable client TLS / Close plaintext")
@@ -118,18 +117,23 @@ def test_a_plaintext_cluster_is_secured(cluster):
 def test_the_ca_is_rotated(cluster):
     walk = cluster.guide(TLS)
     cluster.install("replicaCount=3").use_generated_credentials()
-    with cluster.writing("rotate the CA", restarts=9):
+    with cluster.writing("rotate the CA"):
+        walk.run("Rotate the CA / Create the new CA")
         walk.run("Rotate the CA / Trust both CAs")
-        walk.run("Rotate the CA / Trust both CAs")  # as after an interruption
+        cluster.trust("rotation/both.crt")
+        before = cluster.release.kubectl("get", "secret", "etcd-ca", "-o", "yaml")
+        for step in ("Create the new CA", "Sign with the new CA", "Distrust the old CA"):
+            assert cluster.shell("\n".join(walk.guide.block(f"Rotate the CA / {step}").lines)).returncode != 0, f"{step} ran out of turn"
+        assert cluster.release.kubectl("get", "secret", "etcd-ca", "-o", "yaml") == before
         walk.run("Rotate the CA / Apply")
-        cluster.trust("both.crt")
         walk.run("Rotate the CA / Sign with the new CA")
+        walk.run("Rotate the CA / Trust both CAs")  # repeating an earlier step does no harm
         walk.run("Rotate the CA / Apply")
         walk.run("Rotate the CA / Distrust the old CA")
         walk.run("Rotate the CA / Apply")
-        cluster.trust("new-ca.crt")
+        cluster.trust("rotation/new.crt")
     for name in ("etcd-server-tls", "etcd-peer-tls"):
-        assert cluster.secret(name, "ca.crt") == (cluster.folder / "new-ca.crt").read_text()
+        assert cluster.secret(name, "ca.crt") == (cluster.folder / "rotation/new.crt").read_text()
     cluster.release.scale(4).check(4)
     cluster.trust("ca.crt")
     with pytest.raises(ssl.SSLCertVerificationError):
@@ -143,19 +147,20 @@ def test_volumes_grow_and_members_are_replaced(cluster):
 
     cluster.refuses("persistence.size=16Gi", "Grow the volumes")
     pods = release.uids()
-    with cluster.writing("grow the volumes", restarts=0):
+    with cluster.writing("grow the volumes"):
         walk.run("Grow the volumes")
         walk.run("Grow the volumes")  # as after an interruption
     assert release.uids() == pods
+    assert json.loads(cluster.shell("helm get values etcd -o json").stdout)["persistence"]["size"] == "16Gi"
     assert not [claim for claim in claims(release).values() if "deletionTimestamp" in claim["metadata"]]
 
     members = release.ids()
-    with cluster.writing("replace a member", restarts=1):
+    with cluster.writing("replace a member"):
         walk.run("Replace a member")
     assert [pod for pod, member in release.ids().items() if member != members[pod]] == ["etcd-1"]
 
     cluster.refuses("persistence.storageClass=faster", "Change the storage class")
-    with cluster.writing("change the storage class", restarts=3):
+    with cluster.writing("change the storage class"):
         walk.run("Change the storage class")
     volumes = [(claim["spec"]["storageClassName"], claim["status"]["capacity"]["storage"]) for claim in claims(release).values()]
     assert volumes == [("faster", "16Gi")] * 3
@@ -168,7 +173,7 @@ def test_etcd_is_upgraded_by_a_minor_version(cluster, town, tmp_path):
     cluster.install(f"image.tag=v{old}").use_generated_credentials()
     members = release.ids()
     cluster.refuses("image.tag=v3.7.0", "Upgrade etcd")
-    with cluster.writing("upgrade etcd", restarts=3):
+    with cluster.writing("upgrade etcd"):
         walk.run("Upgrade etcd")
     assert {call(address, "/v3/maintenance/status")["version"] for address in release.addresses()} == {new}
     assert release.ids() == members
