@@ -69,7 +69,7 @@ def test_nobody_answers(types):
     assert done.returncode == 1 and "cannot list the pods" in done.stdout and "may still be serving" in done.stderr
 
 
-@pytest.mark.parametrize("words, said", [(["west"], "a word without a flag before it"), (["--contexts"], "needs a value"), (["--colour=no"], "no such flag")])
+@pytest.mark.parametrize("words, said", [(["west"], "unexpected argument"), (["--contexts"], "needs a value"), (["--colour=no"], "no such flag")])
 def test_wrong_words(types, words, said):
     done = types(*words)
     assert done.returncode == 2 and said in done.stderr
