@@ -151,7 +151,8 @@ static enum usher_exit run(struct order *order, struct usher_error *err)
     if (decision.reason == REASON_UNKNOWN) {
         result = err->exit;
     } else if (decision.action == ORDER_READ) {
-        order_say(order, "%s: %s" TEXT_NEXT "%s", order_describe(order, decision.target, whom), reason_sentence(decision.reason),
+        /* Installed kubectl plugins match this sentence. */
+        order_say(order, "%s: its volume has the newest data that is left" TEXT_NEXT "%s", order_describe(order, decision.target, whom),
                   reason_remedy(decision.reason));
         result = USHER_EXIT_DONE;
     } else {

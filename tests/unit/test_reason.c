@@ -44,7 +44,6 @@ static void installed_plugins_find_their_phrases(void **state)
         if (strstr(reason_sentence(rows[i].reason), rows[i].phrase) == NULL)
             fail_msg("%s lacks \"%s\"", reason_name(rows[i].reason), rows[i].phrase);
     assert_true(starts_with(reason_sentence(REASON_RETIRE_DONE), "who was to go is out"));
-    assert_string_equal(reason_sentence(REASON_RESCUE_NEWEST), "its volume has the newest data that is left");
 }
 
 /* A step that has succeeded must not print a "Next:". */

@@ -14,8 +14,8 @@
       "start the members that have data; this pod then joins automatically. If they run at other addresses, add one to --endpoints")       \
     X(205, CLAIMED_BY_OTHER, "claimed-by-other", "J16",                                                                                    \
       "the set record shows that a member with a different volume began to bootstrap the cluster",                                         \
-      "start that pod with its original volume. If that volume is permanently lost, grant the permit forget= to bootstrap again "          \
-      "(docs/troubleshooting.md)")                                                                                                         \
+      "start that pod with its original volume. If that volume is permanently lost, grant the permit forget= to bootstrap again (a "       \
+      "one-time approval: docs/troubleshooting.md)")                                                                                       \
     X(207, VOLUME_HAS_TRACE, "volume-has-trace", "J16", "not bootstrapping a new cluster: this volume has belonged to a cluster before",   \
       "start the members of that cluster. If it is permanently lost, give this pod an empty volume")                                       \
     X(208, NONCE_USED, "nonce-used", "J16", "not bootstrapping again: this volume bootstrapped a cluster before, and its data is gone",    \

@@ -44,21 +44,22 @@
       "give this pod the peer URL shown in the member list. If this volume is a copy, restore it as a separate cluster "                   \
       "(docs/backup-restore.md)")                                                                                                          \
     X(113, MOVED_AWAY, "moved-away", "D4", "this volume is empty, and the cluster that ran here was migrated to another site",             \
-      "to rejoin that cluster, set --bootstrap=never. To bootstrap a new, empty cluster here instead, grant the permit forget=ID; the "    \
-      "migrated cluster is not affected")                                                                                                  \
+      "to rejoin that cluster, set --bootstrap=never. To bootstrap a new, empty cluster here instead, grant the permit forget=ID (a "      \
+      "one-time approval); the migrated cluster is not affected")                                                                          \
     X(114, REMOVED_BEFORE, "removed-before", "G2", "this member was removed before its etcd started: rejoining as a new member",           \
       "nothing")                                                                                                                           \
     X(115, RECORD_UNREAD, "record-unread", "D4",                                                                                           \
       "cannot read the set record: retrying for up to 10 s before joining with an empty volume",                                           \
-      "nothing: the agent checks there whether the cluster was migrated away. After 10 s the pod joins without that check")                \
+      "nothing: the agent reads its state ConfigMap or file to learn whether the cluster was migrated away. After 10 s the pod joins "     \
+      "without that check")                                                                                                                \
     X(117, OLDER_THAN_RECORD, "older-than-record", "J1", "this volume is an outdated copy: it predates members that the set record lists", \
       "start those members first. Only if their volumes are permanently lost, grant the permit start=ID to run this copy as a "            \
-      "single-member cluster: all newer writes are then lost (docs/troubleshooting.md)")                                                   \
+      "single-member cluster: all newer writes are then lost (a permit is a one-time approval: docs/troubleshooting.md)")                  \
     X(118, OLDER_THAN_CLUSTER, "older-than-cluster", "J3",                                                                                 \
       "this volume is an outdated single-member copy: removing its member to rejoin as a new one", "nothing")                              \
     X(119, CLUSTER_IS_OLDER, "cluster-is-older", "J4", "the running members have older data than this volume, which is left unchanged",    \
-      "if they were rolled back on purpose, grant the permit archive=ID to archive this data and rejoin (docs/troubleshooting.md). "       \
-      "Otherwise stop them, and start the members whose volumes are up to date")                                                           \
+      "if they were rolled back on purpose, grant the permit archive=ID to archive this data and rejoin (a one-time approval: "            \
+      "docs/troubleshooting.md). Otherwise stop them, and start the members whose volumes are up to date")                                 \
     X(120, START_UNSEEN, "start-unseen", "J1",                                                                                             \
       "no quorum is reachable: starting etcd on its existing data so that the cluster can recover", "nothing")                             \
     X(121, DEAD_DATA_WAITS, "dead-data-waits", "J2", "this member was removed, and cannot rejoin because no quorum is reachable",          \
@@ -82,12 +83,12 @@
       "this member was removed from the cluster: archiving its data and rejoining as a new member", "nothing")                             \
     X(131, STALE_REFUSED, "stale-refused", "J4",                                                                                           \
       "this member was removed from the cluster, and --stale-data=refuse keeps it from rejoining",                                         \
-      "set --stale-data=archive, or grant the permit archive=ID: the old data is then archived on the volume, and the pod joins as a new " \
-      "member")                                                                                                                            \
+      "set --stale-data=archive, or grant the permit archive=ID (a one-time approval): the old data is then moved aside on the volume, "   \
+      "and the pod joins as a new member")                                                                                                 \
     X(132, NO_SPACE_TO_ARCHIVE, "no-space-to-archive", "J4",                                                                               \
       "cannot archive the old data: the volume has no space for a new database beside it",                                                 \
-      "expand the volume, or free space on it: `etcd-usher archives` lists archived data, and `etcd-usher archives --delete=NAME` "        \
-      "deletes an archive")                                                                                                                \
+      "expand the volume, or free space on it: `etcd-usher archives` lists the archives (old data directories), and `etcd-usher archives " \
+      "--delete=NAME` deletes an archive")                                                                                                 \
     X(133, DROP_BY_PERMIT, "drop-by-permit", "J4", "deleting the old data, as approved by a permit: there is no space to archive it",      \
       "nothing")                                                                                                                           \
     X(134, DATA_UNREADABLE, "data-unreadable", "J5",                                                                                       \

@@ -7,7 +7,7 @@
       "start a member that runs etcd 2.3 to 3.5 with --enable-v2, and add it to --endpoints; etcd 3.6 and later have no v2 API")           \
     X(996, IMPORT_OTHER_VALUE, "import-other-value", "Orders",                                                                             \
       "this key already exists in v3 with a different value; nothing was overwritten",                                                     \
-      "delete the wrong one (`etcdctl del` in v3, `etcdctl rm` in v2), or import under another prefix with --dest-prefix")                 \
+      "delete the key with the wrong value (`etcdctl del` in v3, `etcdctl rm` in v2), or import under another prefix with --dest-prefix")  \
     X(997, IMPORT_NO_TEXT, "import-no-text", "Orders",                                                                                     \
       "this key or value is not valid UTF-8, so the v2 API cannot return its exact bytes",                                                 \
       "write it again through the v2 API as text (for example, base64), or delete it there. No v2 client could read the original bytes "   \

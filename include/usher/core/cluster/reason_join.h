@@ -21,11 +21,11 @@
       "this volume is empty: checking that this pod's previous member is really down", "nothing: the agent keeps checking for 10 s")       \
     X(146, LOST_UNPROVEN, "lost-unproven", "J14",                                                                                          \
       "this volume is empty, and the agent cannot confirm that this pod's previous member is down",                                        \
-      "attach the original volume. If it is permanently lost, grant the permit replace=ID to remove that member and rejoin "               \
-      "(docs/troubleshooting.md)")                                                                                                         \
+      "attach the original volume. If it is permanently lost, grant the permit replace=ID to remove that member and rejoin (a one-time "   \
+      "approval: docs/troubleshooting.md)")                                                                                                \
     X(147, LOST_REFUSED, "lost-refused", "J13", "this volume is empty, and replacing this pod's previous member requires approval",        \
-      "attach the original volume. If it is permanently lost, grant the permit replace=ID to remove that member and rejoin "               \
-      "(docs/troubleshooting.md). With a set record, --lost-data=replace does this automatically")                                         \
+      "attach the original volume. If it is permanently lost, grant the permit replace=ID to remove that member and rejoin (a one-time "   \
+      "approval: docs/troubleshooting.md). With a set record, --lost-data=replace does this automatically")                                \
     X(148, TWO_ENTRIES, "two-entries", "-", "two members match this pod, by peer URL or by the ID in the set record",                      \
       "check `etcdctl member list`, and remove the wrong member by its ID")                                                                \
     X(149, NO_QUORUM_WAIT, "no-quorum-wait", "J15", "cannot join: the cluster responds, but has no quorum",                                \
@@ -42,7 +42,7 @@
       "waiting to join: another member is a learner, and etcd's learner limit is reached",                                                 \
       "nothing while that learner is catching up. If it never starts, it blocks all joins: start its pod, or remove it by its ID")         \
     X(155, VOLUME_TOO_SMALL, "volume-too-small", "J10", "cannot join: this volume has too little free space for the cluster's database",   \
-      "expand the volume, or free space on it (`etcd-usher archives` lists archived data). Other pods can join in the meantime")           \
+      "expand the volume, or free space on it (`etcd-usher archives` lists old data directories). Other pods can join in the meantime")    \
     X(156, OWN_URL_UNKNOWN, "own-url-unknown", "J10", "cannot join: the host name in this member's peer URL does not resolve",             \
       "check --peer-url for a typo. On Kubernetes, the headless Service needs publishNotReadyAddresses: true")                             \
     X(157, NAME_UNKNOWN, "name-unknown", "J10", "cannot join: the host name in another member's peer URL does not resolve from here",      \

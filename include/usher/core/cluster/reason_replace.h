@@ -8,7 +8,8 @@
       "the pod has no member, and joins as a new one when it is recreated", "nothing")                                                     \
     X(1502, REPLACEMENT_UNIDENTIFIED, "replacement-unidentified", "Replacing a member",                                                    \
       "the set record does not identify this pod's member",                                                                                \
-      "if a pod is joining, try again when it is ready. If this pod has never joined, read its log: there is no member to replace")        \
+      "if a pod is joining, try again when it is ready: the agent then lists its member in the state ConfigMap. If this pod has never "    \
+      "joined, read its log: there is no member to replace")                                                                               \
     X(1503, REPLACEMENT_NOT_WANTED, "replacement-not-wanted", "Replacing a member",                                                        \
       "the StatefulSet would not recreate this pod, or cannot be read",                                                                    \
       "check the pod's name and the StatefulSet's replicas. To remove a dead member permanently, use `etcd-usher remove-member`")          \
@@ -23,7 +24,7 @@
     X(1507, REPLACEMENT_NO_REJOIN, "replacement-no-rejoin", "Replacing a member", "--rejoin=never would keep the pod from joining again",  \
       "set --rejoin (USHER_REJOIN) to at-start first")                                                                                     \
     X(1508, REPLACEMENT_OTHER_CORRUPT, "replacement-other-corrupt", "Replacing a member", "a CORRUPT alarm names another member",          \
-      "this one may hold the only intact copy: run `kubectl usher verify` first")                                                          \
+      "the member to replace may hold the only intact copy: run `kubectl usher verify` first")                                             \
     X(1509, REPLACEMENT_OTHER_SITE, "replacement-other-site", "Replacing a member",                                                        \
       "only one voter would remain, and it belongs to another site",                                                                       \
       "if a member of a third site is being replaced, wait until it has joined. Otherwise add a member first")                             \

@@ -9,8 +9,8 @@
     X(651, ARCHIVES_DELETED, "archives-deleted", "I5", "the selected archives were deleted", "nothing")                                    \
     X(652, ARCHIVES_STILL_NEEDED, "archives-still-needed", "I5",                                                                           \
       "nothing was deleted: this member is not a ready voter of a cluster with a quorum",                                                  \
-      "wait until the member is ready: the archives may hold the only copy of the data. If a full volume keeps it from starting, grow "    \
-      "the volume, or delete one archive with `etcd-usher archives --delete=NAME`")                                                        \
+      "wait until the member is ready: the archives (old data directories) may hold the only copy of the data. If a full volume keeps it " \
+      "from starting, grow the volume, or delete one archive with `etcd-usher archives --delete=NAME`")                                    \
     X(653, ARCHIVE_NOT_FOUND, "archive-not-found", "I5", "nothing was deleted: there is no archive of that name",                          \
       "use a name that `etcd-usher archives` lists")                                                                                       \
     X(654, ARCHIVES_FAILED, "archives-failed", "I5", "the archives could not be read or deleted",                                          \

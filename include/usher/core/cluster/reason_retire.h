@@ -11,12 +11,12 @@
       "scale its StatefulSet down instead (`kubectl scale statefulset NAME --replicas=N`). Without Kubernetes, run `etcd-usher leave` on " \
       "its machine")                                                                                                                       \
     X(923, RETIRE_SIDE_UNKNOWN, "retire-side-unknown", "Orders", "cannot determine whether this member belongs to this pod's StatefulSet", \
-      "it is still joining, or is named like a pod of this StatefulSet. Check where it runs, then name the members to remove by their "    \
-      "IDs")                                                                                                                               \
+      "the member is still joining, or is named like a pod of this StatefulSet. Check where it runs, then name the members to remove by "  \
+      "their IDs")                                                                                                                         \
     X(924, RETIRE_NO_RECORD, "retire-no-record", "Orders",                                                                                 \
       "cannot read this cluster's set record, which identifies the members that must stay",                                                \
-      "run the command in a pod of the StatefulSet that stays, with that pod's settings. If there is no set record (--set-record), name "  \
-      "the members to remove")                                                                                                             \
+      "run the command in a pod of the StatefulSet whose members you keep (in a migration, the target), with that pod's settings. If the " \
+      "agent has no set record (a state ConfigMap or file, --set-record), name the members to remove")                                     \
     X(925, RETIRE_NOBODY_STAYS, "retire-nobody-stays", "I3", "removing these members would leave the cluster without a voter",             \
       "add the new members first")                                                                                                         \
     X(926, RETIRE_TOO_FEW_STAY, "retire-too-few-stay", "Orders", "this would remove most of the voters, and leave fewer than three",       \

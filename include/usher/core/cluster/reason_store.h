@@ -6,7 +6,7 @@
     X(1200, STORE_VERIFIED, "snapshot-verified", "Snapshots", "the snapshot is complete and its database is structurally sound",           \
       "nothing")                                                                                                                           \
     X(1201, STORE_UNREADABLE, "snapshot-unreadable", "Snapshots", "the snapshot or its location could not be read or copied",              \
-      "correct the cause that the message names, such as the location, the credentials or the network")                                    \
+      "correct the error that the message reports, such as the location, the credentials or the network")                                  \
     X(1202, STORE_NOT_FOUND, "snapshot-not-found", "Snapshots", "there is no snapshot at this location",                                   \
       "check the location; `etcd-usher snapshot LOCATION --list` shows what a folder contains")                                            \
     X(1203, STORE_AMBIGUOUS, "snapshot-ambiguous", "Snapshots", "the newest snapshot in this folder cannot be chosen safely",              \

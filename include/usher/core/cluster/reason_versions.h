@@ -23,26 +23,27 @@
       "first upgrade every 3.5 member to " ETCD_3_5                                                                                        \
       " or later; otherwise 3.6 can mistake voters for learners (etcd issue 19557)" ROLL_OUT_WAITS)                                        \
     X(192, VERSION_TOO_OLD, "version-too-old", "J10", "this pod's etcd version is older than that of every reachable member",              \
-      "run this pod with the same etcd version as the other members; this one would exit with \"incompatible with current running "        \
-      "cluster\"" ROLL_OUT_WAITS)                                                                                                          \
+      "run this pod with the same etcd version as the other members; its current version would exit with \"incompatible with current "     \
+      "running cluster\"" ROLL_OUT_WAITS)                                                                                                  \
     X(193, VERSION_TAKEN_BACK, "version-taken-back", "J11",                                                                                \
       "this pod's etcd version is incompatible with the cluster: removing its unstarted member", "nothing")                                \
     X(194, DOWNGRADE_IS_ON, "downgrade-is-on", "J10", "cannot join while an etcd downgrade is in progress",                                \
       "restart every member with the older version, which completes the downgrade. If a member is lost, it cannot complete: run `etcdctl " \
       "downgrade cancel`, let this pod join, and enable the downgrade again")                                                              \
     X(195, DATA_DAMAGED, "data-damaged", "H1", "this member's data is corrupt: etcd exits on every start",                                 \
-      "grant the permit archive=ID (docs/troubleshooting.md): the agent then archives the data, and this pod rejoins and copies the data " \
-      "from the other members")                                                                                                            \
+      "grant the permit archive=ID (a one-time approval: docs/troubleshooting.md): the agent then archives the data, and this pod "        \
+      "rejoins and copies the data from the other members")                                                                                \
     X(196, DATA_DAMAGED_WAIT, "data-damaged-wait", "H1",                                                                                   \
       "this member's data is corrupt, and it cannot be replaced because no quorum is reachable",                                           \
       "start the other members; the data is left unchanged until then. If none is left, restore a snapshot (docs/backup-restore.md)")      \
     X(197, ARCHIVE_DAMAGED, "archive-damaged", "H1",                                                                                       \
       "archiving this member's corrupt data and rejoining: the other members have a full copy", "nothing")                                 \
     X(198, ETCD_NOT_UP, "etcd-not-up", "H1", "etcd fails to start, although the agent found no corruption in its data",                    \
-      "correct the cause in etcd's log, such as a flag, a file, the version or a full volume. If the log says that tocommit is out of "    \
-      "range, this volume has lost committed entries: grant the permit archive=ID to archive the data and rejoin "                         \
-      "(docs/troubleshooting.md)")                                                                                                         \
+      "read etcd's log and correct the error that it reports, such as a flag, a file, the version or a full volume. If the log says that " \
+      "tocommit is out of range, this volume has lost committed entries: grant the permit archive=ID to archive the data and rejoin (a "   \
+      "one-time approval: docs/troubleshooting.md)")                                                                                       \
     X(199, ETCD_ENDS, "etcd-ends", "H1", "etcd fails to start, and the cluster may need this member's data to regain its quorum",          \
-      "correct the cause in etcd's log, such as a flag, a file, the version or a full volume. The data is intact: do not delete it")
+      "read etcd's log and correct the error that it reports, such as a flag, a file, the version or a full volume. The data is intact: "  \
+      "do not delete it")
 
 #endif
