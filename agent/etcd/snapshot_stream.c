@@ -62,7 +62,7 @@ static bool take_line(struct snapshot_stream *stream, struct usher_error *err)
         (void)etcd_wire_read_refusal(stream->line.data, length, words, sizeof words);
         usher_error_set(err, "etcd aborted the snapshot stream: %s", words);
     } else if (count < 0) {
-        usher_error_set(err, "the snapshot stream contains invalid base64");
+        usher_error_set(err, "the snapshot stream from etcd's JSON gateway contains invalid base64");
     } else if (trailing_sum_add(&stream->sum, stream->piece, (size_t)count, err)) {
         stream->left_bytes = left_of(result);
         is_taken = count == 0 || stream->taker->take(stream->taker->self, stream->piece, (size_t)count, stream->left_bytes, err);

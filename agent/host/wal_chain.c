@@ -224,8 +224,10 @@ enum data_health wal_chain_read(const char *wal_path, struct deadline deadline, 
         fill_table(chain->table);
         chain->deadline = deadline;
         count = list_segments(directory, names);
-        if (count == 0 || count == SEGMENTS_MAX)
-            usher_error_set(err, "cannot verify the WAL: found %zu segments in %s", count, wal_path);
+        if (count == 0)
+            usher_error_set(err, "cannot verify the WAL: %s has no segment files", wal_path);
+        else if (count == SEGMENTS_MAX)
+            usher_error_set(err, "cannot verify the WAL: %s has too many segment files to check (%zu or more)", wal_path, count);
         else
             health = DATA_SOUND;
     }

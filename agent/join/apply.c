@@ -291,7 +291,7 @@ static void keep_start_notes(struct usher *usher)
     usher->notes.is_stopped_for_restore = false;
     usher->notes.nonce_was_used |= has_new_wal;
     if (!apply_notes(usher, &err))
-        log_warn("continuing after an error: %s", err.text);
+        log_warn("cannot update the member state file usher.json; continuing: %s", err.text);
 }
 
 /* START and START_JOINING: a start= permit is taken out first, then the plan, then the set record (never delaying the start). */

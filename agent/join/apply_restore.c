@@ -58,7 +58,8 @@ static bool join_restored(struct usher *usher, struct set_record *record, struct
     for (size_t i = 0; i < successor.replaced_count; i++)
         (void)set_record_note_replaced(record, successor.replaced[i]);
     return set_record_join_restored(record, successor.cluster, address, successor.min_revision) ||
-           usher_error_set(err, "the restore request is no longer pending");
+           usher_error_set(err, "cannot start the restore: the set record no longer has a request that this member can start; `etcd-usher "
+                                "status` shows the current state");
 }
 
 static bool begin(struct usher *usher, struct usher_error *err)
@@ -69,7 +70,8 @@ static bool begin(struct usher *usher, struct usher_error *err)
         if (!join_restored(usher, record, err))
             return false;
     } else if (!set_record_begin_restore(record, usher->settings->restore_bump)) {
-        return usher_error_set(err, "the restore request is no longer pending");
+        return usher_error_set(err, "cannot start the restore: the set record no longer has a request that this member can start; "
+                                    "`etcd-usher status` shows the current state");
     }
     if (!apply_record_swap(usher, deadline_never(), err))
         return false;

@@ -46,7 +46,7 @@ static void save_facts(struct usher *usher, const struct join_decision *decision
         return;
     usher->facts_saved_for = decision->reason;
     if (!plan_save_facts(usher->settings, &usher->facts, &err))
-        log_warn("continuing after an error: %s", err.text);
+        log_warn("cannot save the facts of this decision for `etcd-usher explain`; continuing without them: %s", err.text);
 }
 
 /* J3 and J14 look for ten seconds, J13 at another address for minutes: the clock runs from the first of an unbroken row of such looks. */

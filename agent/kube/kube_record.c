@@ -69,7 +69,7 @@ static json_t *document_of(const json_t *config_map, struct usher_error *err)
             continue;
         part = is_json_key(key) ? json_loads(text, JSON_REJECT_DUPLICATES, NULL) : json_string(text);
         if (part == NULL || json_object_set_new(document, key, part) != 0) {
-            usher_error_set(err, "the value of key %.60s is not valid JSON", key);
+            usher_error_set(err, "the value of the ConfigMap key %.60s is not valid JSON", key);
             json_decref(document);
             return NULL;
         }
@@ -184,7 +184,7 @@ bool kube_record_onto_json(const struct set_record *record, json_t *config_map, 
         document = json_loadb(bounded_text_c(&text), text.length_bytes, 0, NULL);
         is_put = document != NULL && put_data(config_map, document) && put_annotation(config_map, record->cluster);
         if (!is_put)
-            usher_error_set(err, "cannot encode the set record as a ConfigMap");
+            usher_error_set(err, "cannot encode the set record as a ConfigMap: out of memory, or it contains invalid UTF-8");
     }
     json_decref(document);
     bounded_text_done(&text);

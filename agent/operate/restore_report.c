@@ -247,7 +247,8 @@ static void add_evidence(struct bounded_text *text, const struct restore_run *ru
         bounded_text_printf(text, TEXT_SEEN "requested %s ago, from %s", restore_age_text(request->at_s, age),
                             request->location[0] != '\0' ? request->location : "the cluster of another site");
         if (decision->slot != NULL)
-            bounded_text_printf(text, "; %s bootstraps it. If its volume is lost, add --gone=%s", decision->slot, decision->slot);
+            bounded_text_printf(text, "; %s bootstraps it. If its volume is lost, add --gone=%s to continue without it", decision->slot,
+                                decision->slot);
         break;
     case REASON_RESTORE_REVISION_LOW:
         bounded_text_printf(text, TEXT_SEEN "the revision is %" PRIu64 ", but at least %" PRIu64 " was expected",
@@ -302,11 +303,10 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
         bounded_text_add_c(&text, TEXT_NEXT "run `etcd-usher status` in that pod to see the cause. To restore without the data that it may "
                                             "hold, run the same command with --allow-older");
     else if (reason == REASON_RESTORE_AWAITED && !is_ordinary_wait(run, decision))
-        bounded_text_printf(
-            &text,
-            TEXT_NEXT
-            "read the log of %s. If its node is lost, run the same restore command with --gone=%s. To start over, run it with --again",
-            decision->slot, decision->slot);
+        bounded_text_printf(&text,
+                            TEXT_NEXT "read the log of %s. If its node is lost, run the same restore command with --gone=%s to continue "
+                                      "without it. To start over, run it with --again",
+                            decision->slot, decision->slot);
     else if (reason == REASON_CLUSTERS_DISAGREE)
         bounded_text_add_c(&text, TEXT_NEXT "remove that address from --endpoints (chart: join.endpoints) on all members first");
     else if (reason != REASON_RESTORE_UNREACHABLE && !is_ordinary_wait(run, decision) &&

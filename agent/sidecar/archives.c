@@ -32,7 +32,7 @@ static void take_turn(void *own, const struct turn *turn)
         return;
     *memory = (struct memory){.modified = directory.st_mtim, .measure_at_ms = now_ms + MEASURE_EVERY_MS};
     if (!archive_list_read(settings->data_dir, settings->wal_dir, &list, &err)) {
-        log_warn("cannot measure the archives: %s", err.text);
+        log_warn("cannot measure the size of the archives (old data directories): %s", err.text);
         return;
     }
     memory->usage = archive_list_usage(&list);

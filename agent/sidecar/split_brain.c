@@ -225,8 +225,13 @@ static void set_found(struct memory *memory, const struct turn *turn, int64_t no
 
 static void clear_found(struct memory *memory)
 {
+    char id[ID_TEXT_BYTES];
+
+    id_to_hex(memory->found.id.value, id);
     if (cluster_id_is_known(memory->found.id))
-        log_info("the other cluster is no longer seen at %s", memory->found.address);
+        log_info("cleared the warning about a second etcd cluster: cluster %s is no longer seen at %s (it has stopped, was replaced, or is "
+                 "unreachable)",
+                 id, memory->found.address);
     memory->found = (struct other_cluster){0};
     memory->warning[0] = '\0';
 }

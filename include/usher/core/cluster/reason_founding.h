@@ -9,7 +9,8 @@
     X(202, FOUND, "found", "J16", "no cluster exists yet: this member bootstraps it", "nothing")                                           \
     X(203, RECORD_NOT_READABLE, "record-not-readable", "J16",                                                                              \
       "cannot read the set record, so it is unknown whether a cluster exists or is being restored",                                        \
-      "check that the agent can read the ConfigMap or file named by --set-record (RBAC, API server, file permissions)")                    \
+      "check that the agent can read the ConfigMap or file named by --set-record (RBAC, API server, file permissions). If the error "      \
+      "names an invalid key, correct its value; do not empty the set record")                                                              \
     X(204, RECORD_HAS_CLUSTER, "record-has-cluster", "J16", "the set record names an existing cluster, but none of its members responds",  \
       "start the members that have data; this pod then joins automatically. If they run at other addresses, add one to --endpoints")       \
     X(205, CLAIMED_BY_OTHER, "claimed-by-other", "J16",                                                                                    \
