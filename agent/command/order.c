@@ -83,7 +83,17 @@ static enum usher_exit command(const char *name, enum settings_command which, co
 }
 
 enum usher_exit command_handover(int argc, char *argv[]) { return command("handover", SETTINGS_FOR_HANDOVER, &order_handover, argc, argv); }
-enum usher_exit command_retire(int argc, char *argv[]) { return command("retire", SETTINGS_FOR_RETIRE, &order_retire, argc, argv); }
+
+/* The kubectl plugins call `retire`, and hide the line that starts with this phrase. */
+enum usher_exit command_retire(int argc, char *argv[])
+{
+    struct order_kind kind = order_retire;
+
+    if (strcmp(argv[0], "retire") == 0)
+        kind.done_prefix = "who was to go is out: ";
+    return command("retire", SETTINGS_FOR_RETIRE, &kind, argc, argv);
+}
+
 enum usher_exit command_replace(int argc, char *argv[]) { return command("replace", SETTINGS_FOR_REPLACE, &order_replace, argc, argv); }
 enum usher_exit command_shrink(int argc, char *argv[]) { return command("shrink", SETTINGS_FOR_SHRINK, &order_shrink, argc, argv); }
 

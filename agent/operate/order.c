@@ -293,12 +293,12 @@ static void wait_a_moment(struct order *order, const struct order_decision *deci
     (void)world->wait(world->self, deadline_earlier(by, deadline_in_ms(AGAIN_MS)));
 }
 
-static void say_done(const struct order *order, enum reason reason, bool has_pretended)
+static void say_done(const struct order *order, const char *prefix, enum reason reason, bool has_pretended)
 {
     const char *remedy = reason_remedy(reason);
     bool is_all = strcmp(remedy, "nothing") == 0;
 
-    order_say(order, "%s%s%s%s", has_pretended ? "expected result: " : "", reason_sentence(reason),
+    order_say(order, "%s%s%s%s%s", has_pretended ? "expected result: " : "", prefix != NULL ? prefix : "", reason_sentence(reason),
               is_all ? "" : ". Next: ", is_all ? "" : remedy);
 }
 
@@ -328,7 +328,7 @@ enum usher_exit order_run(struct order *order, const struct order_kind *kind, st
         last = decision;
         order->decision = decision = kind->decide(order);
         if (decision.action == ORDER_DONE) {
-            say_done(order, decision.reason, has_pretended);
+            say_done(order, kind->done_prefix, decision.reason, has_pretended);
             return USHER_EXIT_DONE;
         }
         if (decision.action == ORDER_REFUSE)

@@ -41,6 +41,7 @@ def check_migration_phrases(bed, pod):
     assert_matches(r"new side", plan)
     assert_matches(r"files are (no larger than they have to be|small)", output_of(pod, "shrink"))
     assert_matches(r"^who was to go is out", output_of(pod, "retire", "--other-side"))
+    assert_matches(r"^the selected members have been removed", output_of(pod, "remove-member", "--other-side"))
     assert_matches(r"all voters hold the same keys", output_of(pod, "verify"))
 
 

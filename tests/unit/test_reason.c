@@ -10,8 +10,6 @@
 
 #include "usher/core/cluster/reason.h"
 
-static bool starts_with(const char *text, const char *start) { return strncmp(text, start, strlen(start)) == 0; }
-
 static bool ends_with(const char *text, const char *end)
 {
     return strlen(text) >= strlen(end) && strcmp(text + strlen(text) - strlen(end), end) == 0;
@@ -43,7 +41,6 @@ static void installed_plugins_find_their_phrases(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
         if (strstr(reason_sentence(rows[i].reason), rows[i].phrase) == NULL)
             fail_msg("%s lacks \"%s\"", reason_name(rows[i].reason), rows[i].phrase);
-    assert_true(starts_with(reason_sentence(REASON_RETIRE_DONE), "who was to go is out"));
 }
 
 /* A step that has succeeded must not print a "Next:". */

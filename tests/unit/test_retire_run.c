@@ -268,7 +268,7 @@ static void a_dry_run_tells_all_of_it(void **state)
     assert_members("123456");
     assert_string_equal(written_through, "");
     assert_said(said, "would transfer leadership from vm-0 (1, http://0) to etcd-3 (4, http://3)\nwould remove vm-0 ");
-    assert_said(said, "would remove vm-2 (3, http://2). Remaining voters: 3; failures tolerated: 1\nexpected result: who was to go is out");
+    assert_said(said, "would remove vm-2 (3, http://2). Remaining voters: 3; failures tolerated: 1\nexpected result: the selected members");
 }
 
 static void a_dry_run_ends_where_it_would_wait(void **state)

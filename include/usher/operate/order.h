@@ -38,7 +38,8 @@ struct order {
 
 /* What an order is made of. */
 struct order_kind {
-    bool wants_members; /* its words name members: they are looked for in the first list */
+    const char *done_prefix; /* printed before the final message; NULL = none */
+    bool wants_members;      /* its words name members: they are looked for in the first list */
     /* Once, by the first list, before anything is changed. It may add to `whom`; false: the order ends as err says. NULL = nothing to check. */
     bool (*check)(struct order *order, struct usher_error *err);
     void (*observe)(struct order *order); /* reads further facts after each poll of the members; NULL = none */

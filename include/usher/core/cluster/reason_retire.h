@@ -3,7 +3,7 @@
 #define USHER_CORE_REASON_RETIRE_H
 
 #define USHER_REASONS_RETIRE(X)                                                                                                            \
-    X(920, RETIRE_DONE, "retire-done", "Orders", "who was to go is out: the selected members have been removed from the cluster",          \
+    X(920, RETIRE_DONE, "retire-done", "Orders", "the selected members have been removed from the cluster",                                \
       "disable whatever restarts their etcd (a systemd unit, StatefulSet or static pod): a removed member exits on every start")           \
     X(921, RETIRE_REMOVE, "retire-remove", "Quorum rule", "removing a member from the cluster", "nothing")                                 \
     X(922, RETIRE_HAS_AGENT, "retire-has-agent", "Orders",                                                                                 \
