@@ -56,6 +56,9 @@ steps_from_json() {
         END { exit count == 0 }'
 }
 
+# In `answer`, the "old side" is the StatefulSet of --from, even on a rollback. The agent keeps these words for the first plugin.
+with_role_names() { sed 's/old side/source/g; s/new side/target/g'; }
+
 ask_pod() { # WORD...
     local output
     output=$(within_seconds 30 usher move "$@" --output=json 2>&1)
@@ -63,7 +66,7 @@ ask_pod() { # WORD...
         0) answer=$(steps_from_json <<<"$output") ;;
         2) answer=$(steps_from_released_pod "$@") || { answer=$output; return 1; } ;;
         *) answer=$output; return 1 ;;
-    esac
+    esac && answer=$(with_role_names <<<"$answer")
 }
 
 # Sets `answer`. The pod that answered last may have gone since.

@@ -147,7 +147,7 @@ def test_mistakes_on_the_way(sides):
     person.types(*move, killed_after=20)
     code, said = person.types(*move, killed_after=60)
     if code != 0:
-        assert "scale the old side back up" in said or "vote" in said, said
+        assert "scale the source back up" in said or "vote" in said, said
         west.scale(3)
         prepare_east(person, west, east)  # its pods have other addresses now
         assert person.types(*move)[0] == 0

@@ -218,6 +218,13 @@ def test_json_output_of_move(user):
     assert move(user, "--from-set missing") == (3, "refused", "the source StatefulSet missing does not exist. Select it with --from-set")
 
 
+def test_migrate_calls_the_sides_source_and_target(user):
+    answer = json.dumps(step("done", message="from the old side to the new side"), separators=(",", ":"))
+    for flag in ("", "--back"):
+        code, out, _ = user.run(f"migrate --from-set db --to-set etcd --dry-run {flag}", ANSWER=answer)
+        assert code == 0 and "from the source to the target" in out, out
+
+
 def test_json_output_of_the_other_migration_commands(user):
     def result(line):
         code, out, _ = user.run(f"{line} -o json")
