@@ -43,7 +43,7 @@ static const char *endpoint_word(enum endpoint_state state)
     case ENDPOINT_SERVING:
         return "serving";
     case ENDPOINT_REFUSES:
-        return "rejects the agent's requests";
+        return "running, but requests fail";
     case ENDPOINT_UNKNOWN:
         break;
     }
