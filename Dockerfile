@@ -6,14 +6,15 @@ RUN apt-get update && apt-get install -y --no-install-recommends gcc make pkg-co
     libssl-dev zlib1g-dev libcrypt-dev libprotobuf-c-dev protobuf-c-compiler ca-certificates && rm -rf /var/lib/apt/lists/*
 # The libraries first: they take longer than our own code, and change less often.
 COPY Makefile /src/
-COPY tests/tools/static-libraries tests/tools/deps /src/tests/tools/
+COPY tests/tools/deps /src/tests/tools/
+COPY packaging/static-libraries /src/packaging/
 RUN make -C /src FLAVOUR=static build/static/libraries/packages
 COPY agent /src/agent
 COPY include /src/include
-COPY tests/tools/image-root tests/tools/sbom /src/tests/tools/
+COPY packaging/image-root packaging/sbom /src/packaging/
 # The date of the files and in the SBOM: nothing else differs between two builds of one commit from the same packages.
 ARG SOURCE_DATE_EPOCH
-RUN make -C /src -j"$(nproc)" FLAVOUR=static CFLAGS='-g0 -pipe' all && /src/tests/tools/image-root /src/build/static /image
+RUN make -C /src -j"$(nproc)" FLAVOUR=static CFLAGS='-g0 -pipe' all && /src/packaging/image-root /src/build/static /image
 
 FROM scratch
 ARG VERSION=0.1.0

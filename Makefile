@@ -71,8 +71,8 @@ TEST_FLAGS := -DUSHER_WIRE_DIR=\"$(CURDIR)/tests/wire\" -DUSHER_TESTS_DIR=\"$(CU
 TEST_LINKER := $(shell $(CC) -fuse-ld=gold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=gold)
 
 # --- what is built -------------------------------------------------------------------------------------------------------------------
-ROOMS := core host http store etcd kube join sidecar serve operate world command
-SOURCES := $(foreach room,$(ROOMS),$(sort $(wildcard agent/$(room)/*.c agent/$(room)/*/*.c)))
+DIRECTORIES := core util settings record disk http store etcd kube join sidecar serve operate import world command
+SOURCES := $(foreach name,$(DIRECTORIES),$(sort $(wildcard agent/$(name)/*.c agent/$(name)/*/*.c)))
 OBJECTS := $(SOURCES:%.c=$(BUILD)/%.o) $(BUILD)/etcd_calls.pb-c.o
 LIBRARY := $(BUILD)/libusher.a
 PROGRAMS := $(BUILD)/etcd-usher $(BUILD)/etcd-usher-exec
@@ -109,10 +109,10 @@ $(BUILD)/flags: FORCE
 $(BUILD)/objects: FORCE
 	$(call remember,$(OBJECTS))
 
-$(BUILD)/libraries/packages: tests/tools/static-libraries
+$(BUILD)/libraries/packages: packaging/static-libraries
 	@tests/tools/deps static
 	$(call say,LIBS,'$(@D) (two minutes, once)')
-	$(Q)CC='$(CC)' CFLAGS='$(OPTIMIZE) $(HARDENING)' tests/tools/static-libraries $(@D)
+	$(Q)CC='$(CC)' CFLAGS='$(OPTIMIZE) $(HARDENING)' packaging/static-libraries $(@D)
 
 # Its warnings are shown, and kept beside the object for `make lint`.
 compile = $(CC) $(if $(MAKE_TERMERR),-fdiagnostics-color=always) $(1) -MMD -MP -c $< -o $@ 2>$(@:.o=.warnings); \
@@ -187,7 +187,7 @@ LAUNCHER_CFLAGS := -std=c17 -Os -D_GNU_SOURCE -Iinclude $(WARNINGS) $(if $(filte
 	-fstack-protector-strong -fno-delete-null-pointer-checks -fno-strict-overflow -fno-strict-aliasing -fno-asynchronous-unwind-tables \
 	-ffunction-sections -fdata-sections
 LAUNCHER_LDFLAGS := -static -s -Wl,--gc-sections,--build-id=none -Wl,-z,relro,-z,now,-z,noexecstack
-$(BUILD)/etcd-usher-exec: $(LAUNCHER_SOURCES) $(wildcard agent/launcher/*.h) include/usher/core/join/trial_words.h include/usher/serve/control_protocol.h include/usher/core/cluster/version.h include/usher/core/cluster/etcd_releases.h include/usher/core/cluster/etcd_flags.h $(BUILD)/flags
+$(BUILD)/etcd-usher-exec: $(LAUNCHER_SOURCES) $(wildcard agent/launcher/*.h) include/usher/core/join/trial_protocol.h include/usher/serve/control_protocol.h include/usher/core/cluster/version.h include/usher/core/cluster/etcd_releases.h include/usher/core/cluster/etcd_flags.h $(BUILD)/flags
 	$(call say,LD,'$@ (static)')
 	$(Q)$(LAUNCHER_CC) $(LAUNCHER_CFLAGS) $(LAUNCHER_SOURCES) $(LAUNCHER_LDFLAGS) -o $@
 
@@ -241,13 +241,13 @@ PACKED ?= build/packages
 
 deb: all ## a Debian package in build/packages, made by debhelper and looked at by lintian
 	@tests/tools/deps build package
-	@tests/tools/deb $(PACKED)
+	@packaging/deb $(PACKED)
 
 packages: all ## the same, and its SBOM, both charts (.tgz, and an OCI layout for `skopeo copy`), the plugin with its krew manifest, SHA256SUMS; one commit, the same bytes
 	@rm -rf $(PACKED)
 	@$(MAKE) deb
-	@for chart in etcd etcd-usher; do $(DATED) tests/tools/pack-chart charts/$$chart $(PACKED) || exit 1; done
-	@$(DATED) tests/tools/pack-plugin $(PLUGIN) $(PACKED)
+	@for chart in etcd etcd-usher; do $(DATED) packaging/pack-chart charts/$$chart $(PACKED) || exit 1; done
+	@$(DATED) packaging/pack-plugin $(PLUGIN) $(PACKED)
 	@cd $(PACKED) && sha256sum -- * >SHA256SUMS && cat SHA256SUMS
 
 # --- what they stand on --------------------------------------------------------------------------------------------------------------
@@ -265,7 +265,7 @@ lab-tools: ## build Kubernetes from its Go modules for test-kube, once (cached; 
 
 image: ## the container image, from the Dockerfile; prints its size (needs a container engine)
 	@tests/tools/deps image
-	@tests/tools/image
+	@packaging/image
 
 # --- tests ---------------------------------------------------------------------------------------------------------------------------
 picture: all ## make the picture and the table of README.md anew, from a cluster that moves (Chromium is needed)

@@ -6,11 +6,11 @@
 
 #include "usher/command/commands.h"
 #include "usher/command/common.h"
-#include "usher/host/archives.h"
-#include "usher/host/foreign_text.h"
-#include "usher/host/text_parts.h"
-#include "usher/host/wal_header.h"
+#include "usher/disk/archives.h"
+#include "usher/disk/wal_header.h"
 #include "usher/serve/control.h"
+#include "usher/util/foreign_text.h"
+#include "usher/util/text_parts.h"
 
 enum { STATUS_LIMIT_MS = 5000 };
 

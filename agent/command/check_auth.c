@@ -5,7 +5,7 @@
 #include "usher/command/commands.h"
 #include "usher/command/common.h"
 #include "usher/etcd/auth_state.h"
-#include "usher/host/text_parts.h"
+#include "usher/util/text_parts.h"
 
 enum { ASK_MS = 10 * 1000 };
 

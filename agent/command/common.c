@@ -7,7 +7,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "usher/host/text_parts.h"
+#include "usher/util/text_parts.h"
 
 bool command_wants_help(int argc, char *const argv[])
 {

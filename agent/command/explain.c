@@ -7,10 +7,10 @@
 
 #include "usher/command/commands.h"
 #include "usher/command/help.h"
-#include "usher/host/text_file.h"
-#include "usher/host/text_parts.h"
 #include "usher/join/facts_json.h"
 #include "usher/join/message.h"
+#include "usher/util/text_file.h"
+#include "usher/util/text_parts.h"
 
 enum { SNAPSHOT_FILE_BYTES = 4 * 1024 * 1024 };
 

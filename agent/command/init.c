@@ -4,8 +4,8 @@
 
 #include "usher/command/commands.h"
 #include "usher/command/common.h"
-#include "usher/host/data_dir.h"
-#include "usher/host/wal_header.h"
+#include "usher/disk/data_dir.h"
+#include "usher/disk/wal_header.h"
 #include "usher/join/join_loop.h"
 #include "usher/join/plan.h"
 #include "usher/world/real_world.h"

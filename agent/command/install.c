@@ -8,7 +8,7 @@
 #include "usher/command/commands.h"
 #include "usher/command/common.h"
 #include "usher/command/help.h"
-#include "usher/host/text_file.h"
+#include "usher/util/text_file.h"
 
 enum { LAUNCHER_BYTES = 4 * 1024 * 1024, INSTALLED_MODE = 0755 };
 

@@ -3,8 +3,8 @@
 
 #include "usher/command/commands.h"
 #include "usher/command/common.h"
-#include "usher/host/text_parts.h"
 #include "usher/serve/control.h"
+#include "usher/util/text_parts.h"
 
 enum { LEAVE_SLACK_MS = 5000 };
 

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/core/ready/record_verdict.h"
-#include "usher/host/text_parts.h"
+#include "usher/core/sidecar/record_verdict.h"
+#include "usher/util/text_parts.h"
 
 static enum snapshot_membership membership_of(const struct sidecar *sidecar)
 {

@@ -2,7 +2,7 @@
 #ifndef USHER_COMMAND_PUBLISH_H
 #define USHER_COMMAND_PUBLISH_H
 
-#include "usher/serve/snapshot.h"
+#include "usher/serve/published_status.h"
 #include "usher/sidecar/sidecar.h"
 
 /* `out` is the one that was filled before, or zeroed: what was heard of the other members stays for a while. */

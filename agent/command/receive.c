@@ -9,7 +9,7 @@
 #include "usher/command/commands.h"
 #include "usher/command/common.h"
 #include "usher/command/help.h"
-#include "usher/core/join/trial_words.h"
+#include "usher/core/join/trial_protocol.h"
 #include "usher/store/result_json.h"
 
 enum { SILENCE_MS = 10 * 60 * 1000 }; /* the sender may be a slow pipeline, or wait for a passphrase */

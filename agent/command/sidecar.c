@@ -5,12 +5,12 @@
 #include <malloc.h>
 #endif
 
+#include "cluster_poll.h"
 #include "publish.h"
-#include "rounds.h"
 #include "usher/command/commands.h"
 #include "usher/command/common.h"
-#include "usher/host/data_dir.h"
-#include "usher/host/wal_header.h"
+#include "usher/disk/data_dir.h"
+#include "usher/disk/wal_header.h"
 #include "usher/join/plan.h"
 #include "usher/serve/serve.h"
 #include "usher/sidecar/sidecar.h"

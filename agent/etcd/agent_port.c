@@ -6,7 +6,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "usher/host/taken_snapshot_json.h"
+#include "usher/record/taken_snapshot_json.h"
 
 enum { STATUS_BYTES = 256 * 1024, DEFAULT_PORT = 2383 };
 

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "usher/disk/password.h"
 #include "usher/etcd/etcd_wire.h"
-#include "usher/host/password.h"
 
 /* base64("etcd-usher/barrier"); the key need not exist. */
 #define READ_BODY "{\"key\":\"ZXRjZC11c2hlci9iYXJyaWVy\",\"count_only\":true}"

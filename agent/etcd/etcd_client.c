@@ -1,4 +1,4 @@
-/* Directed calls, statuses, gauges. The look is in etcd_look.c, the token in etcd_login.c and etcd_token.c, what all requests share in etcd_request.c. */
+/* Directed calls, statuses, gauges. The look is in etcd_poll.c, the token in etcd_login.c and etcd_token.c, what all requests share in etcd_request.c. */
 #include "usher/etcd/etcd_client.h"
 
 #include <arpa/inet.h>

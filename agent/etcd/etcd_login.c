@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "usher/disk/password.h"
 #include "usher/etcd/etcd_client.h"
 #include "usher/etcd/etcd_wire.h"
-#include "usher/host/base64.h"
-#include "usher/host/password.h"
+#include "usher/util/base64.h"
 
 enum { LOGIN_MS = 30 * 1000, LOGIN_EVERY_MS = 5000, ROLES_EVERY_MS = 30 * 1000, LOGIN_SHARE = 10, KNOCK_MS = 1000 };
 

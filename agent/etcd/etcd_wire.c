@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "usher/core/cluster/version.h"
-#include "usher/host/json_fields.h"
+#include "usher/util/json_fields.h"
 
 /* Absent = 0. A number that is not a string is refused: beyond 2^63 a JSON reader has lost it already. */
 static bool read_u64(const json_t *object, const char *key, uint64_t *out)

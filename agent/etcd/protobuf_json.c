@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "usher/core/cluster/member_list.h"
-#include "usher/host/base64.h"
+#include "usher/util/base64.h"
 
 /* --- what is asked ------------------------------------------------------------------------------------------------------------------------ */
 

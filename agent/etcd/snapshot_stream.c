@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "usher/etcd/etcd_wire.h"
-#include "usher/host/base64.h"
+#include "usher/util/base64.h"
 
 bool snapshot_stream_init(struct snapshot_stream *stream, const struct snapshot_taker *taker, struct usher_error *err)
 {

@@ -5,7 +5,7 @@
 #include <openssl/ssl.h>
 
 #include "host_set.h"
-#include "usher/host/certificate.h"
+#include "usher/util/certificate.h"
 
 struct server_certificate {
     uint64_t host; /* host_fingerprint() */

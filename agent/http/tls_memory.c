@@ -4,8 +4,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "usher/host/deadline.h"
-#include "usher/host/text_file.h"
+#include "usher/util/deadline.h"
+#include "usher/util/text_file.h"
 
 enum { PEM_BYTES = 512 * 1024, EXCHANGE_MS = 10 * 1000 };
 

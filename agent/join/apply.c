@@ -7,13 +7,13 @@
 #include <string.h>
 
 #include "usher/core/cluster/retry_schedule.h"
-#include "usher/host/log.h"
-#include "usher/host/text_file.h"
-#include "usher/host/text_parts.h"
 #include "usher/join/apply_parts.h"
 #include "usher/join/observe.h"
 #include "usher/join/restore.h"
-#include "usher/join/whom.h"
+#include "usher/join/wait_details.h"
+#include "usher/util/log.h"
+#include "usher/util/text_file.h"
+#include "usher/util/text_parts.h"
 
 /* How long a voter may be away before it is asked for, and how often then. etcd wants each voter connected for 5 s. */
 enum { AWAY_AFTER_MS = 8000, AWAY_EVERY_MS = 10000 };

@@ -6,7 +6,7 @@
 
 #include "usher/core/join/initial_cluster.h"
 #include "usher/core/join/restore_objection.h"
-#include "usher/host/data_dir.h"
+#include "usher/disk/data_dir.h"
 #include "usher/join/apply_parts.h"
 #include "usher/join/plan.h"
 

@@ -2,8 +2,8 @@
 #include <stdio.h>
 
 #include "usher/core/cluster/record_restore.h"
-#include "usher/host/data_health.h"
-#include "usher/host/wal_header.h"
+#include "usher/disk/data_health.h"
+#include "usher/disk/wal_header.h"
 #include "usher/join/apply_parts.h"
 #include "usher/join/etcd_stop.h"
 #include "usher/join/restore.h"

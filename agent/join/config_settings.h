@@ -5,7 +5,7 @@
 #include <jansson.h>
 
 #include "usher/core/cluster/version.h"
-#include "usher/host/error.h"
+#include "usher/util/error.h"
 
 enum config_field {
     CONFIG_REFUSED = 0, /* err says why: etcd would not start, or would drop it in silence */

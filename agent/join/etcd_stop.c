@@ -5,7 +5,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "usher/core/join/trial_words.h"
+#include "usher/core/join/trial_protocol.h"
 
 /* A connected socket, or -1. Connecting a datagram socket is not noticed at the other end. */
 static int connect_to(const char *plan_dir, const char *name)

@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "facts_json_restore.h"
-#include "facts_words.h"
-#include "usher/host/json_fields.h"
-#include "usher/host/record_json.h"
+#include "facts_names.h"
 #include "usher/join/facts_json.h"
+#include "usher/record/record_json.h"
+#include "usher/util/json_fields.h"
 
 /* The first bad value is kept; later ones do not overwrite it. */
 struct reading {

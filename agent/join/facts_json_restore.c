@@ -1,8 +1,8 @@
 #include "facts_json_restore.h"
 
-#include "usher/host/foreign_text.h"
-#include "usher/host/json_fields.h"
-#include "usher/host/restore_request_json.h"
+#include "usher/record/restore_request_json.h"
+#include "usher/util/foreign_text.h"
+#include "usher/util/json_fields.h"
 
 void facts_json_put_restore(const struct join_facts *facts, json_t *root)
 {

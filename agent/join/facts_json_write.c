@@ -2,9 +2,9 @@
 #include <stdlib.h>
 
 #include "facts_json_restore.h"
-#include "facts_words.h"
-#include "usher/host/foreign_text.h"
+#include "facts_names.h"
 #include "usher/join/facts_json.h"
+#include "usher/util/foreign_text.h"
 
 static json_t *word(const struct word_table *table, int value)
 {

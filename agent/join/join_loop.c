@@ -3,15 +3,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
 #include "usher/join/apply.h"
 #include "usher/join/message.h"
 #include "usher/join/observe.h"
 #include "usher/join/plan.h"
 #include "usher/join/question.h"
 #include "usher/join/restore.h"
-#include "usher/join/whom.h"
+#include "usher/join/wait_details.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 enum { WAIT_LINE_EVERY_MS = 10 * 1000, TAKE_BACK_MS = 3000 };
 

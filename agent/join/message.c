@@ -5,11 +5,11 @@
 
 #include "message_seen.h"
 #include "usher/core/join/idle_permit.h"
-#include "usher/core/remove/leave_proof.h"
-#include "usher/core/remove/seat.h"
-#include "usher/host/bounded_text.h"
-#include "usher/host/text_parts.h"
-#include "usher/join/whom.h"
+#include "usher/core/sidecar/leave_proof.h"
+#include "usher/core/sidecar/member_owner.h"
+#include "usher/join/wait_details.h"
+#include "usher/util/bounded_text.h"
+#include "usher/util/text_parts.h"
 
 /* Of what a person is told to do: each piece is a sentence. */
 static void begin_sentence(struct bounded_text *text)

@@ -6,14 +6,14 @@
 
 #include "usher/core/cluster/record_restore.h"
 #include "usher/core/join/restore_objection.h"
-#include "usher/core/join/trial_words.h"
-#include "usher/host/password.h"
-#include "usher/host/snapshot_file.h"
-#include "usher/host/text_file.h"
-#include "usher/join/last_words.h"
+#include "usher/core/join/trial_protocol.h"
+#include "usher/disk/password.h"
+#include "usher/disk/snapshot_file.h"
+#include "usher/join/exit_log.h"
 #include "usher/join/observe.h"
 #include "usher/join/plan.h"
 #include "usher/join/restore.h"
+#include "usher/util/text_file.h"
 
 enum { PODS_MS = 2000, ASK_VOLUMES_MS = 2000, REPORT_BYTES = 64 };
 

@@ -5,10 +5,10 @@
 
 #include "usher/core/cluster/etcd_flags.h"
 #include "usher/core/join/plan.h"
-#include "usher/core/join/trial_words.h"
-#include "usher/host/text_file.h"
-#include "usher/join/last_words.h"
+#include "usher/core/join/trial_protocol.h"
+#include "usher/join/exit_log.h"
 #include "usher/join/observe.h"
+#include "usher/util/text_file.h"
 
 enum {
     FILE_BYTES = 8192,

@@ -7,11 +7,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "usher/core/join/trial_words.h"
-#include "usher/host/foreign_text.h"
-#include "usher/host/text_file.h"
-#include "usher/host/wal_header.h"
+#include "usher/core/join/trial_protocol.h"
+#include "usher/disk/wal_header.h"
 #include "usher/join/facts_json.h"
+#include "usher/util/foreign_text.h"
+#include "usher/util/text_file.h"
 
 enum { PLAN_FILE_BYTES = 64 * 1024, FACTS_FILE_BYTES = 1024 * 1024, PLAN_MODE = 0640 };
 

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "config_settings.h"
-#include "usher/core/join/trial_words.h"
-#include "usher/host/text_file.h"
+#include "usher/core/join/trial_protocol.h"
 #include "usher/join/plan.h"
+#include "usher/util/text_file.h"
 
 enum { VARIABLE_BYTES = 128, CONFIG_MODE = 0640, VARIABLES_BYTES = 60 * 1024 };
 

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/host/foreign_text.h"
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
+#include "usher/util/foreign_text.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 enum { QUESTION_MODE = 0640, QUESTION_PATH_BYTES = PATH_BYTES + 32, PERMIT_TEXT_BYTES = PERMIT_NAME_BYTES + 16 };
 

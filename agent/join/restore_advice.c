@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "usher/core/cluster/record_restore.h"
-#include "usher/core/remove/seat.h"
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
+#include "usher/core/sidecar/member_owner.h"
 #include "usher/join/restore.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 enum { ASK_EVERY_MS = 10 * 1000, SOURCE_TEXT_BYTES = 400 };
 /* A restart or an election is over by then, and every agent reports its volume. */

@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "usher/host/log.h"
+#include "usher/util/log.h"
 
 void usher_init(struct usher *usher, const struct settings *settings, const struct world *world, const struct record_store *store_or_null)
 {

@@ -6,11 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/core/keep/secret_decision.h"
-#include "usher/host/log.h"
-#include "usher/host/pki.h"
-#include "usher/host/text_parts.h"
+#include "usher/core/kube/secret_decision.h"
 #include "usher/kube/kube_data.h"
+#include "usher/util/log.h"
+#include "usher/util/pki.h"
+#include "usher/util/text_parts.h"
 
 enum { PASSWORD_BYTES = 24, SERVER = 0, PEER, LEAVES };
 

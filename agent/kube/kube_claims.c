@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/core/remove/seat.h"
+#include "usher/core/sidecar/member_owner.h"
 #include "usher/kube/kube_objects.h"
 
 struct claim {

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/host/text_file.h"
+#include "usher/util/text_file.h"
 
 enum { TOKEN_FILE_BYTES = 8 * 1024 - 64 };
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/host/base64.h"
+#include "usher/util/base64.h"
 
 enum { VALUE_BYTES = 1024 * 1024 };
 

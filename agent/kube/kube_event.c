@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "usher/host/foreign_text.h"
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
+#include "usher/util/foreign_text.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 static json_t *event_object(const struct kube_events *events, const char *type, const char *reason, const char *message)
 {

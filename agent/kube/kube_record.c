@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/host/record_json.h"
+#include "usher/record/record_json.h"
 
 #define ANNOTATION "etcd-usher.io/cluster-id"
 

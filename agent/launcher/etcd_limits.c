@@ -6,7 +6,7 @@
 
 #include "launcher.h"
 #include "usher/core/cluster/etcd_flags.h"
-#include "usher/core/join/trial_words.h"
+#include "usher/core/join/trial_protocol.h"
 
 static bool is_executable_in(const char *directory, size_t length, const char *name)
 {

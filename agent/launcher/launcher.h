@@ -1,6 +1,6 @@
 /* etcd-usher-exec: static, libc only, no allocation beyond argv and environment. Parts:
  * main.c waits for the plan and execs; plan_file.c reads `launch`; rewrite.c edits argv and environment; control.c asks the sidecar;
- * restore.c makes the data of a founding from a snapshot; etcd_version.c asks the etcd that is to be started for its version; trial.c and rewrite_trial.c let it start alone; last_words.c keeps why one ended; supervise.c stays as the parent (in a pod, and with --leave-first); say.c writes lines for
+ * restore.c makes the data of a founding from a snapshot; etcd_version.c asks the etcd that is to be started for its version; trial.c and rewrite_trial.c let it start alone; exit_log.c keeps why one ended; supervise.c stays as the parent (in a pod, and with --leave-first); output.c writes lines for
  * people. */
 #ifndef USHER_LAUNCHER_LAUNCHER_H
 #define USHER_LAUNCHER_LAUNCHER_H
@@ -92,7 +92,7 @@ const char *last_words_told(struct last_words *words);
 bool last_words_listen(void);
 void last_words_finish(void); /* etcd has ended: until they are left */
 
-/* Lets etcd start alone for a moment, in a folder of its own beside the data, and leaves in the plan directory how that ended (trial_words.h, ETCD_TRIAL_FILE). False: this
+/* Lets etcd start alone for a moment, in a folder of its own beside the data, and leaves in the plan directory how that ended (trial_protocol.h, ETCD_TRIAL_FILE). False: this
  * program itself refuses its flags or variables, and they do not change while it runs. */
 bool try_etcd(const struct launch_plan *plan, char **argv, const volatile sig_atomic_t *stop_signal);
 /* On a machine nobody waits for a plan before `init`: where there is no data yet, etcd is tried at once, as the variables have it. */

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "launcher.h"
-#include "usher/core/join/trial_words.h"
+#include "usher/core/join/trial_protocol.h"
 
 enum { STEP_MS = 20, NO_TOOL = 127 };
 

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "launcher.h"
-#include "usher/core/join/trial_words.h"
+#include "usher/core/join/trial_protocol.h"
 
 enum { HOST_BYTES = 128, ADDRESSES_MAX = 64 };
 

@@ -18,7 +18,7 @@
 
 #include "launcher.h"
 #include "usher/core/cluster/etcd_flags.h"
-#include "usher/core/join/trial_words.h"
+#include "usher/core/join/trial_protocol.h"
 
 enum {
     LIMIT_MS = 15 * 1000,

@@ -1,6 +1,6 @@
 /* What the orders share that only read. */
-#include "usher/host/text_parts.h"
-#include "usher/operate/order.h"
+#include "usher/operate/admin.h"
+#include "usher/util/text_parts.h"
 
 enum { AGAIN_MS = 500 };
 

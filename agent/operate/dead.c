@@ -1,8 +1,8 @@
 #include <stdlib.h>
 
-#include "usher/join/gauge_watch.h"
+#include "usher/join/connectivity_watch.h"
 #include "usher/join/observe.h"
-#include "usher/operate/order.h"
+#include "usher/operate/admin.h"
 
 /* One read of the voters' gauges for each. */
 static void read_gauges(const struct order *order, const bool is_silent[MEMBERS_MAX], struct gauge_watch *watches,

@@ -8,7 +8,7 @@
 #ifndef USHER_OPERATE_MAINTENANCE_LOCK_H
 #define USHER_OPERATE_MAINTENANCE_LOCK_H
 
-#include "usher/operate/order.h"
+#include "usher/operate/admin.h"
 
 enum { LOCK_ROLE_BYTES = 48 };
 

@@ -7,10 +7,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "usher/host/certificate.h"
 #include "usher/join/observe.h"
 #include "usher/join/observe_version.h"
 #include "usher/join/plan.h"
+#include "usher/util/certificate.h"
 
 enum { ASK_MS = 3000, ROUND_TRIP_MS = 2000, ROUND_TRIPS = 7, CALLERS_EVERY_MS = 200 };
 

@@ -1,7 +1,7 @@
 /* What stands in {braces} in the tables of findings: sizes, times and flags of this look. */
 #include <string.h>
 
-#include "preflight_words.h"
+#include "preflight_fields.h"
 
 static const struct preflight_member *told_of(const struct writer *to, size_t at) { return &to->preflight->facts.members[at - 1]; }
 static void say_database(struct writer *to) { preflight_add_size(to, join_size_to_come(view_of(to))); }

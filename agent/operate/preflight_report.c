@@ -1,9 +1,9 @@
 #include <jansson.h>
 #include <string.h>
 
-#include "usher/host/foreign_text.h"
-#include "usher/host/terminal_text.h"
 #include "usher/operate/preflight.h"
+#include "usher/util/foreign_text.h"
+#include "usher/util/terminal_text.h"
 
 /* A fix, taken apart: a few words, and the line to paste ("" = none). */
 struct texts {

@@ -2,7 +2,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "preflight_words.h"
+#include "preflight_fields.h"
 
 void preflight_add(struct writer *to, const char *text)
 {

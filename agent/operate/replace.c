@@ -3,8 +3,8 @@
 
 #include "maintenance_lock.h"
 #include "result_line.h"
-#include "usher/core/order/replace_decision.h"
-#include "usher/core/order/retire_decision.h"
+#include "usher/core/operate/remove_member_decision.h"
+#include "usher/core/operate/replace_decision.h"
 #include "usher/join/observe.h"
 
 enum { SET_READ_MS = 3000 };

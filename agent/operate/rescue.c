@@ -5,12 +5,12 @@
 #include <string.h>
 
 #include "result_line.h"
-#include "usher/core/order/rescue_decision.h"
-#include "usher/host/foreign_text.h"
-#include "usher/host/terminal_text.h"
-#include "usher/host/text_parts.h"
+#include "usher/core/operate/rescue_decision.h"
 #include "usher/join/observe.h"
 #include "usher/join/restore.h"
+#include "usher/util/foreign_text.h"
+#include "usher/util/terminal_text.h"
+#include "usher/util/text_parts.h"
 
 /* An etcd-usher tells of its volume after 10 s without a quorum, at its next turn. */
 enum { PATIENCE_MS = LAST_DATA_AFTER_MS + 8000, AGAIN_MS = 1000, CELL_BYTES = 24 };

@@ -12,10 +12,10 @@
 #include "restore_parts.h"
 #include "result_line.h"
 #include "usher/core/cluster/record_restore.h"
-#include "usher/host/snapshot_file.h"
-#include "usher/host/text_parts.h"
+#include "usher/disk/snapshot_file.h"
 #include "usher/join/apply_parts.h"
 #include "usher/join/observe.h"
+#include "usher/util/text_parts.h"
 
 /* An agent reports its volume after LAST_DATA_AFTER_MS without a quorum, in its next iteration. */
 enum { PATIENCE_MS = LAST_DATA_AFTER_MS + 8000, AGAIN_MS = 500 };

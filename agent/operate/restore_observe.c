@@ -6,9 +6,9 @@
 
 #include "restore_parts.h"
 #include "usher/core/cluster/record_restore.h"
-#include "usher/core/remove/seat.h"
-#include "usher/host/data_health.h"
-#include "usher/host/snapshot_file.h"
+#include "usher/core/sidecar/member_owner.h"
+#include "usher/disk/data_health.h"
+#include "usher/disk/snapshot_file.h"
 #include "usher/join/observe.h"
 
 void restore_observe_cluster(struct restore_run *run)

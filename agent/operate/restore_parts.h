@@ -1,11 +1,11 @@
-/* Shared by the files of `etcd-usher restore`: restore.c runs the steps that core/order/restore_decision.h decides, restore_observe.c
+/* Shared by the files of `etcd-usher restore`: restore.c runs the steps that core/operate/restore_decision.h decides, restore_observe.c
  * collects their facts, restore_stage.c copies and lists snapshots, restore_watch.c follows a request, and restore_report.c prints. */
 #ifndef USHER_OPERATE_RESTORE_PARTS_H
 #define USHER_OPERATE_RESTORE_PARTS_H
 
-#include "usher/core/order/restore_decision.h"
+#include "usher/core/operate/restore_decision.h"
 #include "usher/join/restore.h"
-#include "usher/operate/order.h"
+#include "usher/operate/admin.h"
 #include "usher/store/store.h"
 
 enum { RESTORE_WRITE_TRIES = 5 }; /* of a compare-and-swap on the set record */

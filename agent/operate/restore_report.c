@@ -9,8 +9,8 @@
 #include "restore_parts.h"
 #include "usher/core/cluster/record_restore.h"
 #include "usher/core/cluster/version.h"
-#include "usher/host/foreign_text.h"
-#include "usher/host/text_parts.h"
+#include "usher/util/foreign_text.h"
+#include "usher/util/text_parts.h"
 
 enum { SOURCE_TEXT_BYTES = 400, USUAL_RESTORE_S = 45, MB = 1000 * 1000 };
 

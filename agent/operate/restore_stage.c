@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "restore_parts.h"
-#include "usher/host/snapshot_file.h"
-#include "usher/host/volume_copy.h"
-#include "usher/host/whole_file.h"
+#include "usher/disk/snapshot_file.h"
+#include "usher/disk/volume_copy.h"
+#include "usher/util/atomic_file.h"
 
 enum { LIST_MS = 30 * 1000 };
 

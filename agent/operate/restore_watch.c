@@ -4,7 +4,7 @@
 
 #include "restore_parts.h"
 #include "usher/core/cluster/record_restore.h"
-#include "usher/core/remove/seat.h"
+#include "usher/core/sidecar/member_owner.h"
 #include "usher/join/apply_parts.h"
 #include "usher/join/observe.h"
 

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "usher/host/foreign_text.h"
+#include "usher/util/foreign_text.h"
 
 static void say_on_standard_error(void *self, const char *line)
 {

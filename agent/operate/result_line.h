@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "usher/operate/order.h"
+#include "usher/operate/admin.h"
 
 struct result_line {
     void (*print)(void *self, const char *line); /* NULL without --output=json */

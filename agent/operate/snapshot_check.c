@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "usher/host/restore_room.h"
+#include "usher/disk/restore_space.h"
 #include "usher/store/result_json.h"
 
 /* A file's name as a place, wherever it is typed. */

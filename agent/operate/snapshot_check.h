@@ -1,7 +1,7 @@
 #ifndef USHER_OPERATE_SNAPSHOT_CHECK_H
 #define USHER_OPERATE_SNAPSHOT_CHECK_H
 
-#include "usher/operate/order.h"
+#include "usher/operate/admin.h"
 #include "usher/store/store.h"
 
 /* Reads the snapshot that the order's word names, or the newest in that place, and says whether it is whole. */

@@ -4,8 +4,8 @@
 #include <time.h>
 
 #include "snapshot_check.h"
-#include "usher/host/foreign_text.h"
 #include "usher/store/result_json.h"
+#include "usher/util/foreign_text.h"
 
 enum { CELL_BYTES = 32 };
 

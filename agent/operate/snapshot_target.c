@@ -9,8 +9,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "usher/host/text_file.h"
-#include "usher/host/text_parts.h"
+#include "usher/util/text_file.h"
+#include "usher/util/text_parts.h"
 
 enum { SHOW_EVERY_MS = 250, NAMES_MAX = 10 };
 

@@ -3,9 +3,9 @@
 #ifndef USHER_OPERATE_SNAPSHOT_TARGET_H
 #define USHER_OPERATE_SNAPSHOT_TARGET_H
 
-#include "usher/host/bolt_stream.h"
-#include "usher/host/whole_file.h"
+#include "usher/disk/bolt_stream.h"
 #include "usher/store/store.h"
+#include "usher/util/atomic_file.h"
 
 enum snapshot_target_kind { TO_UNKNOWN = 0, TO_OUTPUT, TO_FILE, TO_STORE };
 

@@ -5,8 +5,8 @@
 
 #include "result_line.h"
 #include "usher/core/cluster/version.h"
-#include "usher/core/order/verify_decision.h"
-#include "usher/host/terminal_text.h"
+#include "usher/core/operate/verify_decision.h"
+#include "usher/util/terminal_text.h"
 
 enum { PASSING_MS = 10 * 1000, LIST_MS = 2000, HASH_MS = 10 * 60 * 1000, TRIES = 5, CELL_BYTES = 64 };
 

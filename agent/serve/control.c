@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "control_address.h"
-#include "usher/host/net_clients.h"
 #include "usher/serve/status_json.h"
+#include "usher/util/net_clients.h"
 
 enum client_state {
     CLIENT_FREE = 0,

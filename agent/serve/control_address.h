@@ -4,7 +4,7 @@
 
 #include <sys/un.h>
 
-#include "usher/host/error.h"
+#include "usher/util/error.h"
 
 /* False: the path is longer than a UNIX socket's may be (107 bytes). */
 USHER_MUST_CHECK bool control_address_of(const char *plan_dir, struct sockaddr_un *out_address, struct usher_error *err);

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "control_address.h"
-#include "usher/host/text_parts.h"
+#include "usher/util/text_parts.h"
 
 bool control_address_of(const char *plan_dir, struct sockaddr_un *out_address, struct usher_error *err)
 {

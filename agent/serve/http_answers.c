@@ -1,10 +1,10 @@
 #include <string.h>
 
 #include "http_parts.h"
-#include "usher/host/deadline.h"
-#include "usher/host/net_clients.h"
 #include "usher/serve/page_html.h"
 #include "usher/serve/status_json.h"
+#include "usher/util/deadline.h"
+#include "usher/util/net_clients.h"
 
 enum { ANSWER_MAX_BYTES = 256 * 1024 };
 

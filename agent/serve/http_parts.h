@@ -5,9 +5,9 @@
 
 #include <microhttpd.h>
 
-#include "usher/host/net_clients.h"
 #include "usher/serve/http_server.h"
 #include "usher/serve/probe_verdict.h"
+#include "usher/util/net_clients.h"
 
 struct place { /* one connection */
     struct MHD_Connection *connection;

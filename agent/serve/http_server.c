@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "http_parts.h"
-#include "usher/host/deadline.h"
+#include "usher/util/deadline.h"
 
 enum { MEMORY_A_CONNECTION_BYTES = 8 * 1024, SWEEP_MS = 500, LIBRARY_IDLE_SECONDS = 15 };
 

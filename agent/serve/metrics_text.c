@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "sides.h"
-#include "usher/core/remove/quorum.h"
+#include "sites.h"
+#include "usher/core/sidecar/quorum.h"
 #include "usher/serve/probe_verdict.h"
 
 /* Each family starts here, so that HELP and TYPE are never forgotten and never come twice. */

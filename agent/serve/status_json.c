@@ -5,10 +5,10 @@
 #include <string.h>
 #include <time.h>
 
-#include "usher/core/remove/quorum.h"
-#include "usher/host/foreign_text.h"
-#include "usher/host/taken_snapshot_json.h"
+#include "usher/core/sidecar/quorum.h"
+#include "usher/record/taken_snapshot_json.h"
 #include "usher/serve/probe_verdict.h"
+#include "usher/util/foreign_text.h"
 
 /* "No memory" reported value by value would drown the shape of the document; jansson's *_new functions give the reference back in
  * each case, so one flag is enough: a document that misses a value is not sent. */

@@ -4,7 +4,7 @@
 
 #include "status_picture.h"
 #include "status_value.h"
-#include "usher/host/bounded_text.h"
+#include "usher/util/bounded_text.h"
 
 enum { TEXT_BYTES = 4000 };
 

@@ -6,7 +6,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include "sides.h"
+#include "sites.h"
 
 enum tone { TONE_PLAIN = 0, TONE_GOOD, TONE_BAD, TONE_CARE, TONE_STRONG, TONE_FAINT };
 
@@ -50,7 +50,7 @@ struct picture {
 
 /* Frees with free(). NULL = no memory. */
 struct picture *picture_new(const json_t *status);
-/* status_sides.c, for picture_new(): fills each row's side, and their names. */
+/* status_sites.c, for picture_new(): fills each row's side, and their names. */
 void picture_find_sides(struct picture *picture);
 /* What people call a member: its name, and its side where another one has the same. */
 void picture_name(const struct picture *picture, size_t row, char out[CELL_BYTES]);

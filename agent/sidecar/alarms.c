@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "usher/core/keep/no_space_decision.h"
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
-#include "usher/sidecar/duty.h"
+#include "usher/core/sidecar/no_space_decision.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 enum { MEASURE_EVERY_MS = 10 * 1000, CALL_MS = 500, ASKED_MAX = ALARMS_MAX + 1, NAMES_BYTES = 200, WARNING_BYTES = 512 };
 
@@ -110,7 +110,7 @@ static void describe_no_space(struct memory *memory, const struct turn *turn)
     memory->no_space = reason;
 }
 
-/* look.c logs this alarm, because readiness depends on it. */
+/* poll.c logs this alarm, because readiness depends on it. */
 static void describe_corrupt(struct memory *memory, const struct turn *turn)
 {
     char names[NAMES_BYTES];

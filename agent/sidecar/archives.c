@@ -2,9 +2,9 @@
  * archives are walked only then, and at a long interval in case files inside them were deleted by hand. */
 #include <sys/stat.h>
 
-#include "usher/host/archives.h"
-#include "usher/host/log.h"
-#include "usher/sidecar/duty.h"
+#include "usher/disk/archives.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
 
 enum { MEASURE_EVERY_MS = 10 * 60 * 1000 };
 

@@ -2,10 +2,10 @@
  * data, so restoring a snapshot from before `auth enable` opens the cluster to every client. */
 #include <stdio.h>
 
-#include "usher/core/keep/auth_decision.h"
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
-#include "usher/sidecar/duty.h"
+#include "usher/core/sidecar/auth_decision.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 enum { CHECK_EVERY_MS = 60 * 1000, CHECK_SOON_MS = 5000, CALL_MS = 1000, ENABLE_MS = 3000 };
 

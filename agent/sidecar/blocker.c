@@ -2,10 +2,10 @@
  * makes the event. */
 #include <stdio.h>
 
-#include "usher/core/promote/promote_decision.h"
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
-#include "usher/sidecar/duty.h"
+#include "usher/core/sidecar/promote_decision.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 struct memory {
     struct member_id said; /* whom it was said of */

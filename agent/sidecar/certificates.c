@@ -4,10 +4,10 @@
 #include <string.h>
 #include <time.h>
 
-#include "usher/host/certificate.h"
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/certificate.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 enum {
     LOOK_EVERY_MS = 6 * 3600 * 1000 /* an etcd that wants other certificates than ours logs each */,

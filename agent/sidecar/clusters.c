@@ -1,9 +1,9 @@
 /* Without a set record, only its volume keeps a member with --bootstrap=once from bootstrapping a second cluster: warn about that. */
 #include <string.h>
 
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 struct memory {
     bool may_found_again;

@@ -4,13 +4,13 @@
 #include <string.h>
 
 #include "usher/core/join/damage_decision.h"
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
 #include "usher/join/apply.h"
-#include "usher/join/last_words.h"
+#include "usher/join/exit_log.h"
 #include "usher/join/observe.h"
 #include "usher/join/question.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 struct memory {
     bool is_down; /* etcd should run and does not serve */

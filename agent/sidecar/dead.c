@@ -3,12 +3,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/core/remove/seat.h"
-#include "usher/host/log.h"
+#include "usher/core/sidecar/member_owner.h"
 #include "usher/join/apply.h"
 #include "usher/join/ask_members.h"
 #include "usher/join/observe.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
 
 enum { STATUS_MS = 1000, ROUNDS_IN_AFTER = 10, ROUND_LEAST_MS = 5000, ROUND_MOST_MS = 30 * 1000, GAUGES_MS = 10 * 1000 };
 

@@ -3,8 +3,8 @@
 #ifndef AGENT_SIDECAR_DEAD_H
 #define AGENT_SIDECAR_DEAD_H
 
-#include "usher/core/remove/dead_member.h"
-#include "usher/sidecar/turn.h"
+#include "usher/core/sidecar/dead_member.h"
+#include "usher/sidecar/iteration.h"
 
 struct dead_care { /* a part of the duty's memory */
     struct dead_watch watch;
@@ -30,7 +30,7 @@ struct dead_kind {
     enum reason remove;
     int64_t after_ms;
     bool is_urgent; /* somebody waits for it: rounds follow one another as soon as they may */
-    /* A gauge that shows it connected may have leaked (gauge_watch.h): a second read tells by the leader's silence. Not where only the way
+    /* A gauge that shows it connected may have leaked (connectivity_watch.h): a second read tells by the leader's silence. Not where only the way
      * between it and the leader may be broken. */
     bool silence_outweighs;
 };
@@ -38,7 +38,7 @@ struct dead_kind {
 /* One turn. */
 void dead_take_turn(struct dead_care *care, const struct dead_kind *kind, const struct turn *turn);
 
-/* Which members of the list, ours aside, nothing answers as just now: those that may be of our set (seat.h), or all. True: there is one. A member that never
+/* Which members of the list, ours aside, nothing answers as just now: those that may be of our set (member_owner.h), or all. True: there is one. A member that never
  * started has no address to be asked at, and is down. */
 bool dead_find_down(const struct turn *turn, bool only_ours, bool out_is_down[MEMBERS_MAX]);
 

@@ -3,11 +3,11 @@
 #include <stdio.h>
 
 #include "leave.h"
-#include "usher/core/remove/leave_decision.h"
-#include "usher/host/log.h"
+#include "usher/core/sidecar/leave_decision.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
 
 enum { API_MS = 1000, POD_AGAIN_MS = 1000, OURS_WAITS_MS = 10 * 1000 };
 

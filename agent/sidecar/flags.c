@@ -2,10 +2,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "usher/host/bounded_text.h"
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/bounded_text.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 enum { ASK_MS = 1000, TRIES = 5, AGAIN_MS = 2000, TEXT_BYTES = 2048 };
 

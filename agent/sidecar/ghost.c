@@ -3,11 +3,11 @@
 #include <stdio.h>
 
 #include "dead.h"
-#include "usher/core/remove/ghost_decision.h"
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
+#include "usher/core/sidecar/ghost_decision.h"
 #include "usher/join/observe.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 enum { API_MS = 1000 };
 

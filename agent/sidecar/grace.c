@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "usher/join/observe.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
 
 enum { STOP_RESERVE_MS = 3000, LAST_WORD_MS = 2000 };
 /* Between a hook's end and the sidecar's own signal lies the stop of our etcd. */

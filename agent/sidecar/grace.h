@@ -2,7 +2,7 @@
 #ifndef AGENT_SIDECAR_GRACE_H
 #define AGENT_SIDECAR_GRACE_H
 
-#include "usher/sidecar/turn.h"
+#include "usher/sidecar/iteration.h"
 
 /* For the loop: a stop signal came; somebody begins to wait for a verdict. */
 void grace_begin_stop(struct turn *turn, int64_t now_ms);

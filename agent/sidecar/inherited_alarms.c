@@ -1,17 +1,17 @@
 /* Clears the alarms that a new cluster inherited from its snapshot, before the bootstrap member reports ready.
  *
- * usher.json marks the bootstrap as unconfirmed until keep.c has recorded the cluster. This duty runs before keep.c. If its work is not finished
+ * usher.json marks the bootstrap as unconfirmed until reconcile.c has recorded the cluster. This duty runs before keep.c. If its work is not finished
  * at that point, it leaves a marker file with the cluster ID, so that it resumes after a restart. It does not wait for a member list from a
  * linearizable read, because etcd can refuse reads while a CORRUPT alarm is active. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/core/ready/record_verdict.h"
-#include "usher/host/log.h"
-#include "usher/host/text_file.h"
-#include "usher/host/text_parts.h"
-#include "usher/sidecar/duty.h"
+#include "usher/core/sidecar/record_verdict.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
+#include "usher/util/text_file.h"
+#include "usher/util/text_parts.h"
 
 #define MARKER_FILE ".usher-restore-alarms"
 

@@ -3,9 +3,9 @@
 #include <stdio.h>
 
 #include "dead.h"
-#include "usher/core/remove/janitor_decision.h"
+#include "usher/core/sidecar/janitor_decision.h"
 #include "usher/join/observe.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
 
 struct memory {
     struct dead_care care;

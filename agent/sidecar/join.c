@@ -1,6 +1,6 @@
 /* While our etcd is down: join again if it was never started, or removed; else it comes back by itself, on its data. */
 #include "usher/join/join_loop.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
 
 enum { AGAIN_MS = 500 };
 

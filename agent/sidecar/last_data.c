@@ -2,8 +2,8 @@
  * nobody before it has had a quorum once. */
 #include <string.h>
 
-#include "usher/host/data_health.h"
-#include "usher/sidecar/duty.h"
+#include "usher/disk/data_health.h"
+#include "usher/sidecar/task.h"
 #include "voters.h"
 
 enum { READ_EVERY_MS = 5000, READ_PAGES_MS = 10 * 1000 };

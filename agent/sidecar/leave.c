@@ -4,13 +4,13 @@
 
 #include "grace.h"
 #include "leave.h"
-#include "usher/core/remove/leave_proof.h"
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
+#include "usher/core/sidecar/leave_proof.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
 #include "usher/join/plan.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 enum {
     LAST_CALL_MS = 1000,

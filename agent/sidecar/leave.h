@@ -2,8 +2,8 @@
 #ifndef AGENT_SIDECAR_LEAVE_H
 #define AGENT_SIDECAR_LEAVE_H
 
-#include "usher/core/remove/restart_decision.h"
-#include "usher/sidecar/turn.h"
+#include "usher/core/sidecar/restart_decision.h"
+#include "usher/sidecar/iteration.h"
 
 enum { WAIT_TEXT_BYTES = 1024, OTHER_PODS_AGAIN_MS = 2000 };
 

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 
 #include "grace.h"
-#include "usher/host/log.h"
-#include "usher/host/wal_header.h"
+#include "usher/disk/wal_header.h"
 #include "usher/join/plan.h"
+#include "usher/util/log.h"
 
 enum { TURN_MS = 1000, TURN_LEAVING_MS = 50 };
 /* What our own etcd showed ages while others keep silent: then no further duty of those begins in this turn, and the next turn comes soon. */

@@ -1,10 +1,10 @@
-/* Restarts a learner's etcd that has missed its own publish entry (core/promote/missed_publish_decision.h). */
-#include "usher/core/promote/missed_publish_decision.h"
-#include "usher/host/data_dir.h"
-#include "usher/host/data_health.h"
-#include "usher/host/log.h"
+/* Restarts a learner's etcd that has missed its own publish entry (core/sidecar/missed_publish_decision.h). */
+#include "usher/core/sidecar/missed_publish_decision.h"
+#include "usher/disk/data_dir.h"
+#include "usher/disk/data_health.h"
 #include "usher/join/etcd_stop.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
 
 enum { ANSWER_MS = 200, WATCH_MS = 2000 };
 

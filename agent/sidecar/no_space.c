@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 enum {
     LOOK_AGAIN_MS = 10 * 1000, /* nobody can write: sooner than for anything that may wait for the night */

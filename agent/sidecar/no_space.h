@@ -1,9 +1,9 @@
-/* An alarm NOSPACE, as the sidecar beside the leader cares for it (room.c). */
+/* An alarm NOSPACE, as the sidecar beside the leader cares for it (defrag_schedule.c). */
 #ifndef USHER_SIDECAR_NO_SPACE_H
 #define USHER_SIDECAR_NO_SPACE_H
 
-#include "usher/core/keep/no_space_decision.h"
-#include "usher/sidecar/duty.h"
+#include "usher/core/sidecar/no_space_decision.h"
+#include "usher/sidecar/task.h"
 
 struct no_space_memory {
     int64_t again_at_ms;

@@ -1,11 +1,11 @@
 /* A voter's care for a learner of its own set that nobody promotes. Asks etcd nothing while there is no such learner. */
 #include "progress.h"
 #include "reached.h"
-#include "usher/core/promote/orphan_decision.h"
-#include "usher/host/log.h"
+#include "usher/core/sidecar/orphan_decision.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
 
 enum { STRANGER_MS = 5000 };
 

@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "usher/core/join/lost_quorum.h"
-#include "usher/core/ready/health_verdict.h"
-#include "usher/core/remove/seat.h"
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
+#include "usher/core/sidecar/health_verdict.h"
+#include "usher/core/sidecar/member_owner.h"
 #include "usher/join/restore.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 #include "voters.h"
 
 enum { ASK_EVERY_MS = 5000, ASK_MS = 1000, QUORUM_GRACE_MS = 5000, LIST_BYTES = 2048 };

@@ -2,8 +2,8 @@
 #ifndef AGENT_SIDECAR_PROGRESS_H
 #define AGENT_SIDECAR_PROGRESS_H
 
-#include "usher/core/promote/promote_decision.h"
-#include "voices.h"
+#include "member_poll.h"
+#include "usher/core/sidecar/promote_decision.h"
 
 /* Whoever watches a learner owns one. Zeroed = nothing yet. */
 struct leader_watch {

@@ -5,12 +5,12 @@
 
 #include "progress.h"
 #include "reached.h"
-#include "usher/host/data_dir.h"
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
+#include "usher/disk/data_dir.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 enum { STATUS_MS = 1000, NUDGE_AFTER_MS = 500, NUDGE_EVERY_MS = 3000 };
 enum { SAY_AFTER_MS = 5000, SOON_MS = 50, LATER_MS = 1000, APPLIED_SOON_MS = 5, LONG_MS = 20 * 1000, TEXT_BYTES = 1536 };

@@ -4,10 +4,10 @@
 
 #include "grace.h"
 #include "leave.h"
-#include "usher/core/remove/leave_proof.h"
-#include "usher/host/log.h"
+#include "usher/core/sidecar/leave_proof.h"
 #include "usher/join/observe.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
 
 enum { PROOF_KEPT_MS = 2000, ASK_MS = 3000, ASK_LEAST_MS = 1000 };
 enum { PAUSE_LEAST_MS = 200, PAUSE_MOST_MS = 2000, LAST_CALL_MS = 2000 };

@@ -1,10 +1,10 @@
 /* At its quota a member raises the alarm NOSPACE, and the whole cluster takes no writes from then on: it is said before. The file counts, however empty. */
 #include <stdio.h>
 
-#include "usher/core/keep/no_space_decision.h"
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
-#include "usher/sidecar/duty.h"
+#include "usher/core/sidecar/no_space_decision.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 enum { ASK_EVERY_MS = 10 * 60 * 1000, ASK_MS = 1000, OVER_PERCENT = 80 };
 

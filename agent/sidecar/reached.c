@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/host/bounded_text.h"
-#include "usher/host/text_parts.h"
+#include "usher/util/bounded_text.h"
+#include "usher/util/text_parts.h"
 
 enum { REACH_MS = 1000, FAR_MS = 100, DENIED_BYTES = 400 };
 

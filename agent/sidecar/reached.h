@@ -2,10 +2,10 @@
 #ifndef AGENT_SIDECAR_REACHED_H
 #define AGENT_SIDECAR_REACHED_H
 
+#include "member_poll.h"
 #include "usher/core/cluster/reach.h"
-#include "usher/core/cluster/tcp_callers.h"
-#include "usher/core/promote/reached.h"
-#include "voices.h"
+#include "usher/core/net/tcp_callers.h"
+#include "usher/core/sidecar/reached.h"
 
 struct reached { /* zeroed = nothing is shown */
     struct reached_watch watch;

@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "leave.h"
-#include "usher/core/remove/leave_proof.h"
-#include "usher/host/log.h"
+#include "usher/core/sidecar/leave_proof.h"
 #include "usher/join/observe.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
 
 enum { MOVE_MS = 3000, LOOK_AGAIN_MS = 200, EVENTS_MAX = 3 };
 

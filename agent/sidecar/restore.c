@@ -6,12 +6,12 @@
 #include <string.h>
 
 #include "usher/core/cluster/record_restore.h"
-#include "usher/host/log.h"
-#include "usher/host/snapshot_file.h"
-#include "usher/host/text_file.h"
+#include "usher/disk/snapshot_file.h"
 #include "usher/join/apply_parts.h"
 #include "usher/join/etcd_stop.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
+#include "usher/util/text_file.h"
 
 enum { READ_PROMPTED_MS = 900, READ_IN_OUTAGE_MS = 5000, SIGNAL_AGAIN_MS = 5000, PROMPT_AGAIN_MS = 5000, STOPPING_TURN_MS = 100 };
 

@@ -4,11 +4,11 @@
 #include <string.h>
 #include <time.h>
 
-#include "usher/core/keep/schedule_decision.h"
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
+#include "usher/core/sidecar/schedule_decision.h"
 #include "usher/join/apply.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 /* One that takes longer than the schedule is a backup all the same; who keeps silent is given up long before (store.h, maintenance.h). */
 enum { ASK_MS = 500, WRITE_AGAIN_MS = 60 * 1000, LIMIT_LEAST_MS = 60 * 60 * 1000, FAILURE_BYTES = 512 /* as much as a warning */ };

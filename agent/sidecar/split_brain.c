@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
 #include "usher/join/observe.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 enum {
     FIRST_CHECK_MS = 5000, /* after the sidecar's start, when a join has more urgent work */

@@ -2,13 +2,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/core/ready/url_decision.h"
-#include "usher/host/bounded_text.h"
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
+#include "usher/core/sidecar/url_decision.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/bounded_text.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 enum { AGAIN_MS = 5000, REACH_MS = 1500, ELECTED_BY_MS = 5000, TEXT_BYTES = 2048 };
 

@@ -2,7 +2,7 @@
 #ifndef AGENT_SIDECAR_VOTERS_H
 #define AGENT_SIDECAR_VOTERS_H
 
-#include "usher/sidecar/turn.h"
+#include "usher/sidecar/iteration.h"
 
 struct voters {
     size_t count; /* 0 = not known */

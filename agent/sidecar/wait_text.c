@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "leave.h"
-#include "usher/host/bounded_text.h"
-#include "usher/host/text_parts.h"
+#include "usher/util/bounded_text.h"
+#include "usher/util/text_parts.h"
 
 enum { PROBE_MS = 300, PODS_MS = 700, TEXT_BYTES = 8192, JOINERS_MAX = 3, POD_NAME_BYTES = NAME_BYTES + 24 };
 

@@ -3,8 +3,8 @@
 #define USHER_STORE_S3_ACCESS_H
 
 #include "s3_identity.h"
-#include "usher/host/deadline.h"
-#include "usher/store/place.h"
+#include "usher/store/location.h"
+#include "usher/util/deadline.h"
 
 enum { S3_URL_BYTES = PATH_BYTES + STORE_BUCKET_BYTES + 16, S3_REGION_BYTES = 64 };
 

@@ -8,7 +8,7 @@
 #include "s3_sign.h"
 #include "s3_xml.h"
 #include "store_parts.h"
-#include "usher/host/text_parts.h"
+#include "usher/util/text_parts.h"
 
 enum { TURN_MS = 200, CONNECT_MS = 30 * 1000, KEEPALIVE_S = 15, ANSWER_TIMES = 5 };
 

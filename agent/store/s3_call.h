@@ -6,8 +6,8 @@
 #include <curl/curl.h>
 
 #include "s3_access.h"
-#include "usher/host/bounded_text.h"
 #include "usher/store/store.h"
+#include "usher/util/bounded_text.h"
 
 enum { S3_REPLY_BYTES = 64 * 1024 }; /* enough for any response but a listing or an object */
 

@@ -8,7 +8,7 @@
 
 #include "s3_access.h"
 #include "store_parts.h"
-#include "usher/host/text_file.h"
+#include "usher/util/text_file.h"
 
 enum { CREDENTIALS_BYTES = 64 * 1024, S3_PROBLEM_BYTES = 1200 };
 

@@ -3,7 +3,7 @@
 #ifndef USHER_STORE_S3_IDENTITY_H
 #define USHER_STORE_S3_IDENTITY_H
 
-#include "usher/host/settings.h"
+#include "usher/settings/settings.h"
 
 enum { S3_KEY_BYTES = 512, S3_TOKEN_BYTES = 8 * 1024, S3_ROLE_NAME_BYTES = 129, S3_REFUSAL_BYTES = 512 };
 

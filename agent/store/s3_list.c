@@ -6,7 +6,7 @@
 
 #include "s3.h"
 #include "s3_xml.h"
-#include "usher/host/text_parts.h"
+#include "usher/util/text_parts.h"
 
 enum {
     PAGE_BYTES = 4 * 1024 * 1024, /* 1,000 of the longest keys */

@@ -6,7 +6,7 @@
 
 #include "s3_call.h"
 #include "s3_xml.h"
-#include "usher/host/text_parts.h"
+#include "usher/util/text_parts.h"
 
 enum { WORD_BYTES = 512, LINE_BYTES = STORE_TEXT_BYTES + 256 };
 

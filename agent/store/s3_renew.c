@@ -8,8 +8,8 @@
 
 #include "s3_retry.h"
 #include "store_parts.h"
-#include "usher/host/text_file.h"
-#include "usher/host/text_parts.h"
+#include "usher/util/text_file.h"
+#include "usher/util/text_parts.h"
 
 enum {
     IDENTITY_TOKEN_BYTES = 20 * 1000 + 1, /* the most that STS accepts */

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/host/bounded_text.h"
+#include "usher/util/bounded_text.h"
 
 enum { HEX_BYTES = 2 * SHA256_DIGEST_LENGTH + 1, NAMES_BYTES = 384, CANONICAL_BYTES = 64 * 1024 };
 

@@ -11,7 +11,7 @@
 
 #include "s3.h"
 #include "s3_xml.h"
-#include "usher/host/text_parts.h"
+#include "usher/util/text_parts.h"
 
 enum { PARTS_BYTES = 4 * 1024 * 1024, ABORT_MS = 10 * 1000, STREAMED_ATTEMPTS = 2 };
 

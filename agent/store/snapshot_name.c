@@ -4,7 +4,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "usher/store/place.h"
+#include "usher/store/location.h"
 
 static const char shape[] = "etcd-DDDDDDDDTDDDDDDZ-";
 

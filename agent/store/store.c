@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "s3.h"
-#include "usher/host/restore_room.h"
+#include "usher/disk/restore_space.h"
 
 static bool open_s3(struct store *store, const struct settings *settings, char *const environment[], struct usher_error *err)
 {

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "store_parts.h"
-#include "usher/host/text_parts.h"
+#include "usher/util/text_parts.h"
 
 enum { PIECE_BYTES = 64 * 1024, POLL_MS = 200 };
 

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "s3.h"
-#include "usher/host/text_parts.h"
+#include "usher/util/text_parts.h"
 
 enum { SHOWN_MAX = 5, SHOWN_NAME_BYTES = 200 };
 

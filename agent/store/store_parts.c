@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "store_parts.h"
-#include "usher/host/text_parts.h"
+#include "usher/util/text_parts.h"
 
 bool store_limits_are_over(const struct store_limits *limits, struct usher_error *err)
 {

@@ -2,7 +2,7 @@
 #ifndef USHER_STORE_STORE_PARTS_H
 #define USHER_STORE_STORE_PARTS_H
 
-#include "arrival.h"
+#include "snapshot_reader.h"
 
 /* The snapshots of a folder, by their names. */
 struct name_list {

@@ -4,7 +4,7 @@
 
 #include "store_parts.h"
 #include "unpack_state.h"
-#include "usher/host/text_parts.h"
+#include "usher/util/text_parts.h"
 
 /* Installed kubectl plugins match "is no whole snapshot", and send the file again. */
 bool unpack_corrupt(struct unpack *unpack, const char *seen, struct usher_error *err)

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "usher/host/text_parts.h"
 #include "usher/store/store.h"
+#include "usher/util/text_parts.h"
 
 /* After a failure: a snapshot that is not there yet, or rights that are not given yet, may come. */
 enum { AGAIN_MS = 15 * 1000 };

@@ -2,8 +2,8 @@
 #ifndef USHER_WORLD_FETCH_H
 #define USHER_WORLD_FETCH_H
 
-#include "usher/host/settings.h"
-#include "usher/join/world.h"
+#include "usher/io/world.h"
+#include "usher/settings/settings.h"
 
 struct fetch; /* one a process */
 

@@ -5,9 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "usher/host/log.h"
-#include "usher/host/text_parts.h"
 #include "usher/kube/kube_claims.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
 
 enum { RECORD_KEPT_MS = 5000 };
 

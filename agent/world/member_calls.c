@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "usher/etcd/etcd_wire.h"
-#include "usher/host/bounded_text.h"
+#include "usher/util/bounded_text.h"
 #include "usher/world/real_world.h"
 
 static void add_member(struct real_world *real, const char *address, const struct url_list *peer_urls, const char *end,

@@ -2,7 +2,7 @@
 #ifndef AGENT_WORLD_MEMBER_CALLS_H
 #define AGENT_WORLD_MEMBER_CALLS_H
 
-#include "usher/join/world.h"
+#include "usher/io/world.h"
 
 void world_add_learner(void *self, const char *address, const struct url_list *peer_urls, struct deadline deadline, struct etcd_answer *out,
                        struct member_list *out_list);

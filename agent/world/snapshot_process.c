@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "usher/host/log.h"
-#include "usher/host/taken_snapshot_json.h"
+#include "usher/record/taken_snapshot_json.h"
+#include "usher/util/log.h"
 
 bool snapshot_process_begin(struct order_process **process, const struct settings *settings, struct member_id from,
                             struct deadline deadline, struct usher_error *err)

@@ -2,8 +2,8 @@
 #ifndef USHER_WORLD_SNAPSHOT_PROCESS_H
 #define USHER_WORLD_SNAPSHOT_PROCESS_H
 
-#include "order_process.h"
-#include "usher/join/world.h"
+#include "admin_process.h"
+#include "usher/io/world.h"
 
 /* As struct world has them. */
 USHER_MUST_CHECK bool snapshot_process_begin(struct order_process **process, const struct settings *settings, struct member_id from,

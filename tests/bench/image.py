@@ -15,7 +15,7 @@ STATIC = ROOT / "build/static"
 def compressed_mb(build):
     """Of the image's file system, as a registry keeps it."""
     with tempfile.TemporaryDirectory() as folder:
-        subprocess.run([ROOT / "tests/tools/image-root", build, f"{folder}/root"], stdout=subprocess.DEVNULL, check=True)
+        subprocess.run([ROOT / "packaging/image-root", build, f"{folder}/root"], stdout=subprocess.DEVNULL, check=True)
         packed = subprocess.run(["tar", "-C", f"{folder}/root", "-c", "."], stdout=subprocess.PIPE, check=True).stdout
     return len(gzip.compress(packed)) / 1e6
 

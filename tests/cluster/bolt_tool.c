@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "usher/host/bolt_stream.h"
-#include "usher/host/data_health.h"
+#include "usher/disk/bolt_stream.h"
+#include "usher/disk/data_health.h"
 
 static bool compare(const char *path)
 {

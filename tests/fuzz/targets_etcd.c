@@ -6,7 +6,7 @@
 #include "usher/etcd/etcd_grpc.h"
 #include "usher/etcd/etcd_wire.h"
 #include "usher/etcd/snapshot_stream.h"
-#include "usher/host/v2_stream.h"
+#include "usher/import/v2_stream.h"
 
 static void check_member(const struct member *member)
 {

@@ -11,15 +11,15 @@
 #include "targets.h"
 #include "usher/core/join/join_decision.h"
 #include "usher/core/join/permit.h"
-#include "usher/host/bolt_stream.h"
-#include "usher/host/memory_limit.h"
-#include "usher/host/net_clients.h"
-#include "usher/host/record_json.h"
-#include "usher/host/settings.h"
-#include "usher/host/wal_header.h"
+#include "usher/disk/bolt_stream.h"
+#include "usher/disk/wal_header.h"
 #include "usher/join/facts_json.h"
+#include "usher/record/record_json.h"
 #include "usher/serve/listen_address.h"
 #include "usher/serve/status_table.h"
+#include "usher/settings/settings.h"
+#include "usher/util/memory_limit.h"
+#include "usher/util/net_clients.h"
 
 static void feed_wal(const char *bytes, size_t length)
 {

@@ -21,7 +21,7 @@ def user_of(release, folder):
     """Has a kuberc that makes `kubectl delete` ask first."""
     shell = Shell(release.lab, release.namespace, folder)
     plugin = folder / "store/kubectl-usher"
-    subprocess.run([ROOT / "tests/tools/pack-plugin", ROOT / "plugin/kubectl-usher", plugin.parent], check=True)
+    subprocess.run([ROOT / "packaging/pack-plugin", ROOT / "plugin/kubectl-usher", plugin.parent], check=True)
     (folder / "bin").mkdir()
     for name in ("kubectl-usher", "kubectl_complete-usher"):
         (folder / "bin" / name).symlink_to(plugin)

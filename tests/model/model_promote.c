@@ -5,7 +5,7 @@
 #include "rules.h"
 #include "usher/core/cluster/etcd_answer.h"
 #include "usher/core/cluster/retry_schedule.h"
-#include "usher/core/promote/promote_decision.h"
+#include "usher/core/sidecar/promote_decision.h"
 
 enum { POLLS = 3 };
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "rules.h"
-#include "usher/core/remove/quorum.h"
+#include "usher/core/sidecar/quorum.h"
 
 enum { LIST_MAX = 7, MEMBER_KINDS = 4, UP = 1, LEARNER = 2 };
 

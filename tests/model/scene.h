@@ -4,7 +4,7 @@
 #define USHER_TESTS_SCENE_H
 
 #include "usher/core/join/join_decision.h"
-#include "usher/core/remove/quorum.h"
+#include "usher/core/sidecar/quorum.h"
 
 enum {
     SELF_ID = 0xa0,  /* the member that our volume was, and that the list may call ours */

@@ -54,7 +54,7 @@ def openssl_readies_itself_for_tls_alone(static, bed, tmp_path):
 def test_the_image_holds_what_is_used_and_names_it(tmp_path, bed):
     subprocess.run(["make", "FLAVOUR=static", "all"], cwd=ROOT, check=True)
     static, root = ROOT / "build/static", tmp_path / "root"
-    output_of("tests/tools/image-root", static, root, cwd=ROOT)
+    output_of("packaging/image-root", static, root, cwd=ROOT)
     assert {path.name for path in (root / "usr/local/bin").iterdir()} == {"etcd-usher", "etcd-usher-exec"}
     assert not list(root.rglob("*.so*"))
     packages = json.loads((root / "usr/share/sbom/etcd-usher.spdx.json").read_text())["packages"]

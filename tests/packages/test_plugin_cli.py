@@ -317,7 +317,7 @@ def test_the_portability_rule_finds_what_fails_on_macos(tmp_path):
 
 def test_the_krew_manifest_describes_the_archive(shipped, tmp_path):
     for folder in ("first", "second"):
-        subprocess.run([ROOT / "tests/tools/pack-plugin", shipped, tmp_path / folder], check=True, env={**os.environ, "RELEASE_URL": "https://example.org/v/"})
+        subprocess.run([ROOT / "packaging/pack-plugin", shipped, tmp_path / folder], check=True, env={**os.environ, "RELEASE_URL": "https://example.org/v/"})
     manifest, (archive,) = (tmp_path / "first/usher.yaml").read_text(), (tmp_path / "first").glob("*.tar.gz")
     version = re.search(r'USHER_VERSION "(.*)"', (ROOT / "include/usher/command/commands.h").read_text())[1]
     assert manifest == (tmp_path / "second/usher.yaml").read_text() and f"version: v{version}\n" in manifest
@@ -328,7 +328,7 @@ def test_the_krew_manifest_describes_the_archive(shipped, tmp_path):
 
 def test_an_installation_as_krew_makes_it(shipped, tmp_path):
     """krew unpacks the archive into its store, and links the manifest's `bin` into its bin directory."""
-    subprocess.run([ROOT / "tests/tools/pack-plugin", shipped, tmp_path / "packed"], check=True)
+    subprocess.run([ROOT / "packaging/pack-plugin", shipped, tmp_path / "packed"], check=True)
     manifest = yaml.safe_load((tmp_path / "packed/usher.yaml").read_text())
     (platform,), version = manifest["spec"]["platforms"], manifest["spec"]["version"]
     store, user = tmp_path / "store/usher" / version, User(tmp_path, None)

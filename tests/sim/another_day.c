@@ -6,8 +6,8 @@
 #include <sys/stat.h>
 
 #include "sim.h"
-#include "usher/host/bounded_text.h"
-#include "usher/host/text_file.h"
+#include "usher/util/bounded_text.h"
+#include "usher/util/text_file.h"
 
 enum { FILE_BYTES = 64 * 1024, SECOND_MS = 1000, RECORD_TOLD_MS = 600 * 1000 };
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "restore.h"
-#include "usher/store/place.h"
+#include "usher/store/location.h"
 
 enum { BACKUPS_MAX = 1024 };
 

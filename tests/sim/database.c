@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../../agent/host/bolt_format.h"
+#include "../../agent/disk/bolt_format.h"
 #include "restore.h"
 
 #define DATA_MARK "sim-data "

@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "restore.h"
-#include "usher/core/join/trial_words.h"
-#include "usher/host/text_file.h"
+#include "usher/core/join/trial_protocol.h"
 #include "usher/join/plan.h"
+#include "usher/util/text_file.h"
 
 enum { POLL_MS = 200, FLUSH_MS = 2000, BACK_OFF_MS = 3000, RESTORE_MS = 4000, FIRST_MINOR_THAT_BUMPS = 5 };
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "restore.h"
-#include "usher/host/text_file.h"
+#include "usher/util/text_file.h"
 
 #define RESCUE_COMMAND "`kubectl usher rescue"
 #define REPLACE_PERMIT "{permit: replace="

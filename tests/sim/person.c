@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "restore.h"
-#include "usher/host/log.h"
-#include "usher/host/text_file.h"
+#include "usher/util/log.h"
+#include "usher/util/text_file.h"
 
 enum { COMMANDS_MAX = 256, WHAT_BYTES = 512, TYPED_MAX = 2, STATUS_EVERY_MS = 30 * 1000 };
 

@@ -5,8 +5,8 @@
 #include <time.h>
 
 #include "restore.h"
-#include "usher/core/order/rescue_decision.h"
-#include "usher/host/taken_snapshot_json.h"
+#include "usher/core/operate/rescue_decision.h"
+#include "usher/record/taken_snapshot_json.h"
 
 enum { STREAM_MS = 3000 };
 

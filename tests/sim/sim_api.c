@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "restore.h"
-#include "usher/host/log.h"
+#include "usher/util/log.h"
 
 enum { FAILS_PERCENT = 3, CALL_MS = 3000 };
 

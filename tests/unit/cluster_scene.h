@@ -2,7 +2,7 @@
 #ifndef TESTS_UNIT_CLUSTER_SCENE_H
 #define TESTS_UNIT_CLUSTER_SCENE_H
 
-#include "usher/serve/snapshot.h"
+#include "usher/serve/published_status.h"
 
 enum { SCENE_NOW_MS = 100 * 1000, SCENE_OURS = 0xa0 }; /* the time of all scenes; the ID of the first member */
 

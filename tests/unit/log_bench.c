@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "usher/host/text_parts.h"
+#include "usher/util/text_parts.h"
 
 enum { PREFIX_BYTES = 24 }; /* "waiting for 1234567 s: " */
 

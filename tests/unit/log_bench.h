@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "usher/host/log.h"
+#include "usher/util/log.h"
 
 /* The line as it is written to standard error, with its newline. The caller frees it. */
 char *log_bench_line(enum log_format format, const char *reason, const char *text);

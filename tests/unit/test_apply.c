@@ -11,7 +11,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/host/usher_file.h"
+#include "usher/disk/state_file.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
 

@@ -13,7 +13,7 @@
 #include "fake_world.h"
 #include "log_bench.h"
 #include "scratch.h"
-#include "usher/host/usher_file.h"
+#include "usher/disk/state_file.h"
 #include "usher/join/apply.h"
 #include "usher/join/apply_parts.h"
 

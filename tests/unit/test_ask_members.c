@@ -11,7 +11,7 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/join/ask_members.h"
-#include "usher/join/gauge_watch.h"
+#include "usher/join/connectivity_watch.h"
 
 static struct fake_world fake;
 static char gauges_read_at[MEMBERS_MAX][URL_BYTES];

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/keep/auth_decision.h"
+#include "usher/core/sidecar/auth_decision.h"
 
 static const struct row {
     const char *name;

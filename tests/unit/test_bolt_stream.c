@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "bolt_bench.h"
-#include "usher/host/bolt_stream.h"
+#include "usher/disk/bolt_stream.h"
 
 /* The root leaf holds the bucket "key" and the inline bucket "meta". The branch of "key" refers backward to a leaf with two overflow pages, and
  * forward to a small leaf. */

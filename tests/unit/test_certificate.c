@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "scratch.h"
-#include "usher/host/certificate.h"
+#include "usher/util/certificate.h"
 
 enum { DAY_S = 24 * 3600 };
 

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "usher/host/child.h"
+#include "usher/util/child.h"
 
 static struct child child;
 

@@ -14,8 +14,8 @@
 
 #include "scratch.h"
 #include "usher/command/commands.h"
-#include "usher/core/cluster/reason.h"
-#include "usher/host/error.h"
+#include "usher/core/reasons/reason.h"
+#include "usher/util/error.h"
 
 static char said[256 * 1024], complained[64 * 1024];
 

@@ -14,9 +14,9 @@
 #include <cmocka.h>
 
 #include "scratch.h"
-#include "usher/host/archives.h"
-#include "usher/host/data_dir.h"
-#include "usher/host/wal_header.h"
+#include "usher/disk/archives.h"
+#include "usher/disk/data_dir.h"
+#include "usher/disk/wal_header.h"
 
 static const struct member_id id = {0xabc};
 

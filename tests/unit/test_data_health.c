@@ -15,7 +15,7 @@
 
 #include "bolt_bench.h"
 #include "scratch.h"
-#include "usher/host/data_health.h"
+#include "usher/disk/data_health.h"
 
 enum { SEGMENT = 16 * 1024 };
 

@@ -13,7 +13,7 @@
 
 #include "scratch.h"
 #include "usher/core/cluster/etcd_flags.h"
-#include "usher/host/certificate.h"
+#include "usher/util/certificate.h"
 
 static void words_of_a_command_line(void **state)
 {

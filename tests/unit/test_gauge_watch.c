@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/join/gauge_watch.h"
+#include "usher/join/connectivity_watch.h"
 
 enum { VOTERS = 3, TARGET = 0xa0 };
 

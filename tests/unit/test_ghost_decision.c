@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/remove/ghost_decision.h"
+#include "usher/core/sidecar/ghost_decision.h"
 
 enum { CLUSTER = 0xc1, GHOST = 3, AFTER_MS = 300000, MEMBERS = 4 };
 

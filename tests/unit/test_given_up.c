@@ -12,11 +12,11 @@
 #include "fake_world.h"
 #include "join_bench.h"
 #include "scratch.h"
-#include "usher/core/join/trial_words.h"
-#include "usher/host/data_dir.h"
-#include "usher/host/record_json.h"
+#include "usher/core/join/trial_protocol.h"
+#include "usher/disk/data_dir.h"
 #include "usher/join/join_loop.h"
 #include "usher/kube/kube_record.h"
+#include "usher/record/record_json.h"
 
 static const uint64_t OLD = 0xbeb09e27c6e55810, OLD_MEMBER = 0x50ac13cdac01f4c9; /* of scratch_lay_member() */
 

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/ready/health_verdict.h"
+#include "usher/core/sidecar/health_verdict.h"
 
 enum { NOW = 1000 * 1000 };
 

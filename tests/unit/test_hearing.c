@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/promote/hearing.h"
+#include "usher/core/sidecar/peer_metrics.h"
 
 enum { LEARNER = 3, LEADER = 1, TERM = 7 };
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "../../agent/host/settings_parse.h"
+#include "../../agent/settings/settings_parse.h"
 #include "usher/command/help.h"
 
 /* Of the overview if `command` is NULL. Valid until the next call. */

@@ -9,10 +9,10 @@
 
 #include <cmocka.h>
 
-#include "usher/host/bounded_text.h"
-#include "usher/host/deadline.h"
-#include "usher/host/error.h"
-#include "usher/host/foreign_text.h"
+#include "usher/util/bounded_text.h"
+#include "usher/util/deadline.h"
+#include "usher/util/error.h"
+#include "usher/util/foreign_text.h"
 
 static void errors_gain_context_on_the_way_up(void **state)
 {

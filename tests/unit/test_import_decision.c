@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/order/import_decision.h"
+#include "usher/core/import/import_decision.h"
 
 /* v2: "-" gone, "v" there. Note: "-" none, "n" of this very value, "o" of an older one, "a" the same, and v3 had that one by itself. v3: "-" not there, "k" as it was with the note, "c" changed since, or never ours;
  * then "=" the same value, "!" another one, "?" not compared. */

@@ -8,10 +8,10 @@
 
 #include <cmocka.h>
 
-#include "../../agent/operate/import_memory.h"
+#include "../../agent/import/import_memory.h"
 #include "log_bench.h"
 #include "scratch.h"
-#include "usher/host/memory_limit.h"
+#include "usher/util/memory_limit.h"
 
 enum { MIB = 1024 * 1024, CONTAINER_BYTES = 64 * MIB };
 

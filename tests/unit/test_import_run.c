@@ -13,8 +13,8 @@
 
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/host/base64.h"
-#include "usher/operate/order.h"
+#include "usher/operate/admin.h"
+#include "usher/util/base64.h"
 
 enum { VOTERS = 3, KEYS_MAX = 512, TEXT_BYTES = 96, BROUGHT = 130 /* three batches */ };
 

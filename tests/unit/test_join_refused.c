@@ -13,7 +13,7 @@
 #include "scratch.h"
 #include "usher/join/apply.h"
 #include "usher/join/observe.h"
-#include "usher/join/whom.h"
+#include "usher/join/wait_details.h"
 
 enum { LONG_MS = 9000 };
 

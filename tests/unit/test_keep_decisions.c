@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "usher/core/order/snapshot_decision.h"
-#include "usher/core/order/verify_decision.h"
+#include "usher/core/operate/snapshot_decision.h"
+#include "usher/core/operate/verify_decision.h"
 
 enum { CLUSTER = 0xc1, MEMBERS = 4, FIRST = 0xabc0 };
 

@@ -12,7 +12,7 @@
 #include "bolt_bench.h"
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/operate/order.h"
+#include "usher/operate/admin.h"
 
 enum { VOTERS = 3, SUM_BYTES = 32 };
 

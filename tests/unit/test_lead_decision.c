@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/keep/lead_decision.h"
+#include "usher/core/sidecar/leader_site_decision.h"
 
 enum { CLUSTER = 0xc1, MEMBERS = 3, MINUTE = LEAD_CALM_MS };
 

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/core/remove/leave_decision.h"
+#include "usher/core/sidecar/leave_decision.h"
 
 enum { OURS = 0xa0, FIRST = 0xa1, SECOND = 0xa2 };
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/remove/leave_decision.h"
+#include "usher/core/sidecar/leave_decision.h"
 
 enum { CLUSTER = 0xc1, THIRD = 0xa3, FOURTH = 0xa4, OUTSIDER = 0xb0 };
 

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "scratch.h"
-#include "usher/host/log_language.h"
+#include "usher/disk/wal_compat.h"
 
 enum { ENTRY = 2, STATE = 3 };
 

@@ -10,7 +10,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/host/usher_file.h"
+#include "usher/disk/state_file.h"
 
 static struct fake_world fake;
 static struct sidecar sidecar;

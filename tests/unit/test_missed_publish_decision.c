@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/promote/missed_publish_decision.h"
+#include "usher/core/sidecar/missed_publish_decision.h"
 
 enum { CLUSTER = 0xc1, OTHER_CLUSTER = 0xc2, LEADER = 1, OURS = 2, LIMIT = MISSED_PUBLISH_DATABASE_BYTES_MAX };
 

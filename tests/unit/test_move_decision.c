@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "usher/operate/move.h"
+#include "usher/operate/migrate.h"
 
 enum { CLUSTER = 0xc1, OLD = 0x10, NEW = 0x20 };
 

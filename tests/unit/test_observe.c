@@ -11,7 +11,7 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/join/observe.h"
-#include "usher/join/whom.h"
+#include "usher/join/wait_details.h"
 
 static struct fake_world fake;
 static struct usher usher;

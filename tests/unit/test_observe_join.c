@@ -10,7 +10,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/core/join/trial_words.h"
+#include "usher/core/join/trial_protocol.h"
 #include "usher/join/observe.h"
 
 static struct fake_world fake;

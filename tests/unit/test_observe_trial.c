@@ -14,9 +14,9 @@
 #include "join_bench.h"
 #include "scratch.h"
 #include "usher/core/join/plan.h"
-#include "usher/core/join/trial_words.h"
-#include "usher/host/text_file.h"
+#include "usher/core/join/trial_protocol.h"
 #include "usher/join/observe.h"
+#include "usher/util/text_file.h"
 
 static struct fake_world fake;
 static struct usher usher;

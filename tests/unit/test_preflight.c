@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "../../agent/core/order/preflight_rows.h"
+#include "../../agent/core/operate/preflight_rows.h"
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/operate/preflight.h"

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "../../agent/core/order/preflight_rows.h"
+#include "../../agent/core/operate/preflight_rows.h"
 #include "join_bench.h"
 
 enum { MB = 1000 * 1000, SECOND = 1 }; /* the member that most rows are about, by its index */

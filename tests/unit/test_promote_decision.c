@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/promote/promote_decision.h"
+#include "usher/core/sidecar/promote_decision.h"
 
 /* In sync, beside a leader, allowed: one sample is enough. */
 static struct promote_facts good(void)

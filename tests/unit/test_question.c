@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "usher/host/text_parts.h"
 #include "usher/join/question.h"
+#include "usher/util/text_parts.h"
 
 static struct settings settings;
 static struct usher usher;

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/core/remove/quorum.h"
+#include "usher/core/sidecar/quorum.h"
 
 struct row {
     const char *members;

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/promote/reached.h"
+#include "usher/core/sidecar/reached.h"
 
 enum { OURS = 0xa0, STEP_MS = 100 };
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/cluster/reason.h"
+#include "usher/core/reasons/reason.h"
 
 static bool ends_with(const char *text, const char *end)
 {

@@ -15,8 +15,8 @@
 #include <cmocka.h>
 
 #include "scratch.h"
-#include "usher/host/record_file.h"
-#include "usher/host/record_json.h"
+#include "usher/record/record_file.h"
+#include "usher/record/record_json.h"
 
 static struct set_record record, other;
 enum { GENEROUS_MS = 60 * 1000 };

@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/host/record_json.h"
 #include "usher/kube/kube_record.h"
+#include "usher/record/record_json.h"
 
 static struct set_record record, back;
 

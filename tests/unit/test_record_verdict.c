@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/ready/record_verdict.h"
+#include "usher/core/sidecar/record_verdict.h"
 
 enum { OURS = 0xc1, OTHER = 0xc2 };
 

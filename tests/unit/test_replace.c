@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/order/replace_decision.h"
+#include "usher/core/operate/replace_decision.h"
 
 enum { CLUSTER = 0xc1, UNRECORDED_ID = 99 };
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/order/rescue_decision.h"
+#include "usher/core/operate/rescue_decision.h"
 
 /* H here, E came up empty by the record, S silent, O an etcd-usher that does not tell, Q one that has a quorum, F of another cluster; X silent, Y here and Z not
  * told, and a person gives it up; in small letters a learner's. */

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/remove/restart_decision.h"
+#include "usher/core/sidecar/restart_decision.h"
 
 enum { OURS = 1 }; /* by index: etcd-0, etcd-1, ... with the IDs a0, a1, ... */
 

@@ -14,9 +14,9 @@
 #include "bolt_bench.h"
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/core/join/trial_words.h"
-#include "usher/host/data_dir.h"
-#include "usher/host/wal_header.h"
+#include "usher/core/join/trial_protocol.h"
+#include "usher/disk/data_dir.h"
+#include "usher/disk/wal_header.h"
 #include "usher/join/join_loop.h"
 #include "usher/join/plan.h"
 

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "restore_scene.h"
-#include "usher/core/order/restore_decision.h"
+#include "usher/core/operate/restore_decision.h"
 
 enum { EAST = 3, AGENTS = 4 }; /* pod-0 to pod-2, and a member at another site */
 

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/order/retire_decision.h"
+#include "usher/core/operate/remove_member_decision.h"
 
 enum { CLUSTER = 0xc1 };
 

@@ -11,7 +11,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/operate/order.h"
+#include "usher/operate/admin.h"
 
 static struct fake_world fake;
 static struct order *order;

@@ -9,7 +9,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/core/keep/room_decision.h"
+#include "usher/core/sidecar/defrag_schedule_decision.h"
 
 enum { MB = 1000 * 1000, HOUR_MS = 3600 * 1000 };
 

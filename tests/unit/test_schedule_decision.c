@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/keep/schedule_decision.h"
+#include "usher/core/sidecar/schedule_decision.h"
 
 enum { CLUSTER = 0xc1, MEMBERS = 3, HOUR_S = 3600, EVERY_MS = 8 * HOUR_S * 1000, PART_MS = EVERY_MS / SCHEDULE_PARTS, P = SCHEDULE_PARTS };
 

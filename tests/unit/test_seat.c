@@ -8,9 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/core/remove/leave_decision.h"
-#include "usher/core/remove/seat.h"
-#include "usher/host/usher_file.h"
+#include "usher/core/sidecar/leave_decision.h"
+#include "usher/core/sidecar/member_owner.h"
+#include "usher/disk/state_file.h"
 
 enum { CLUSTER = 0xc1, OURS = 1 };
 

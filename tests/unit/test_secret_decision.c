@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/keep/secret_decision.h"
+#include "usher/core/kube/secret_decision.h"
 
 enum { EXISTS = 1, LISTED = 2, COMPLETE = 4, CERTIFICATES = 8, TRUSTED = 16, RENEWAL = 32, CURRENT_CA = 64, COMBINATIONS = 128 };
 

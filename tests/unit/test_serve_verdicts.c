@@ -7,10 +7,10 @@
 
 #include <cmocka.h>
 
-#include "usher/host/deadline.h"
 #include "usher/serve/leave_request.h"
 #include "usher/serve/listen_address.h"
 #include "usher/serve/probe_verdict.h"
+#include "usher/util/deadline.h"
 
 static void listen_addresses_are_told_apart(void **state)
 {

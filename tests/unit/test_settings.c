@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "usher/host/settings.h"
+#include "usher/settings/settings.h"
 
 enum { WORDS_MAX = 64 };
 

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "../../agent/host/settings_parse.h"
+#include "../../agent/settings/settings_parse.h"
 
 /* etcd says "URL must not contain a path" to http://a:2380/, and to a member add with it. */
 static void a_final_slash_is_dropped(void **state)

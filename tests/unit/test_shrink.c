@@ -11,7 +11,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/operate/order.h"
+#include "usher/operate/admin.h"
 
 enum { MB = 1000 * 1000, FAT = 900, NEWEST = 5000, REVISION = 700 };
 

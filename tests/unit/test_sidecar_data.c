@@ -11,8 +11,8 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/core/join/plan.h"
-#include "usher/core/join/trial_words.h"
-#include "usher/host/text_file.h"
+#include "usher/core/join/trial_protocol.h"
+#include "usher/util/text_file.h"
 
 static struct fake_world fake;
 static struct sidecar sidecar;

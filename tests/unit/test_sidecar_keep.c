@@ -10,7 +10,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/host/usher_file.h"
+#include "usher/disk/state_file.h"
 #include "usher/join/plan.h"
 
 #define NONCE "00112233445566778899aabbccddeeff"

@@ -10,7 +10,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/core/promote/reached.h"
+#include "usher/core/sidecar/reached.h"
 
 enum { OURS = 2, POLL_MS = 50, SECOND_MS = 1000, POLLS_TO_VOTER = 6 }; /* for a quarter of a second the others have to reach it */
 

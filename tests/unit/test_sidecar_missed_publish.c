@@ -15,7 +15,7 @@
 #include "bolt_bench.h"
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/core/join/trial_words.h"
+#include "usher/core/join/trial_protocol.h"
 
 static struct fake_world fake;
 static struct sidecar sidecar;

@@ -14,8 +14,8 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/core/cluster/record_restore.h"
-#include "usher/core/join/trial_words.h"
-#include "usher/host/snapshot_file.h"
+#include "usher/core/join/trial_protocol.h"
+#include "usher/disk/snapshot_file.h"
 #include "usher/join/join_loop.h"
 #include "usher/join/plan.h"
 

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "usher/sidecar/standing.h"
+#include "usher/sidecar/member_state.h"
 
 /* One letter for each field that is set, in the struct's order. */
 static const char *letters(const struct standing *standing)

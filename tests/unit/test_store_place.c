@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "usher/store/place.h"
+#include "usher/store/location.h"
 
 /* `expected`: the place as it is understood, or a part of what is said about it. */
 static const struct {

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "usher/host/net_clients.h"
+#include "usher/util/net_clients.h"
 
 enum { PEER_PORT = 2383, NOW_MS = 1000 };
 

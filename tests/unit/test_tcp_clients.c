@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "scratch.h"
-#include "usher/host/net_clients.h"
+#include "usher/util/net_clients.h"
 
 static const struct tcp_ports ports = {.client = 2379, .peer = 2380};
 

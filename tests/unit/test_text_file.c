@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "scratch.h"
-#include "usher/host/text_file.h"
+#include "usher/util/text_file.h"
 
 static enum text_file_state read_state(const char *path, size_t max_bytes, struct usher_error *err)
 {

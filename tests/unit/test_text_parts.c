@@ -10,8 +10,8 @@
 #include <cmocka.h>
 
 #include "log_bench.h"
-#include "usher/core/cluster/reason.h"
-#include "usher/host/text_parts.h"
+#include "usher/core/reasons/reason.h"
+#include "usher/util/text_parts.h"
 
 #define NINE "123456789 "
 #define SIXTY NINE NINE NINE NINE NINE NINE

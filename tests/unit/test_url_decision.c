@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "usher/core/ready/url_decision.h"
+#include "usher/core/sidecar/url_decision.h"
 
 struct bench {
     struct url_facts facts;

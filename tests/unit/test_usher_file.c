@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "scratch.h"
-#include "usher/host/usher_file.h"
+#include "usher/disk/state_file.h"
 
 static struct usher_file notes, back;
 

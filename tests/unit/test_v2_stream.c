@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "usher/host/bounded_text.h"
-#include "usher/host/v2_stream.h"
+#include "usher/import/v2_stream.h"
+#include "usher/util/bounded_text.h"
 
 static char events[1024];
 

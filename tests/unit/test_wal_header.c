@@ -16,7 +16,7 @@
 #include <cmocka.h>
 
 #include "scratch.h"
-#include "usher/host/wal_header.h"
+#include "usher/disk/wal_header.h"
 
 #define HEADERS USHER_TESTS_DIR "/unit/wal-headers"
 enum { KEPT_BYTES = 512, HEADERS_MAX = 16, HEADER_ROOM = 4096 };

@@ -10,9 +10,9 @@
 
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/host/text_file.h"
 #include "usher/join/apply_parts.h"
 #include "usher/join/join_loop.h"
+#include "usher/util/text_file.h"
 
 static struct fake_world fake;
 static struct sidecar sidecar;

@@ -15,8 +15,8 @@
 #include <fcntl.h>
 
 #include "scratch.h"
-#include "usher/host/text_file.h"
-#include "usher/host/whole_file.h"
+#include "usher/util/atomic_file.h"
+#include "usher/util/text_file.h"
 
 /* As on NFS, which knows no nameless files: the program's own, in the place of libc's. */
 static bool is_nfs;

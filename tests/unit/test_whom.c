@@ -11,7 +11,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/join/whom.h"
+#include "usher/join/wait_details.h"
 
 enum { LEARNER = 9, LOOK_EVERY_S = 10 };
 

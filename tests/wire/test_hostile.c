@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "usher/etcd/etcd_wire.h"
-#include "usher/host/bounded_text.h"
+#include "usher/util/bounded_text.h"
 
 #define HEADER "\"header\":{\"cluster_id\":\"9\",\"member_id\":\"1\"}"
 #define MEMBER(id) "{\"ID\":" id ",\"name\":\"a\",\"peerURLs\":[\"http://a:2380\"],\"clientURLs\":[\"http://a:2379\"]}"

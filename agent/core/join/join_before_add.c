@@ -1,8 +1,8 @@
 /* What speaks against an ADD: a list, read from the top. Whoever waits here has no entry in the member list yet, so others pass. */
 #include "join_versions.h"
 #include "usher/core/cluster/member_versions.h"
-#include "usher/core/remove/quorum.h"
-#include "usher/core/remove/seat.h"
+#include "usher/core/sidecar/member_owner.h"
+#include "usher/core/sidecar/quorum.h"
 
 typedef bool objection(const struct join_facts *facts, struct join_decision *out);
 

@@ -43,7 +43,7 @@ bool join_copy_answers(const struct join_facts *facts);
 bool join_object_to_foreign(const struct join_facts *facts, struct join_decision *out);
 /* A restore request is in progress (join_restore.c). True: *out says what this member does for it. */
 bool join_follows_restore(const struct join_facts *facts, struct join_decision *out);
-/* A set that gives its cluster up for a snapshot (join_given_up.c). True: *out says what happens to this volume. */
+/* A set that gives its cluster up for a snapshot (join_restore_permit.c). True: *out says what happens to this volume. */
 bool join_is_given_up(const struct join_facts *facts, struct join_decision *out);
 /* An empty volume in a set that moved away: does it begin anew, or return? A person says (join_return.c). */
 bool join_object_to_return(const struct join_facts *facts, struct join_decision *out);

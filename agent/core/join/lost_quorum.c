@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "usher/core/remove/quorum.h"
+#include "usher/core/sidecar/quorum.h"
 
 bool quorum_is_lost(const struct set_record *record, const char *empty_slot, const struct member_id *voters, size_t voter_count,
                     size_t *out_lost)

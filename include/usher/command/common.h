@@ -2,7 +2,7 @@
 #ifndef USHER_COMMAND_COMMON_H
 #define USHER_COMMAND_COMMON_H
 
-#include "usher/host/settings.h"
+#include "usher/settings/settings.h"
 
 /* --help or -h anywhere, or `help` alone. */
 bool command_wants_help(int argc, char *const argv[]);

@@ -2,7 +2,7 @@
 #ifndef USHER_COMMAND_HELP_H
 #define USHER_COMMAND_HELP_H
 
-#include "usher/host/settings.h"
+#include "usher/settings/settings.h"
 
 struct command {
     const char *name;

@@ -3,7 +3,7 @@
 #define USHER_ETCD_ACCESS_H
 
 #include "usher/core/cluster/etcd_answer.h"
-#include "usher/core/cluster/reason.h"
+#include "usher/core/reasons/reason.h"
 #include "usher/http/http_client.h"
 
 /* `has_user`: a user was given for that address; `has_token`: it is logged in there. REASON_UNKNOWN: it is about something else. */

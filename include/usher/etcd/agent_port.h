@@ -3,7 +3,7 @@
 #define USHER_ETCD_AGENT_PORT_H
 
 #include "usher/core/cluster/pod_end.h"
-#include "usher/core/order/rescue_decision.h"
+#include "usher/core/operate/rescue_decision.h"
 #include "usher/etcd/etcd_client.h"
 
 /* Where the etcd-usher beside a member tells its own word: "https://etcd-1.etcd:2379" -> "http://etcd-1.etcd:2383/status?own". All listen at one port.

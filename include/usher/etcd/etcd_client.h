@@ -2,9 +2,9 @@
 #ifndef USHER_ETCD_ETCD_CLIENT_H
 #define USHER_ETCD_ETCD_CLIENT_H
 
-#include "usher/host/settings.h"
 #include "usher/http/http_client.h"
-#include "usher/join/world.h"
+#include "usher/io/world.h"
+#include "usher/settings/settings.h"
 
 enum {
     TOKEN_BYTES = 2048, /* a JWT that is signed with an RSA key of 8192 bits has 1,500 */

@@ -4,9 +4,9 @@
 #define USHER_ETCD_ETCD_WIRE_H
 
 #include "usher/core/cluster/etcd_answer.h"
-#include "usher/host/bounded_text.h"
-#include "usher/host/error.h"
-#include "usher/join/world.h"
+#include "usher/io/world.h"
+#include "usher/util/bounded_text.h"
+#include "usher/util/error.h"
 
 struct etcd_header {
     struct cluster_id cluster;

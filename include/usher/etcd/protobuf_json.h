@@ -5,7 +5,7 @@
 
 #include <protobuf-c/protobuf-c.h>
 
-#include "usher/host/bounded_text.h"
+#include "usher/util/bounded_text.h"
 
 /* Appended to `out`. Of what is asked with, only texts and messages may be lists. False: a name or a value that the message does not have, or no room. */
 USHER_MUST_CHECK bool protobuf_from_json(const ProtobufCMessageDescriptor *kind, const char *json, struct bounded_text *out);

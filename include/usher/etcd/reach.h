@@ -5,7 +5,7 @@
 #include <stddef.h>
 
 #include "usher/core/cluster/reach.h"
-#include "usher/host/deadline.h"
+#include "usher/util/deadline.h"
 
 enum { REACH_URLS_MAX = 256, REACH_KNOCKS_MAX = 512 };
 

@@ -4,8 +4,8 @@
 #define USHER_ETCD_RESOLVE_H
 
 #include "usher/core/cluster/cluster_view.h"
-#include "usher/host/deadline.h"
-#include "usher/host/error.h"
+#include "usher/util/deadline.h"
+#include "usher/util/error.h"
 
 enum { RESOLVED_MAX = 32 };
 

@@ -4,9 +4,9 @@
 #ifndef USHER_ETCD_SNAPSHOT_STREAM_H
 #define USHER_ETCD_SNAPSHOT_STREAM_H
 
-#include "usher/host/bounded_text.h"
-#include "usher/host/trailing_sum.h"
-#include "usher/join/world.h"
+#include "usher/disk/snapshot_checksum.h"
+#include "usher/io/world.h"
+#include "usher/util/bounded_text.h"
 
 enum { SNAPSHOT_LINE_BYTES = 1024 * 1024 /* etcd's have 44 KB */ };
 

@@ -6,9 +6,9 @@
 #include <stddef.h>
 
 #include "usher/core/cluster/certificate_times.h"
-#include "usher/host/bounded_text.h"
-#include "usher/host/deadline.h"
-#include "usher/host/error.h"
+#include "usher/util/bounded_text.h"
+#include "usher/util/deadline.h"
+#include "usher/util/error.h"
 
 enum { HTTP_BATCH_MAX = 256, HTTP_URL_BYTES = 512 };
 

@@ -1,4 +1,4 @@
-/* The steps that one decision is made of. apply.c calls apply_record.c, that apply_plan.c, and each of them apply_notes.c; none calls back. */
+/* The steps that one decision is made of. apply.c calls apply_record.c, that apply_plan.c, and each of them apply_state.c; none calls back. */
 #ifndef USHER_JOIN_APPLY_PARTS_H
 #define USHER_JOIN_APPLY_PARTS_H
 

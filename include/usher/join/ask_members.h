@@ -3,7 +3,7 @@
 #ifndef USHER_JOIN_ASK_MEMBERS_H
 #define USHER_JOIN_ASK_MEMBERS_H
 
-#include "usher/join/world.h"
+#include "usher/io/world.h"
 
 /* By the index of the view's list; the addresses are the view's own. */
 struct member_answers {

@@ -4,8 +4,8 @@
 #define USHER_JOIN_FACTS_JSON_H
 
 #include "usher/core/join/join_facts.h"
-#include "usher/host/bounded_text.h"
-#include "usher/host/error.h"
+#include "usher/util/bounded_text.h"
+#include "usher/util/error.h"
 
 /* Appends pretty-printed JSON. */
 USHER_MUST_CHECK bool facts_json_write(const struct join_facts *facts, struct bounded_text *out_text, struct usher_error *err);

@@ -5,8 +5,8 @@
 #include <stddef.h>
 
 #include "usher/core/join/join_decision.h"
-#include "usher/host/bounded_text.h"
-#include "usher/host/settings.h"
+#include "usher/settings/settings.h"
+#include "usher/util/bounded_text.h"
 
 /* Extra words of this machine that the facts do not hold; any may be NULL or empty. */
 struct message_details {

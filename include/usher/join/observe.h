@@ -3,7 +3,7 @@
 #ifndef USHER_JOIN_OBSERVE_H
 #define USHER_JOIN_OBSERVE_H
 
-#include "usher/core/remove/quorum.h"
+#include "usher/core/sidecar/quorum.h"
 #include "usher/join/usher.h"
 
 enum {
@@ -37,7 +37,7 @@ void observe_founding(struct usher *usher);
 void observe_restore(struct usher *usher);
 /* facts.quota_bytes, where the facts so far say ADD; nobody is asked otherwise. */
 void observe_quota(struct usher *usher);
-/* facts.ways, where the facts so far say ADD; nobody is asked otherwise (observe_ways.c). */
+/* facts.ways, where the facts so far say ADD; nobody is asked otherwise (observe_reachability.c). */
 void observe_ways(struct usher *usher);
 /* Its first part, whatever the facts say: how far each peer URL can be reached from here. */
 void observe_reach(struct usher *usher, struct deadline deadline);
@@ -64,7 +64,7 @@ void observe_add_known_addresses(const struct usher *usher, struct look_request 
 
 /* Which members of the view's list are healthy (quorum rule); asks those that the look did not ask, in parallel. */
 void observe_health(const struct usher *usher, struct quorum_health *out);
-/* Adds those voters whose client URLs lead nowhere from here, and whom the leader hears (observe_heard.c). */
+/* Adds those voters whose client URLs lead nowhere from here, and whom the leader hears (observe_peer_traffic.c). */
 void observe_heard(const struct usher *usher, struct quorum_health *health);
 
 #endif

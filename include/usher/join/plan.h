@@ -5,7 +5,7 @@
 
 #include "usher/core/join/join_facts.h"
 #include "usher/core/join/plan.h"
-#include "usher/host/settings.h"
+#include "usher/settings/settings.h"
 
 /* Unchanged content is not written again (the launcher watches the file). Nothing is written when a value holds the end of a line. */
 USHER_MUST_CHECK bool plan_write(const struct settings *settings, const struct plan *plan, struct usher_error *err);
@@ -31,7 +31,7 @@ USHER_MUST_CHECK bool plan_save_facts(const struct settings *settings, const str
 USHER_MUST_CHECK bool plan_remember_removed(const struct settings *settings, struct usher_error *err);
 bool plan_was_removed(const struct settings *settings);
 
-/* --render-config: publishes the variables that the config file will contain, for the trial start (trial_words.h). If they are too long,
+/* --render-config: publishes the variables that the config file will contain, for the trial start (trial_protocol.h). If they are too long,
  * nothing is published and the trial is skipped. */
 USHER_MUST_CHECK bool plan_write_config_variables(const struct settings *settings, char *const environment[], struct usher_error *err);
 /* --render-config: a complete etcd config file from the ETCD_* settings of this container's environment; enable-grpc-gateway on, because

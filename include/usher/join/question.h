@@ -6,8 +6,8 @@
 
 #include <jansson.h>
 
-#include "usher/host/text_file.h"
 #include "usher/join/usher.h"
+#include "usher/util/text_file.h"
 
 /* "permit" and "config_map" as a new object. NULL if the decision offers no permit, or memory is short. */
 json_t *question_fields(const struct settings *settings, const struct join_decision *decision);

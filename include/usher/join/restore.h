@@ -2,7 +2,7 @@
 #ifndef USHER_JOIN_RESTORE_H
 #define USHER_JOIN_RESTORE_H
 
-#include "usher/core/order/restore_sources.h"
+#include "usher/core/operate/restore_sources.h"
 #include "usher/join/usher.h"
 
 enum { ASKED_VOLUMES_MAX = ENDPOINTS_MAX + REMEMBERED_MAX };

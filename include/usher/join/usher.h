@@ -3,12 +3,12 @@
 #define USHER_JOIN_USHER_H
 
 #include "usher/core/join/join_decision.h"
-#include "usher/host/settings.h"
-#include "usher/host/usher_file.h"
-#include "usher/join/gauge_watch.h"
-#include "usher/join/record_store.h"
+#include "usher/disk/state_file.h"
+#include "usher/io/record_store.h"
+#include "usher/io/world.h"
+#include "usher/join/connectivity_watch.h"
 #include "usher/join/version_watch.h"
-#include "usher/join/world.h"
+#include "usher/settings/settings.h"
 
 /* Counters since the start, for metrics. */
 struct usher_counters {

@@ -6,8 +6,8 @@
 
 #include <jansson.h>
 
-#include "usher/host/settings.h"
 #include "usher/http/http_client.h"
+#include "usher/settings/settings.h"
 
 enum { KUBE_CALL_MS = 3000, KUBE_REPLY_BYTES = 3 * 1024 * 1024 };
 

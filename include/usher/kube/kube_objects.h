@@ -4,7 +4,7 @@
 #define USHER_KUBE_KUBE_OBJECTS_H
 
 #include "usher/core/cluster/etcd_flags.h"
-#include "usher/core/remove/leave_proof.h"
+#include "usher/core/sidecar/leave_proof.h"
 #include "usher/kube/kube_client.h"
 
 /* GET one pod. `data_dir` and `wal_dir` ("" = inside the data directory) are looked up in the volumeMounts of our own containers: those that

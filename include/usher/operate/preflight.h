@@ -1,11 +1,11 @@
 /* `etcd-usher preflight`: looks at both sides of a move, and says what would go wrong, before anything is changed. What is a finding, and how bad, stands in
- * the tables of core/order/preflight_*.c; here it is observed and told. */
+ * the tables of core/operate/preflight_*.c; here it is observed and told. */
 #ifndef USHER_OPERATE_PREFLIGHT_H
 #define USHER_OPERATE_PREFLIGHT_H
 
-#include "usher/core/order/preflight_findings.h"
-#include "usher/host/bounded_text.h"
-#include "usher/operate/order.h"
+#include "usher/core/operate/preflight_findings.h"
+#include "usher/operate/admin.h"
+#include "usher/util/bounded_text.h"
 
 enum { CALLERS_MAX = 32, FINDING_TEXT_BYTES = 4096, REPORT_BYTES = 256 * 1024 };
 

@@ -6,11 +6,11 @@
 #include <poll.h>
 #include <stddef.h>
 
-#include "usher/host/bounded_text.h"
-#include "usher/host/deadline.h"
 #include "usher/serve/control_protocol.h"
 #include "usher/serve/leave_request.h"
-#include "usher/serve/snapshot.h"
+#include "usher/serve/published_status.h"
+#include "usher/util/bounded_text.h"
+#include "usher/util/deadline.h"
 
 enum {
     CONTROL_CLIENTS_MAX = 16,

@@ -12,7 +12,7 @@
 
 #include "usher/serve/leave_request.h"
 #include "usher/serve/metrics_text.h"
-#include "usher/serve/snapshot.h"
+#include "usher/serve/published_status.h"
 
 enum {
     HTTP_CONNECTIONS_MAX = 192,

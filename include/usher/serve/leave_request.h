@@ -13,10 +13,10 @@
 
 #include <stdint.h>
 
-#include "usher/core/cluster/reason.h"
-#include "usher/core/remove/leave_decision.h"
-#include "usher/host/error.h"
-#include "usher/host/wake.h"
+#include "usher/core/reasons/reason.h"
+#include "usher/core/sidecar/leave_decision.h"
+#include "usher/util/error.h"
+#include "usher/util/wake.h"
 
 enum { LEAVE_TEXT_BYTES = 1024 };
 

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "usher/host/error.h"
+#include "usher/util/error.h"
 
 struct listen_address {
     char host[64]; /* "" = every address; else an IPv4 or IPv6 address without brackets */

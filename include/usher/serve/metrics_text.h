@@ -4,8 +4,8 @@
 #ifndef USHER_SERVE_METRICS_TEXT_H
 #define USHER_SERVE_METRICS_TEXT_H
 
-#include "usher/host/bounded_text.h"
-#include "usher/serve/snapshot.h"
+#include "usher/serve/published_status.h"
+#include "usher/util/bounded_text.h"
 
 /* What the server counts about itself. */
 struct http_counters {

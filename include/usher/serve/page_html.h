@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "usher/host/bounded_text.h"
+#include "usher/util/bounded_text.h"
 
 /* `status` is that of status_json.h. False: no memory, or the text's maximum. */
 USHER_MUST_CHECK bool page_html_write(const json_t *status, struct bounded_text *out_text);

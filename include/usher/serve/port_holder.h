@@ -7,7 +7,7 @@
 #include <stddef.h>
 
 #include "usher/core/join/url_holder.h"
-#include "usher/host/error.h"
+#include "usher/util/error.h"
 
 struct port_holder;
 

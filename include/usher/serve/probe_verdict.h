@@ -2,8 +2,8 @@
 #ifndef USHER_SERVE_PROBE_VERDICT_H
 #define USHER_SERVE_PROBE_VERDICT_H
 
-#include "usher/host/bounded_text.h"
-#include "usher/serve/snapshot.h"
+#include "usher/serve/published_status.h"
+#include "usher/util/bounded_text.h"
 
 enum probe { PROBE_UNKNOWN = 0, PROBE_LIVE, PROBE_READY, PROBE_STARTUP, PROBE_ETCD_LIVE, PROBES };
 

@@ -5,8 +5,8 @@
 
 #include <jansson.h>
 
-#include "usher/host/bounded_text.h"
-#include "usher/serve/snapshot.h"
+#include "usher/serve/published_status.h"
+#include "usher/util/bounded_text.h"
 
 /* The document; NULL = no memory. The caller owns it. */
 json_t *status_json_new(const struct snapshot *snapshot, const char *version, int64_t now_ms);

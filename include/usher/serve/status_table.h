@@ -5,8 +5,8 @@
 
 #include <jansson.h>
 
-#include "usher/host/bounded_text.h"
-#include "usher/host/terminal_text.h"
+#include "usher/util/bounded_text.h"
+#include "usher/util/terminal_text.h"
 
 enum { TABLE_COLUMNS = 100 }; /* where a terminal does not say how wide it is */
 

@@ -8,7 +8,7 @@
 #include "usher/core/cluster/other_cluster.h"
 #include "usher/core/cluster/pod_end.h"
 #include "usher/core/cluster/taken_snapshot.h"
-#include "usher/core/promote/promote_decision.h"
+#include "usher/core/sidecar/promote_decision.h"
 
 struct snapshots_report {
     const struct taken_snapshot *last; /* the newest good one that is known; NULL or zeroed = none */
@@ -58,7 +58,7 @@ struct report {
     struct snapshots_report snapshots; /* snapshot.c */
     const struct last_data *last_data; /* last_data.c; NULL or zeroed = there is a quorum, or was a moment ago */
 
-    /* -- room.c and quota.c: a sentence while it is so, else "" or NULL -- */
+    /* -- defrag_schedule.c and quota.c: a sentence while it is so, else "" or NULL -- */
     const char *database_is_full; /* why its alarm stays; by the leader's sidecar alone, and with --shrink-at */
     const char *quota_is_near;    /* our own member's */
 

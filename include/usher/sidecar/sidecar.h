@@ -1,9 +1,9 @@
 /* The sidecar's loop: look -> duties -> publish -> wait. One thread turns it; HTTP and the control socket see only what is published, and ask for a
- * leave through the door. What it looks after is in duty.h, what it sees in turn.h. */
+ * leave through the door. What it looks after is in task.h, what it sees in turn.h. */
 #ifndef USHER_SIDECAR_SIDECAR_H
 #define USHER_SIDECAR_SIDECAR_H
 
-#include "usher/sidecar/duty.h"
+#include "usher/sidecar/task.h"
 
 /* How requests to leave reach the loop, and how their verdict gets out. Implemented over serve/ by command/sidecar.c. */
 struct leave_door {
@@ -22,7 +22,7 @@ struct decision_told {
     char text[2048];
 };
 
-/* What the look remembers (agent/sidecar/look.c). */
+/* What the look remembers (agent/sidecar/poll.c). */
 struct look_memory {
     bool version_was_told, address_was_told;
     unsigned turns_in_the_past; /* running, in which those who answer knew less than our data */
@@ -67,7 +67,7 @@ void sidecar_done(struct sidecar *sidecar);
 /* Turns until etcd is gone after a stop signal, or the leave deadline. Returns the exit code of the process. */
 enum usher_exit sidecar_run(struct sidecar *sidecar, struct usher_error *err);
 
-/* What a turn sees, from the world to `turn` and the view: our own etcd, and the others when they are needed (agent/sidecar/look.c). */
+/* What a turn sees, from the world to `turn` and the view: our own etcd, and the others when they are needed (agent/sidecar/poll.c). */
 void sidecar_look(struct sidecar *sidecar);
 /* Who we are, as this volume has it: before anybody was asked. */
 void sidecar_remember(struct sidecar *sidecar);

@@ -7,11 +7,11 @@
 #ifndef USHER_STORE_STORE_H
 #define USHER_STORE_STORE_H
 
-#include "usher/core/cluster/reason.h"
-#include "usher/core/order/snapshot_retention.h"
-#include "usher/host/deadline.h"
-#include "usher/host/settings.h"
-#include "usher/store/place.h"
+#include "usher/core/operate/snapshot_retention.h"
+#include "usher/core/reasons/reason.h"
+#include "usher/settings/settings.h"
+#include "usher/store/location.h"
+#include "usher/util/deadline.h"
 
 enum { STORE_SILENCE_MS = 60 * 1000, STORE_SUM_BYTES = 32 };
 

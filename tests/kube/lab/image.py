@@ -12,7 +12,7 @@ from .machine import IS_SAMPLE, THRIFTY_GO, command
 
 PATH = "/usr/local/bin:/usr/bin:/bin"
 ETCD_NAMES = "quay.io/coreos/etcd:v3.6.18 registry.k8s.io/etcd:3.6.18-0"
-IMAGE_ROOT = Path(__file__).resolve().parents[2] / "tools/image-root"
+IMAGE_ROOT = Path(__file__).resolve().parents[3] / "packaging/image-root"
 
 
 def add(archive, path, content):

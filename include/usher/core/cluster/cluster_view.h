@@ -5,7 +5,7 @@
 
 #include "usher/core/cluster/member_list.h"
 #include "usher/core/cluster/reach.h"
-#include "usher/core/cluster/reason.h"
+#include "usher/core/reasons/reason.h"
 
 enum { ENDPOINTS_MAX = 64, PROBLEM_BYTES = 256, ALARMS_MAX = 8 };
 

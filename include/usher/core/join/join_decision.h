@@ -5,8 +5,8 @@
 #ifndef USHER_CORE_JOIN_DECISION_H
 #define USHER_CORE_JOIN_DECISION_H
 
-#include "usher/core/cluster/reason.h"
 #include "usher/core/join/join_facts.h"
+#include "usher/core/reasons/reason.h"
 
 enum join_action {
     JOIN_UNKNOWN = 0,

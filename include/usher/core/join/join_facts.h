@@ -6,7 +6,7 @@
 #include "usher/core/cluster/api_facts.h"
 #include "usher/core/cluster/cluster_view.h"
 #include "usher/core/cluster/set_record.h"
-#include "usher/core/join/founding_facts.h"
+#include "usher/core/join/bootstrap_facts.h"
 #include "usher/core/join/permit.h"
 #include "usher/core/join/url_holder.h"
 

@@ -1,0 +1,307 @@
+#include "cluster_poll.h"
+
+#include <errno.h>
+#include <jansson.h>
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include "usher/etcd/agent_port.h"
+#include "usher/etcd/etcd_wire.h"
+
+enum { ROUND_MS = 1500, SIDECAR_BODY_BYTES = 256 * 1024 };
+enum question { ASK_METRICS = 0, ASK_STATUS, ASK_SIDECAR };
+
+struct rounds {
+    const struct settings *settings;
+    struct snapshot_board *board;
+    int stop_fd;
+    pthread_t thread;
+
+    /* -- of the round that runs -- */
+    struct etcd_client client;
+    struct snapshot seen;
+    bool answered[MEMBERS_MAX]; /* its etcd did, as this member */
+    bool has_links[MEMBERS_MAX];
+    struct etcd_links links[MEMBERS_MAX];
+};
+
+static void *tag_of(size_t index, enum question question) { return (void *)(uintptr_t)(index + MEMBERS_MAX * question); }
+
+static void ask_etcd(struct rounds *rounds, struct http_batch *batch, size_t index, enum question question)
+{
+    const struct snapshot_member *row = &rounds->seen.members[index];
+    bool is_own = member_id_equals(row->id, rounds->seen.member), wants_metrics = question == ASK_METRICS;
+    const char *address = is_own ? rounds->settings->local_endpoint : row->client_url;
+    char url[HTTP_URL_BYTES];
+    struct http_request request;
+
+    if (address[0] == '\0')
+        return;
+    request = etcd_client_request(&rounds->client, address, wants_metrics ? "/metrics" : "/v3/maintenance/status",
+                                  wants_metrics ? NULL : "{}", url);
+    request.max_body_bytes = METRICS_BYTES;
+    request.is_enough = wants_metrics ? etcd_wire_has_own_metrics : NULL;
+    request.tag = tag_of(index, question);
+    http_batch_add(batch, &request);
+}
+
+static void take_status(struct rounds *rounds, size_t index, const struct etcd_status *status, bool sees_leader)
+{
+    struct snapshot_member *row = &rounds->seen.members[index];
+
+    rounds->answered[index] = true;
+    row->is_healthy = sees_leader ? TRI_YES : TRI_NO;
+    row->has_no_quorum = !sees_leader;
+    row->heard_at_ms = monotonic_ms();
+    memcpy(row->version, status->version, sizeof row->version);
+    row->db_size_bytes = status->db_size_bytes;
+    row->db_in_use_bytes = status->db_in_use_bytes;
+    row->raft_index = status->raft_index;
+    row->raft_applied_index = status->raft_applied_index;
+}
+
+static void take_silence(struct snapshot_member *row, const struct http_reply *reply)
+{
+    if (reply->distrust != HTTP_DISTRUST_UNKNOWN || reply->was_cut_short || reply->nothing_learnt)
+        return;
+    row->is_healthy = TRI_NO;
+    row->has_no_quorum = false;
+    row->heard_at_ms = monotonic_ms();
+}
+
+/* A port of gRPC alone has no metrics: there its status says the same, but for whom it reaches. */
+static void take_call(struct rounds *rounds, size_t index, const struct http_reply *reply)
+{
+    struct etcd_status status;
+
+    if (reply->outcome != HTTP_ANSWERED)
+        take_silence(&rounds->seen.members[index], reply);
+    else if (reply->status == 200 && etcd_wire_read_status(reply->body, reply->body_bytes, &status, NULL) &&
+             member_id_equals(status.member, rounds->seen.members[index].id))
+        take_status(rounds, index, &status, member_id_is_known(status.leader));
+}
+
+/* A client URL may lead to another member, or to all in turn: only who says that it is this one is heard. */
+static void take_etcd(struct rounds *rounds, struct http_batch *batch, size_t index, const struct http_reply *reply)
+{
+    struct snapshot_member *row = &rounds->seen.members[index];
+    struct etcd_status status;
+    bool sees_leader = false;
+
+    if (reply->speaks_http2 || reply->was_hung_up) {
+        ask_etcd(rounds, batch, index, ASK_STATUS);
+        return;
+    }
+    if (reply->outcome != HTTP_ANSWERED) {
+        take_silence(row, reply);
+        return;
+    }
+    if (!etcd_wire_read_own_metrics(reply->body, reply->body_bytes, &status, &sees_leader) || !member_id_equals(status.member, row->id))
+        return;
+    rounds->has_links[index] = etcd_wire_read_links(reply->body, reply->body_bytes, &rounds->links[index]);
+    take_status(rounds, index, &status, sees_leader);
+}
+
+static bool is_id(const json_t *status, const char *key, uint64_t id)
+{
+    const char *text = json_string_value(json_object_get(status, key));
+    char hex[ID_TEXT_BYTES];
+
+    id_to_hex(id, hex);
+    return text != NULL && strcmp(text, hex) == 0;
+}
+
+/* -1 = it does not say. */
+static double number_of(const json_t *object, const char *key)
+{
+    const json_t *value = json_object_get(object, key);
+    double number = json_is_number(value) ? json_number_value(value) : -1;
+    return number >= 0 && number < (double)INT32_MAX * 1000 ? number : -1;
+}
+
+static void take_learner(const json_t *learner, struct snapshot_learner *out)
+{
+    double percent = number_of(learner, "percent"), entries = number_of(learner, "entries_to_go"),
+           left = number_of(learner, "seconds_to_go"), idle = number_of(learner, "seconds_without_progress"),
+           bytes = number_of(learner, "bytes_to_go");
+
+    *out = (struct snapshot_learner){.is_known = json_is_object(learner), .left_ms = -1, .learner_since_ms = -1};
+    out->is_measured = percent >= 0 && percent <= 100 && entries >= 0;
+    if (out->is_measured) {
+        out->fraction = percent / 100;
+        out->entries_to_go = (uint64_t)entries;
+        out->bytes_to_go = bytes >= 0 ? (int64_t)bytes : 0;
+    }
+    if (left >= 0)
+        out->left_ms = (int64_t)(left * 1000);
+    if (idle >= 0)
+        out->idle_ms = (int64_t)(idle * 1000);
+    out->is_stalled = json_is_true(json_object_get(learner, "is_stalled"));
+}
+
+static void take_sidecar(struct rounds *rounds, size_t index, const struct http_reply *reply)
+{
+    struct snapshot_member *row = &rounds->seen.members[index];
+    json_t *status;
+
+    if (reply->outcome != HTTP_ANSWERED || reply->status != 200)
+        return;
+    status = json_loadb(reply->body, reply->body_bytes, 0, NULL);
+    if (is_id(status, "member_id", row->id.value) && is_id(status, "cluster_id", rounds->seen.cluster.value)) {
+        double connections = number_of(json_object_get(status, "clients"), "connections");
+        row->has_connections = connections >= 0;
+        row->connections = row->has_connections ? (uint64_t)connections : 0;
+        take_learner(json_object_get(status, "learner"), &row->learner);
+        row->snapshot_failed = json_is_string(json_object_get(json_object_get(status, "snapshots"), "failure"));
+    }
+    json_decref(status);
+}
+
+static void on_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+{
+    size_t index = (uintptr_t)tag % MEMBERS_MAX;
+
+    switch ((enum question)((uintptr_t)tag / MEMBERS_MAX)) {
+    case ASK_METRICS:
+        take_etcd(self, batch, index, reply);
+        break;
+    case ASK_STATUS:
+        take_call(self, index, reply);
+        break;
+    case ASK_SIDECAR:
+        take_sidecar(self, index, reply);
+        break;
+    }
+}
+
+static void ask(struct rounds *rounds, struct http_batch *batch, size_t index)
+{
+    struct snapshot_member *row = &rounds->seen.members[index];
+    bool is_own = member_id_equals(row->id, rounds->seen.member);
+    char url[HTTP_URL_BYTES];
+
+    row->has_lag = row->has_connections = row->snapshot_failed = false;
+    row->learner = (struct snapshot_learner){0};
+    memset(row->reaches, 0, sizeof row->reaches);
+    rounds->answered[index] = rounds->has_links[index] = false;
+    ask_etcd(rounds, batch, index, ASK_METRICS);
+    /* One that joins has no client URL yet: its peer URL leads to the same pod. */
+    if (!is_own && etcd_agent_url(row->client_url[0] != '\0' ? row->client_url : row->peer_url, rounds->seen.listen_port, url))
+        http_batch_add(batch, &(struct http_request){.url = url, .max_body_bytes = SIDECAR_BODY_BYTES, .tag = tag_of(index, ASK_SIDECAR)});
+}
+
+/* The gauge can leak, and then shows a member that ended as connected for ever (core/sidecar/peer_connectivity.h): up counts when that etcd lives. */
+static enum tri reaches(const struct rounds *rounds, size_t from, size_t to)
+{
+    const struct etcd_links *links = &rounds->links[from];
+
+    if (from == to || !rounds->has_links[from] || !rounds->seen.members[to].is_started)
+        return TRI_UNKNOWN;
+    for (size_t i = 0; i < links->count; i++)
+        if (member_id_equals(links->of[i].id, rounds->seen.members[to].id) && links->of[i].is_up)
+            return rounds->answered[to] ? TRI_YES : TRI_UNKNOWN;
+    return TRI_NO;
+}
+
+/* All were asked at the same moment: only so can how far they are be compared. */
+static void compare(struct rounds *rounds)
+{
+    struct snapshot *seen = &rounds->seen;
+    uint64_t newest = 0;
+
+    for (size_t i = 0; i < seen->member_count; i++)
+        if (rounds->answered[i] && seen->members[i].raft_index > newest)
+            newest = seen->members[i].raft_index;
+    for (size_t i = 0; i < seen->member_count; i++) {
+        struct snapshot_member *row = &seen->members[i];
+        row->has_lag = rounds->answered[i];
+        row->lag = row->has_lag && newest > row->raft_applied_index ? newest - row->raft_applied_index : 0;
+        for (size_t k = 0; k < seen->member_count; k++)
+            row->reaches[k] = reaches(rounds, i, k);
+    }
+}
+
+static void make_round(struct rounds *rounds)
+{
+    struct usher_error err = {0};
+    struct http_batch *batch;
+
+    (void)snapshot_board_read(rounds->board, &rounds->seen);
+    if (!etcd_client_init(&rounds->client, rounds->settings, rounds->stop_fd, &err))
+        return;
+    if (http_batch_begin(rounds->client.http, deadline_in_ms(ROUND_MS), on_reply, rounds, &batch, &err)) {
+        for (size_t i = 0; i < rounds->seen.member_count; i++)
+            ask(rounds, batch, i);
+        if (http_batch_run(batch, true)) {
+            compare(rounds);
+            rounds->seen.asked_at_ms = monotonic_ms();
+            snapshot_board_take_round(rounds->board, &rounds->seen);
+        }
+    }
+    etcd_client_done(&rounds->client); /* no memory is held for the next look, which may never come */
+}
+
+static void *run(void *self)
+{
+    struct rounds *rounds = self;
+
+    for (;;) {
+        struct pollfd polls[] = {{.fd = rounds->stop_fd, .events = POLLIN},
+                                 {.fd = snapshot_board_look_fd(rounds->board), .events = POLLIN}};
+        uint64_t looks;
+        int ready = poll(polls, 2, -1);
+        if (polls[0].revents != 0)
+            return NULL;
+        if (ready > 0 && read(polls[1].fd, &looks, sizeof looks) == (ssize_t)sizeof looks)
+            make_round(rounds);
+    }
+}
+
+static bool start_thread(struct rounds *rounds, struct usher_error *err)
+{
+    sigset_t all, before;
+    int number;
+
+    sigfillset(&all); /* signals belong to the loop: the thread inherits a full mask */
+    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
+    number = pthread_create(&rounds->thread, NULL, run, rounds);
+    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+    return number == 0 || usher_error_errno(err, number, "cannot start the thread that polls the members");
+}
+
+bool rounds_start(const struct settings *settings, struct snapshot_board *board, struct rounds **out_rounds, struct usher_error *err)
+{
+    struct rounds *rounds = calloc(1, sizeof *rounds);
+
+    if (rounds == NULL)
+        return usher_error_set(err, "out of memory");
+    rounds->settings = settings;
+    rounds->board = board;
+    rounds->stop_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+    if (rounds->stop_fd < 0 ? usher_error_errno(err, errno, "cannot create an eventfd") : start_thread(rounds, err)) {
+        *out_rounds = rounds;
+        return true;
+    }
+    if (rounds->stop_fd >= 0)
+        close(rounds->stop_fd);
+    free(rounds);
+    return false;
+}
+
+void rounds_stop(struct rounds *rounds)
+{
+    const uint64_t one = 1;
+
+    if (rounds == NULL)
+        return;
+    if (write(rounds->stop_fd, &one, sizeof one) == (ssize_t)sizeof one) /* cannot be full: it is written once */
+        (void)pthread_join(rounds->thread, NULL);
+    close(rounds->stop_fd);
+    free(rounds);
+}

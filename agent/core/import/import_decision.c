@@ -1,0 +1,62 @@
+#include "usher/core/import/import_decision.h"
+
+static enum import_action decide_gone(const struct import_facts *facts)
+{
+    if (!facts->has_note)
+        return IMPORT_LEAVE;
+    return facts->is_there && !facts->is_changed && !facts->is_adopted ? IMPORT_DELETE : IMPORT_FORGET;
+}
+
+enum import_action import_decide(const struct import_facts *facts)
+{
+    if (!facts->is_wanted)
+        return decide_gone(facts);
+    if (facts->has_note && facts->is_noted) /* whatever v3's own clients have made of it since */
+        return IMPORT_LEAVE;
+    if (!facts->is_there || (facts->has_note && !facts->is_changed && !facts->is_adopted))
+        return IMPORT_WRITE;
+    switch (facts->is_same) {
+    case TRI_YES:
+        return IMPORT_ADOPT;
+    case TRI_NO: /* a copy that nobody wrote since goes on with its key */
+        return facts->has_note && !facts->is_changed ? IMPORT_WRITE : IMPORT_REFUSE;
+    case TRI_UNKNOWN:
+        break;
+    }
+    return IMPORT_UNKNOWN;
+}
+
+bool import_is_clearance(size_t deletions, size_t brought)
+{
+    enum { FEW = 10 };
+    return deletions > FEW && deletions > brought / 2;
+}
+
+static uint64_t newest_index(const struct cluster_view *view)
+{
+    uint64_t newest = 0;
+
+    for (size_t i = 0; i < view->endpoint_count; i++)
+        if (view->endpoints[i].raft_index > newest && cluster_id_equals(view->endpoints[i].cluster, view->cluster))
+            newest = view->endpoints[i].raft_index;
+    return newest;
+}
+
+struct order_decision import_awaits(const struct cluster_view *view, uint64_t *index)
+{
+    struct order_decision objection = order_objection(view);
+
+    if (objection.action != ORDER_UNKNOWN)
+        return objection;
+    if (*index == 0)
+        *index = newest_index(view);
+    for (size_t i = 0; i < view->list.count; i++) {
+        const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, view->cluster, view->list.members[i].id);
+        bool is_silent = endpoint == NULL || endpoint->raft_index == 0;
+        if (is_silent || endpoint->raft_index + 1 < *index)
+            return (struct order_decision){.action = ORDER_WAIT,
+                                           .reason = is_silent ? REASON_VERIFY_SILENT : REASON_VERIFY_BEHIND,
+                                           .target = view->list.members[i].id};
+    }
+    return (struct order_decision){0};
+}

@@ -1,0 +1,83 @@
+#include "usher/core/operate/admin_decision.h"
+
+#include <string.h>
+
+#include "usher/core/cluster/version.h"
+
+/* etcd checks a password as slowly as it was told to, and has not said no yet. */
+static bool login_is_under_way(const struct cluster_view *view)
+{
+    for (size_t i = 0; i < view->endpoint_count; i++)
+        if (view->endpoints[i].access == REASON_ACCESS_LOGIN && view->endpoints[i].problem[0] != '\0')
+            return false;
+    return view->access == REASON_ACCESS_LOGIN;
+}
+
+struct order_decision order_objection(const struct cluster_view *view)
+{
+    if (view->live != LIVE_REACHABLE) /* who lives and does not let us in has no lost quorum */
+        return (struct order_decision){.action = ORDER_WAIT,
+                                       .reason = view->access != REASON_UNKNOWN ? view->access : REASON_ORDER_NO_QUORUM};
+    if (view->access != REASON_UNKNOWN)
+        return (struct order_decision){.action = login_is_under_way(view) ? ORDER_WAIT : ORDER_REFUSE, .reason = view->access};
+    if (cluster_view_leader(view) == NULL)
+        return (struct order_decision){.action = ORDER_WAIT, .reason = REASON_ORDER_NO_LEADER};
+    return (struct order_decision){0};
+}
+
+struct order_decision order_move_leader(const struct cluster_view *view, enum reason reason, struct member_id to)
+{
+    const struct endpoint_view *leader = cluster_view_leader(view);
+
+    if (leader != NULL && version_is_known(version_parse(leader->version)) && !etcd_has(version_parse(leader->version), ETCD_MOVES_LEADER))
+        return (struct order_decision){.action = ORDER_REFUSE, .reason = REASON_HANDOVER_TOO_OLD, .target = leader->member};
+    return (struct order_decision){.action = ORDER_MOVE_LEADER, .reason = reason, .target = to};
+}
+
+/* "http://etcd-0.west:2380" has the host "etcd-0.west", with or without the port. */
+static bool has_host(const char *url, const char *word)
+{
+    const char *host = strstr(url, "://");
+    size_t length = strlen(word);
+
+    return host != NULL && length > 0 && strncmp(host + 3, word, length) == 0 && (host[3 + length] == ':' || host[3 + length] == '\0');
+}
+
+static bool lives_at(const struct member *member, const char *word)
+{
+    const struct url_list *urls[] = {&member->client_urls, &member->peer_urls};
+
+    for (size_t k = 0; k < 2; k++)
+        for (size_t i = 0; i < urls[k]->count; i++)
+            if (url_equals(urls[k]->url[i], word) || has_host(urls[k]->url[i], word))
+                return true;
+    return false;
+}
+
+static bool has_name(const struct member *member, const char *word) { return word[0] != '\0' && strcmp(member->name, word) == 0; }
+
+bool order_word_fits(const struct member *member, const char *word) { return lives_at(member, word) || has_name(member, word); }
+
+size_t order_find_member(const struct member_list *list, const char *word, struct member_id *out_id)
+{
+    struct member_id found = {0};
+    bool is_address = false;
+    size_t named = 0;
+
+    if (id_from_hex(word, &found.value) && member_list_find(list, found) != NULL) {
+        *out_id = found;
+        return 1;
+    }
+    for (size_t i = 0; i < list->count; i++)
+        is_address |= lives_at(&list->members[i], word);
+    for (size_t i = 0; i < list->count; i++) {
+        const struct member *member = &list->members[i];
+        if (is_address ? !lives_at(member, word) : !has_name(member, word))
+            continue;
+        found = member->id;
+        named++;
+    }
+    if (named == 1)
+        *out_id = found;
+    return named;
+}

@@ -1,0 +1,202 @@
+#include "usher/core/operate/defrag_decision.h"
+
+/* A member stands still for as long as it copies what is in use: that has to be worth it. */
+enum { MOSTLY_IN_USE_PERCENT = 90, LITTLE_BYTES = 1000 * 1000 };
+enum { WAL_SEGMENT_BYTES = 64 * 1024 * 1024 };
+
+static struct order_decision decided(enum order_action action, enum reason reason, struct member_id target)
+{
+    return (struct order_decision){.action = action, .reason = reason, .target = target};
+}
+
+static bool is_open(const struct shrink_facts *facts, struct member_id id)
+{
+    return member_id_is_known(id) && member_id_equals(facts->progress->open, id);
+}
+
+static bool is_done(const struct shrink_progress *progress, struct member_id id)
+{
+    for (size_t i = 0; i < progress->done_count; i++)
+        if (member_id_equals(progress->done[i], id))
+            return true;
+    return false;
+}
+
+/* Learners count, too: whoever feeds one a snapshot cannot write its own file anew before that has ended, and would stand still for so long. */
+static bool is_fit(const struct leave_facts *seen, size_t i)
+{
+    const struct endpoint_view *endpoint = cluster_view_who_answers_as(seen->view, seen->cluster, seen->view->list.members[i].id);
+    const struct endpoint_view *leader = cluster_view_leader(seen->view);
+
+    return seen->health.is_healthy[i] && endpoint != NULL && leader != NULL &&
+           endpoint->raft_applied_index + CAUGHT_UP_ENTRIES >= leader->raft_index;
+}
+
+/* One after another: whoever stood still has to be back before the next one does. */
+static struct order_decision wait_for_all(const struct shrink_facts *facts)
+{
+    const struct member_list *list = &facts->seen->view->list;
+    struct order_decision waits = {0};
+
+    for (size_t i = 0; i < list->count; i++) {
+        struct member_id id = list->members[i].id;
+        if (is_fit(facts->seen, i))
+            continue;
+        if (is_open(facts, id))
+            return decided(ORDER_WAIT, REASON_SHRINK_OPEN, id);
+        waits = decided(ORDER_WAIT, REASON_SHRINK_NOT_FIT, id);
+    }
+    return waits;
+}
+
+static bool has_alarm(const struct cluster_view *view, bool is_corrupt)
+{
+    for (size_t i = 0; i < view->endpoint_count; i++)
+        if (cluster_id_equals(view->endpoints[i].cluster, view->cluster) &&
+            (is_corrupt ? view->endpoints[i].is_corrupt : view->endpoints[i].no_space.count > 0))
+            return true;
+    return false;
+}
+
+uint64_t shrink_compacts_to(const struct shrink_facts *facts)
+{
+    const struct endpoint_view *leader = cluster_view_leader(facts->seen->view);
+
+    return facts->drops_history && leader != NULL && leader->revision > facts->keep ? leader->revision - facts->keep : 0;
+}
+
+static struct order_decision settle_history(const struct shrink_facts *facts)
+{
+    if (!facts->drops_history)
+        return decided(ORDER_LEAVE_ALONE, REASON_SHRINK_HISTORY_STAYS, (struct member_id){0});
+    if (shrink_compacts_to(facts) == 0)
+        return decided(ORDER_LEAVE_ALONE, REASON_SHRINK_HISTORY_SHORT, (struct member_id){0});
+    return decided(ORDER_COMPACT, REASON_SHRINK_COMPACT, (struct member_id){0});
+}
+
+/* Who did not say that it is done comes first of all, and who leads last. */
+static const struct member *choose_next(const struct shrink_facts *facts)
+{
+    const struct member_list *list = &facts->seen->view->list;
+    const struct member *next = member_list_find(list, facts->progress->open);
+
+    for (size_t i = 0; next == NULL && i < list->count; i++)
+        if (!is_done(facts->progress, list->members[i].id) && !member_id_equals(list->members[i].id, facts->seen->leader))
+            next = &list->members[i];
+    if (next == NULL && !is_done(facts->progress, facts->seen->leader))
+        next = member_list_find(list, facts->seen->leader);
+    return next;
+}
+
+/* While no writes are taken, etcd does not count: what is not known is worth it. */
+static bool is_lean(const struct cluster_view *view, const struct endpoint_view *endpoint)
+{
+    int64_t size = endpoint->db_size_bytes, in_use = endpoint->db_in_use_bytes;
+
+    return size > 0 && in_use > 0 && !has_alarm(view, false) &&
+           (size - in_use < LITTLE_BYTES || in_use >= size / 100 * MOSTLY_IN_USE_PERCENT);
+}
+
+/* etcd fills the pages of the copy to nine tenths. Without the size in use, the file's size is the upper bound. */
+int64_t shrink_needs_bytes(const struct endpoint_view *endpoint)
+{
+    int64_t copied = endpoint->db_in_use_bytes > 0 ? endpoint->db_in_use_bytes : endpoint->db_size_bytes;
+
+    return copied > 0 && copied < INT64_MAX / 2 ? copied + copied / 9 + WAL_SEGMENT_BYTES : 0;
+}
+
+enum tri shrink_has_space(const struct shrink_facts *facts, size_t index)
+{
+    const struct leave_facts *seen = facts->seen;
+    const struct endpoint_view *endpoint = cluster_view_who_answers_as(seen->view, seen->cluster, seen->view->list.members[index].id);
+
+    if (endpoint == NULL || shrink_needs_bytes(endpoint) == 0 || facts->free_bytes == NULL || facts->free_bytes[index] < 0)
+        return TRI_UNKNOWN;
+    if (facts->free_bytes[index] >= shrink_needs_bytes(endpoint))
+        return TRI_YES;
+    return endpoint->db_in_use_bytes > 0 || facts->free_bytes[index] < WAL_SEGMENT_BYTES ? TRI_NO : TRI_UNKNOWN;
+}
+
+/* All remaining members are checked before each step, so that a run that cannot finish pauses none of them. */
+static struct order_decision check_space(const struct shrink_facts *facts)
+{
+    const struct cluster_view *view = facts->seen->view;
+
+    for (size_t i = 0; i < view->list.count; i++) {
+        const struct member *member = &view->list.members[i];
+        const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, facts->seen->cluster, member->id);
+
+        if (endpoint == NULL || member->is_learner || is_done(facts->progress, member->id) || shrink_has_space(facts, i) != TRI_NO)
+            continue;
+        if (!facts->progress->is_counted && !has_alarm(view, false))
+            return decided(ORDER_RECOUNT, REASON_SHRINK_RECOUNT, (struct member_id){0});
+        if (!is_lean(view, endpoint))
+            return decided(ORDER_REFUSE, REASON_SHRINK_NO_SPACE, member->id);
+    }
+    return (struct order_decision){0};
+}
+
+/* All others are back, or were never touched: whoever is fit has a small file already, and does not hand the office on again. */
+static struct order_decision hand_over(const struct leave_facts *seen)
+{
+    struct leave_facts leaving = *seen;
+    struct member_id next;
+
+    leaving.ours = seen->leader;
+    next = leave_choose_leader(&leaving);
+    if (!member_id_is_known(next))
+        return decided(ORDER_WAIT, REASON_HANDOVER_NOBODY_FIT, (struct member_id){0});
+    return order_move_leader(seen->view, REASON_SHRINK_LEADER_LAST, next);
+}
+
+static struct order_decision judge(const struct shrink_facts *facts, const struct member *member)
+{
+    const struct leave_facts *seen = facts->seen;
+    const struct endpoint_view *endpoint = cluster_view_who_answers_as(seen->view, seen->cluster, member->id);
+
+    if (member->is_learner)
+        return decided(ORDER_LEAVE_ALONE, REASON_SHRINK_LEARNER, member->id);
+    if (endpoint != NULL && is_lean(seen->view, endpoint) && !facts->progress->is_counted)
+        return decided(ORDER_RECOUNT, REASON_SHRINK_RECOUNT, (struct member_id){0});
+    if (endpoint != NULL && is_lean(seen->view, endpoint))
+        return decided(ORDER_LEAVE_ALONE, is_open(facts, member->id) ? REASON_SHRINK_AFTER_ALL : REASON_SHRINK_LEAN, member->id);
+    if (is_open(facts, member->id) && facts->progress->tries >= SHRINK_TRIES_MAX)
+        return decided(ORDER_REFUSE, REASON_SHRINK_FAILED, member->id);
+    switch (quorum_judge(seen->view, &seen->health, QUORUM_REMOVE, member->id)) {
+    case QUORUM_ALLOWED:
+        if (!facts->holds_lock) /* also for the transfer: another run may be about to pause the new leader */
+            return decided(ORDER_LOCK, REASON_SHRINK_LOCK, (struct member_id){0});
+        return member_id_equals(seen->leader, member->id) ? hand_over(seen) : decided(ORDER_DEFRAGMENT, REASON_SHRINK_NEXT, member->id);
+    case QUORUM_LAST_VOTER:
+        return decided(ORDER_DEFRAGMENT, REASON_SHRINK_ALONE, member->id);
+    case QUORUM_TOO_FEW_LEFT:
+    case QUORUM_NO_SUCH_MEMBER:
+    case QUORUM_UNKNOWN:
+        break;
+    }
+    return decided(ORDER_WAIT, REASON_SHRINK_NOT_FIT, member->id);
+}
+
+struct order_decision shrink_decide(const struct shrink_facts *facts)
+{
+    const struct cluster_view *view = facts->seen->view;
+    struct order_decision decision = order_objection(view);
+    const struct member *next;
+
+    if (decision.action == ORDER_WAIT && member_id_is_known(facts->progress->open)) /* where it is alone, there is no quorum without it */
+        return decided(ORDER_WAIT, REASON_SHRINK_OPEN, facts->progress->open);
+    if (decision.action != ORDER_UNKNOWN)
+        return decision;
+    if (has_alarm(view, true))
+        return decided(ORDER_REFUSE, REASON_SHRINK_CORRUPT, (struct member_id){0});
+    decision = wait_for_all(facts);
+    if (decision.action != ORDER_UNKNOWN)
+        return decision;
+    if (!facts->progress->history_is_settled)
+        return settle_history(facts);
+    next = choose_next(facts);
+    if (next == NULL)
+        return decided(ORDER_DONE, has_alarm(view, false) ? REASON_SHRINK_DONE_ALARM : REASON_SHRINK_DONE, (struct member_id){0});
+    decision = check_space(facts);
+    return decision.action != ORDER_UNKNOWN ? decision : judge(facts, next);
+}

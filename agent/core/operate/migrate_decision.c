@@ -1,0 +1,273 @@
+#include "usher/core/operate/migrate_decision.h"
+
+#include <string.h>
+
+#include "usher/core/operate/transfer_leader_decision.h"
+#include "usher/core/sidecar/quorum.h"
+
+static struct move_decision decided(enum move_step step, enum reason reason)
+{
+    return (struct move_decision){.step = step, .reason = reason};
+}
+
+static struct move_decision scale(enum move_step step, enum reason reason, int64_t number)
+{
+    return (struct move_decision){.step = step, .reason = reason, .number = number};
+}
+
+/* By the record's IDs alone: names are the same on both sides as often as not. */
+static bool is_of_source(const struct move_facts *facts, const struct member *member)
+{
+    return set_record_has_id(facts->record, member->id) == facts->we_are_source;
+}
+
+struct move_counts move_count(const struct move_facts *facts)
+{
+    const struct member_list *list = &facts->seen->view->list;
+    struct move_counts counts = {0};
+
+    for (size_t i = 0; i < list->count; i++) {
+        if (is_of_source(facts, &list->members[i]))
+            counts.source++;
+        else if (list->members[i].is_learner)
+            counts.target_learners++;
+        else
+            counts.target_voters++;
+    }
+    return counts;
+}
+
+/* --- the new side is not whole yet ------------------------------------------------------------------------------------------------------- */
+/* Each pod of the new side has to be known by its ID, those beyond `whole` too: who is not known would be taken for one of the old side. */
+static size_t target_size(const struct move_facts *facts)
+{
+    return (size_t)(facts->target.replicas > facts->target.whole ? facts->target.replicas : facts->target.whole);
+}
+
+static struct move_decision grow(const struct move_facts *facts, const struct move_counts *counts)
+{
+    size_t there = counts->target_voters + counts->target_learners;
+
+    if (facts->source.replicas < facts->source.whole && (size_t)facts->source.replicas < counts->source)
+        return scale(MOVE_REFUSE, REASON_MOVE_SOURCE_AWAY, facts->source.whole);
+    if (!facts->target.has_agent && there < target_size(facts))
+        return decided(MOVE_REFUSE, REASON_MOVE_NO_WAY_BACK);
+    if (there == 0 && facts->target.replicas == 0 && !facts->is_prepared)
+        return decided(MOVE_PREPARE, REASON_MOVE_PREPARE);
+    if (facts->target.replicas < facts->target.whole)
+        return scale(MOVE_SCALE_TARGET, REASON_MOVE_GROW, facts->target.whole);
+    return decided(MOVE_WAIT, REASON_MOVE_JOINING);
+}
+
+static bool target_is_healthy(const struct move_facts *facts)
+{
+    const struct member_list *list = &facts->seen->view->list;
+
+    for (size_t i = 0; i < list->count; i++)
+        if (!is_of_source(facts, &list->members[i]) && !facts->seen->health.is_healthy[i])
+            return false;
+    return true;
+}
+
+/* --- and is: the old one goes ------------------------------------------------------------------------------------------------------------ */
+static struct move_decision hand_over(const struct move_facts *facts)
+{
+    const struct member_list *list = &facts->seen->view->list;
+    struct move_decision decision = decided(MOVE_WAIT, REASON_HANDOVER_NOBODY_FIT);
+
+    for (size_t i = 0; i < list->count && decision.step == MOVE_WAIT; i++) {
+        struct order_decision order = {0};
+        if (!is_of_source(facts, &list->members[i]))
+            order = handover_decide(facts->seen, list->members[i].id);
+        if (order.action == ORDER_MOVE_LEADER)
+            decision = decided(MOVE_HANDOVER, REASON_MOVE_LEADER);
+        else if (order.reason == REASON_HANDOVER_TOO_OLD)
+            decision = decided(MOVE_REFUSE, order.reason);
+        decision.member = order.target;
+    }
+    return decision;
+}
+
+static bool url_leads_to(const char *url, const char *host, size_t length)
+{
+    const char *at = strstr(url, "://");
+
+    at = at == NULL ? url : at + 3;
+    at += *at == '[' ? 1 : 0;
+    return length > 0 && strncmp(at, host, length) == 0 && strchr(".:/]", at[length]) != NULL;
+}
+
+/* `pod` is NAME/ADDRESS, and ends at a comma. Members are mostly called as their pods are; else their URLs say the name, or the address. */
+static bool is_of_pod(const struct member *member, const char *pod)
+{
+    size_t name = strcspn(pod, "/,"), address = pod[name] == '/' ? strcspn(pod + name + 1, ",") : 0;
+
+    if (name > 0 && strncmp(member->name, pod, name) == 0 && member->name[name] == '\0')
+        return true;
+    for (size_t i = 0; i < member->peer_urls.count; i++)
+        if (url_leads_to(member->peer_urls.url[i], pod, name) || url_leads_to(member->peer_urls.url[i], pod + name + 1, address))
+            return true;
+    return false;
+}
+
+static bool has_kept_pod(const struct move_facts *facts, const struct member *member)
+{
+    for (const char *pod = facts->kept_pods; pod != NULL && *pod != '\0'; pod += strcspn(pod, ","), pod += *pod == ',' ? 1 : 0)
+        if (is_of_pod(member, pod))
+            return true;
+    return false;
+}
+
+static bool is_dead(const struct move_facts *facts, const struct member *member)
+{
+    for (size_t i = 0; i < facts->dead_count; i++)
+        if (member_id_equals(facts->dead[i], member->id))
+            return !has_kept_pod(facts, member);
+    return false;
+}
+
+static struct move_decision retire(const struct member *member)
+{
+    struct move_decision decision = decided(MOVE_RETIRE, REASON_MOVE_LEAVE);
+
+    decision.member = member->id;
+    return decision;
+}
+
+/* Whose pod went without taking it out. */
+static struct move_decision retire_dead_or_wait(const struct move_facts *facts, enum reason reason)
+{
+    const struct member_list *list = &facts->seen->view->list;
+
+    for (size_t i = list->count; i-- > 0;)
+        if (is_of_source(facts, &list->members[i]) && is_dead(facts, &list->members[i]))
+            return retire(&list->members[i]);
+    return decided(MOVE_WAIT, reason);
+}
+
+/* Does a quorum stay when the old side has `replicas` pods? */
+static bool can_scale_to(const struct move_facts *facts, size_t replicas)
+{
+    const struct member_list *list = &facts->seen->view->list;
+    size_t healthy = 0, of_source = 0, stopping = (size_t)facts->source.replicas - replicas;
+
+    for (size_t i = 0; i < list->count; i++)
+        if (!list->members[i].is_learner && facts->seen->health.is_healthy[i]) {
+            healthy++;
+            of_source += is_of_source(facts, &list->members[i]) ? 1 : 0;
+        }
+    stopping = stopping < of_source ? stopping : of_source;
+    return healthy - stopping >= quorum_size(member_list_voter_count(list));
+}
+
+/* Of two voters none can stop. Both answer: else there would be no quorum. */
+static const struct member *one_of_two(const struct move_facts *facts)
+{
+    const struct member_list *list = &facts->seen->view->list;
+
+    for (size_t i = 0; i < list->count && member_list_voter_count(list) == 2; i++)
+        if (is_of_source(facts, &list->members[i]) && facts->seen->health.is_healthy[i])
+            return &list->members[i];
+    return NULL;
+}
+
+/* One member after another, each gone from the list before the next. Its pod goes first: one with an agent takes its member out by itself, and where
+ * there is none, the scripts of many charts would add it anew as soon as its container starts again. */
+static struct move_decision shrink(const struct move_facts *facts, const struct move_counts *counts)
+{
+    const struct member *before_its_pod;
+
+    if (counts->source > (size_t)facts->source.whole)
+        return decided(MOVE_REFUSE, REASON_MOVE_STRANGERS);
+    if ((size_t)facts->source.replicas < counts->source)
+        return retire_dead_or_wait(facts, REASON_MOVE_LEAVING);
+    if (facts->source.has_agent || can_scale_to(facts, counts->source - 1))
+        return scale(MOVE_SCALE_SOURCE, REASON_MOVE_LEAVE, (int64_t)counts->source - 1);
+    before_its_pod = one_of_two(facts);
+    return before_its_pod != NULL ? retire(before_its_pod) : retire_dead_or_wait(facts, REASON_MOVE_NOT_HEALTHY);
+}
+
+/* What speaks against any step; UNKNOWN: nothing. */
+static struct move_decision objection(const struct move_facts *facts)
+{
+    struct order_decision seen = order_objection(facts->seen->view);
+
+    if (facts->source.replicas < 0 || facts->target.replicas < 0 || facts->source.whole <= 0 || facts->target.whole <= 0)
+        return decided(MOVE_REFUSE, REASON_MOVE_NO_NUMBER);
+    if (seen.reason == REASON_ORDER_NO_QUORUM && facts->source.replicas < facts->source.whole)
+        return scale(MOVE_WAIT, REASON_MOVE_SOURCE_AWAY, facts->source.whole);
+    if (seen.reason == REASON_ACCESS_LOGIN) /* logins also fail while members restart; before the first step preflight reports it */
+        return decided(MOVE_WAIT, seen.reason);
+    if (seen.action != ORDER_UNKNOWN)
+        return decided(seen.action == ORDER_REFUSE ? MOVE_REFUSE : MOVE_WAIT, seen.reason);
+    if (facts->record->state == RECORD_UNKNOWN || facts->record->state == RECORD_UNREADABLE ||
+        facts->record->state == RECORD_NOT_CONFIGURED ||
+        (facts->we_are_source && facts->source.replicas > 0 &&
+         facts->record->state != RECORD_CLUSTER)) /* emptied: our members would pass for theirs */
+        return decided(MOVE_WAIT, REASON_MOVE_NO_RECORD);
+    return decided(MOVE_UNKNOWN, REASON_UNKNOWN);
+}
+
+static bool has_begun(const struct move_facts *facts)
+{
+    return facts->is_prepared || facts->we_are_source || facts->target.replicas > 0 || facts->source.replicas < facts->source.whole;
+}
+
+struct move_decision move_decide(const struct move_facts *facts)
+{
+    struct move_decision decision = objection(facts);
+    struct move_counts counts;
+    const struct member *leader;
+
+    if (decision.step == MOVE_WAIT && !has_begun(facts)) /* the checks say why, such as a mistyped name: nobody waits for that */
+        return decided(MOVE_PREPARE, REASON_MOVE_PREPARE);
+    if (decision.step != MOVE_UNKNOWN)
+        return decision;
+    counts = move_count(facts);
+    if (facts->we_are_source &&
+        counts.target_voters + counts.target_learners > target_size(facts)) /* so does one that is not recorded yet */
+        return decided(MOVE_WAIT, REASON_MOVE_NO_RECORD);
+    if (counts.target_voters < target_size(facts) || facts->target.replicas < facts->target.whole)
+        return grow(facts, &counts);
+    if (counts.target_learners > 0)
+        return decided(MOVE_WAIT, REASON_MOVE_JOINING);
+    if (!target_is_healthy(facts))
+        return decided(MOVE_WAIT, REASON_MOVE_NOT_HEALTHY);
+    leader = member_list_find(&facts->seen->view->list, facts->seen->leader);
+    if (leader != NULL && is_of_source(facts, leader))
+        return hand_over(facts);
+    if (counts.source > 0 && !facts->clients_have_moved)
+        return decided(MOVE_CLIENTS, REASON_MOVE_CLIENTS);
+    if (counts.source > 0)
+        return shrink(facts, &counts);
+    if (facts->source.replicas > 0)
+        return scale(MOVE_SCALE_SOURCE, REASON_MOVE_OFF, 0);
+    return decided(MOVE_DONE, REASON_MOVE_DONE);
+}
+
+const char *move_step_name(enum move_step step)
+{
+    switch (step) {
+    case MOVE_UNKNOWN:
+        break;
+    case MOVE_DONE:
+        return "done";
+    case MOVE_WAIT:
+        return "wait";
+    case MOVE_REFUSE:
+        return "refuse";
+    case MOVE_PREPARE:
+        return "prepare";
+    case MOVE_SCALE_TARGET:
+        return "scale-target";
+    case MOVE_HANDOVER:
+        return "handover";
+    case MOVE_CLIENTS:
+        return "clients";
+    case MOVE_RETIRE:
+        return "retire";
+    case MOVE_SCALE_SOURCE:
+        return "scale-source";
+    }
+    return "unknown";
+}

@@ -1,0 +1,172 @@
+#include "usher/core/operate/remove_member_decision.h"
+
+/* --- whose is it? ------------------------------------------------------------------------------------------------------------------------ */
+bool retire_is_ours(const struct retire_facts *facts, size_t index)
+{
+    const struct member *member = &facts->view->list.members[index];
+    return member_id_equals(member->id, facts->ours) || seat_is_ours(&facts->book, member);
+}
+
+/* Who joins our set is a learner first, and its pod tells the record a moment later. */
+static bool may_be_ours(const struct retire_facts *facts, const struct member *member)
+{
+    return member->is_learner || !member_is_started(member) || seat_may_be_ours(&facts->book, member);
+}
+
+/* Who types --other-side on the side that was to go would take out the one that carries the cluster on. Whose set founded the cluster has the older
+ * members, and an etcd-usher beside the others says that somebody means to keep them. */
+static bool may_be_newer(const struct retire_facts *facts, size_t index)
+{
+    return facts->has_agent[index] || facts->book.record->claim.nonce[0] != '\0';
+}
+
+enum reason retire_objection(const struct retire_facts *facts, size_t index)
+{
+    const struct set_record *record = facts->book.record;
+
+    if (record->state == RECORD_UNKNOWN || record->state == RECORD_UNREADABLE)
+        return REASON_RETIRE_NO_RECORD;
+    if (facts->by_side && (record->state != RECORD_CLUSTER || !cluster_id_equals(record->cluster, facts->view->cluster)))
+        return REASON_RETIRE_NO_RECORD;
+    if (facts->by_side && !retire_is_ours(facts, index) && may_be_newer(facts, index))
+        return REASON_RETIRE_NEWER_SIDE;
+    if (facts->has_agent[index] || (retire_is_ours(facts, index) && !facts->is_dead[index]))
+        return REASON_RETIRE_HAS_AGENT;
+    if (facts->by_side && may_be_ours(facts, &facts->view->list.members[index]))
+        return REASON_RETIRE_SIDE_UNKNOWN;
+    return REASON_UNKNOWN;
+}
+
+/* --- the next step ----------------------------------------------------------------------------------------------------------------------- */
+enum { ENOUGH_VOTERS = 3 }; /* one may fail */
+
+/* The list, parted. */
+struct parts {
+    bool goes[MEMBERS_MAX]; /* by index */
+    size_t going, going_voters;
+    size_t voters, healthy, learners; /* of those who stay */
+};
+
+static struct parts part(const struct leave_facts *facts, const struct member_id *whom, size_t whom_count)
+{
+    const struct member_list *list = &facts->view->list;
+    struct parts parts = {0};
+
+    for (size_t i = 0; i < list->count; i++) {
+        for (size_t k = 0; k < whom_count; k++)
+            parts.goes[i] |= member_id_equals(list->members[i].id, whom[k]);
+        if (parts.goes[i]) {
+            parts.going++;
+            parts.going_voters += list->members[i].is_learner ? 0 : 1;
+        } else if (list->members[i].is_learner) {
+            parts.learners++;
+        } else {
+            parts.voters++;
+            parts.healthy += facts->health.is_healthy[i] ? 1 : 0;
+        }
+    }
+    return parts;
+}
+
+/* Whoever lets more go than stay has mostly not waited for the new members, and one lost disk would be the end of what is left. */
+static bool are_enough(size_t staying, size_t going) { return staying >= ENOUGH_VOTERS || staying >= going; }
+
+/* Would somebody regret it, however healthy all are? */
+static enum reason too_much(const struct parts *parts)
+{
+    if (are_enough(parts->voters, parts->going_voters))
+        return REASON_UNKNOWN;
+    if (are_enough(parts->voters + parts->learners, parts->going_voters))
+        return REASON_RETIRE_LEARNER_FIRST;
+    return parts->voters == 0 ? REASON_RETIRE_NOBODY_STAYS : REASON_RETIRE_TOO_FEW_STAY;
+}
+
+static struct order_decision decided(enum order_action action, enum reason reason, struct member_id target)
+{
+    return (struct order_decision){.action = action, .reason = reason, .target = target};
+}
+
+static struct order_decision wait_for(enum reason reason) { return decided(ORDER_WAIT, reason, (struct member_id){0}); }
+
+/* Our own set first: the others may be the next to go. */
+static bool leads_better(const struct leave_facts *facts, const struct member *a, const struct member *b)
+{
+    const struct seat_book book = leave_seat_book(facts);
+    size_t rank_a = leave_preference_rank(facts, a), rank_b = leave_preference_rank(facts, b);
+
+    return rank_a != rank_b ? rank_a < rank_b : seat_is_ours(&book, a) && !seat_is_ours(&book, b);
+}
+
+static struct order_decision move_leader(const struct leave_facts *facts, const struct parts *parts)
+{
+    const struct member_list *list = &facts->view->list;
+    const struct member *next = NULL;
+
+    for (size_t i = 0; i < list->count; i++) {
+        const struct member *member = &list->members[i];
+        if (parts->goes[i] || member->is_learner || !facts->health.is_healthy[i] || !leave_is_caught_up(facts, member->id))
+            continue;
+        if (next == NULL || leads_better(facts, member, next))
+            next = member;
+    }
+    return next == NULL ? wait_for(REASON_HANDOVER_NOBODY_FIT) : order_move_leader(facts->view, REASON_HANDOVER_MOVE, next->id);
+}
+
+/* Learners count for nothing. Of the voters the dead go first: each of them counts against the quorum, and when they are gone those who stay carry the
+ * cluster alone, whoever else goes. */
+static const struct member *choose(const struct leave_facts *facts, const struct parts *parts)
+{
+    const struct member_list *list = &facts->view->list;
+    const struct member *dead = NULL, *living = NULL;
+
+    for (size_t i = 0; i < list->count; i++) {
+        const struct member **first = facts->health.is_healthy[i] ? &living : &dead;
+        if (!parts->goes[i])
+            continue;
+        if (list->members[i].is_learner)
+            return &list->members[i];
+        if (*first == NULL)
+            *first = &list->members[i];
+    }
+    return dead != NULL ? dead : living;
+}
+
+struct order_decision retire_decide(const struct leave_facts *facts, const struct member_id *whom, size_t whom_count)
+{
+    struct order_decision objection = order_objection(facts->view);
+    struct parts parts;
+    const struct member *next, *leader;
+    enum reason reason;
+
+    if (objection.action != ORDER_UNKNOWN)
+        return objection;
+    parts = part(facts, whom, whom_count);
+    if (parts.going == 0)
+        return decided(ORDER_DONE, REASON_RETIRE_DONE, (struct member_id){0});
+    reason = too_much(&parts);
+    if (reason != REASON_UNKNOWN && reason != REASON_RETIRE_LEARNER_FIRST)
+        return decided(ORDER_REFUSE, reason, (struct member_id){0});
+    next = choose(facts, &parts);
+    if (!next->is_learner) {
+        if (reason != REASON_UNKNOWN)
+            return wait_for(reason);
+        if (parts.healthy < quorum_size(parts.voters)) /* nothing is begun that could not be ended */
+            return wait_for(REASON_RETIRE_QUORUM);
+        leader = member_list_find(&facts->view->list, facts->leader);
+        if (leader == NULL)
+            return wait_for(REASON_ORDER_NO_LEADER);
+        if (parts.goes[leader - facts->view->list.members])
+            return move_leader(facts, &parts);
+    }
+    if (quorum_judge(facts->view, &facts->health, QUORUM_REMOVE, next->id) != QUORUM_ALLOWED)
+        return wait_for(REASON_RETIRE_QUORUM);
+    return decided(ORDER_REMOVE, REASON_RETIRE_REMOVE, next->id);
+}
+
+struct retire_rest retire_rest_without(const struct leave_facts *facts, struct member_id target)
+{
+    const struct parts parts = part(facts, &target, 1);
+    size_t needed = quorum_size(parts.voters);
+
+    return (struct retire_rest){.voters = parts.voters, .may_fail = parts.healthy > needed ? parts.healthy - needed : 0};
+}

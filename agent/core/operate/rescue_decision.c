@@ -1,0 +1,183 @@
+#include "usher/core/operate/rescue_decision.h"
+
+#include <string.h>
+
+#include "usher/core/sidecar/quorum.h"
+
+bool told_volume_replaced(const struct told_volume *volume, struct cluster_id old)
+{
+    for (size_t i = 0; i < volume->replaced_count; i++)
+        if (cluster_id_equals(volume->replaced[i], old))
+            return true;
+    return false;
+}
+
+bool told_volume_succeeds(const struct told_volume *volume, struct cluster_id old)
+{
+    return told_volume_replaced(volume, old) && volume->has_quorum && !volume->bootstraps && cluster_id_is_known(volume->cluster) &&
+           !told_volume_replaced(volume, volume->cluster);
+}
+
+static bool is_of(const struct told_volume *volume, struct cluster_id wanted)
+{
+    return member_id_is_known(volume->member) && (!cluster_id_is_known(wanted) || cluster_id_equals(volume->cluster, wanted));
+}
+
+static const struct told_volume *find_newest(const struct told_volume *volumes, size_t count, struct cluster_id wanted)
+{
+    const struct told_volume *newest = NULL;
+
+    for (size_t i = 0; i < count; i++)
+        if (is_of(&volumes[i], wanted) && volumes[i].data.applied_index > (newest != NULL ? newest->data.applied_index : 0))
+            newest = &volumes[i];
+    return newest;
+}
+
+static void add_member(struct member_list *list, struct member_id id, bool is_learner, const char *peer_url)
+{
+    struct member *member = &list->members[list->count];
+
+    if (!member_id_is_known(id) || list->count == MEMBERS_MAX || member_list_find(list, id) != NULL)
+        return;
+    *member = (struct member){.id = id, .is_learner = is_learner};
+    member->peer_urls.count = peer_url[0] != '\0' ? 1 : 0;
+    memcpy(member->peer_urls.url[0], peer_url, peer_url[0] != '\0' ? URL_BYTES : 1);
+    list->count++;
+}
+
+/* The newest volume that is heard of may be older than a member, or than somebody's removal. */
+static void take_list(const struct told_volume *volumes, size_t count, const struct told_volume *newest, const struct set_record *record,
+                      struct rescue_facts *out)
+{
+    for (size_t i = 0; newest != NULL && i < newest->data.member_count; i++)
+        add_member(&out->list, newest->data.members[i].id, newest->data.members[i].is_learner, newest->data.members[i].peer_url);
+    out->listed_count = out->list.count;
+    for (size_t i = 0; i < record->slot_count && record->state == RECORD_CLUSTER; i++)
+        if (!record->slots[i].has_left)
+            add_member(&out->list, record->slots[i].id, true, "");
+    for (size_t i = 0; i < count; i++)
+        if (is_of(&volumes[i], newest != NULL ? newest->cluster : record->cluster))
+            add_member(&out->list, volumes[i].member, true, "");
+}
+
+static void take_volume(const struct told_volume *volume, struct rescue_facts *out, size_t index)
+{
+    struct member *member = &out->list.members[index];
+    enum volume_fate fate = volume->data.applied_index > 0 ? VOLUME_HERE : volume->is_empty ? VOLUME_LOST : VOLUME_UNREAD;
+
+    if (out->fates[index] != VOLUME_HERE)
+        out->fates[index] = fate;
+    if (volume->data.applied_index > out->applied[index]) { /* of two copies the newer one */
+        out->applied[index] = volume->data.applied_index;
+        out->revisions[index] = volume->data.revision;
+        out->quorum_at_s[index] = volume->quorum_at_s;
+    }
+    memcpy(member->name, volume->slot, sizeof volume->slot);
+    if (member->peer_urls.count == 0 && volume->url[0] != '\0') { /* a learner is listed by its ID alone, which does not tell its site */
+        member->client_urls.count = 1;
+        memcpy(member->client_urls.url[0], volume->url, URL_BYTES);
+    }
+}
+
+/* A member has the name of its slot. */
+static void judge_member(const struct told_volume *volumes, size_t count, struct cluster_id cluster, const struct set_record *record,
+                         struct rescue_facts *out, size_t index)
+{
+    struct member *member = &out->list.members[index];
+    const struct record_slot *slot = record->state == RECORD_CLUSTER ? set_record_find(record, member->id) : NULL;
+
+    for (size_t i = 0; i < count; i++)
+        if (is_of(&volumes[i], cluster) && member_id_equals(volumes[i].member, member->id))
+            take_volume(&volumes[i], out, index);
+    if (slot == NULL)
+        return;
+    memcpy(member->name, slot->name, sizeof member->name);
+    if (out->fates[index] == VOLUME_SILENT && slot->is_empty)
+        out->fates[index] = VOLUME_LOST;
+}
+
+/* The cluster of a restore that did not finish was never recorded, and so never ready: its volumes are no source. */
+static struct cluster_id wanted_cluster(const struct set_record *record)
+{
+    if (record->state == RECORD_CLUSTER)
+        return record->cluster;
+    return set_record_awaits_restore(record) && record->restore.id[0] != '\0' ? record->restore.replaces : (struct cluster_id){0};
+}
+
+void rescue_gather(const struct told_volume *volumes, size_t count, const struct set_record *record, struct rescue_facts *out)
+{
+    struct cluster_id wanted = wanted_cluster(record);
+    const struct told_volume *newest = find_newest(volumes, count, wanted);
+
+    *out = (struct rescue_facts){.live = out->live, .awaits_restore = set_record_awaits_restore(record)};
+    for (size_t i = 0; i < count; i++) {
+        out->has_quorum |= is_of(&volumes[i], wanted) && volumes[i].has_quorum;
+        out->has_two_clusters |= newest != NULL && is_of(&volumes[i], wanted) && !cluster_id_equals(volumes[i].cluster, newest->cluster);
+    }
+    take_list(volumes, count, newest, record, out);
+    for (size_t i = 0; i < out->list.count; i++)
+        judge_member(volumes, count, newest != NULL ? newest->cluster : wanted, record, out, i);
+}
+
+static struct order_decision refuse(enum reason reason, struct member_id target)
+{
+    return (struct order_decision){.action = ORDER_REFUSE, .reason = reason, .target = target};
+}
+
+static struct member_id find_fate(const struct rescue_facts *facts, enum volume_fate fate)
+{
+    for (size_t i = 0; i < facts->list.count; i++)
+        if (facts->fates[i] == fate && !facts->is_given_up[i])
+            return facts->list.members[i].id;
+    return (struct member_id){0};
+}
+
+/* Of equals the lowest ID: wherever it is asked, the answer is the same. */
+static struct member_id find_highest(const struct rescue_facts *facts)
+{
+    struct member_id newest = {0};
+    uint64_t most = 1;
+
+    for (size_t i = 0; i < facts->list.count; i++) {
+        struct member_id id = facts->list.members[i].id;
+        if (facts->applied[i] < most || (facts->applied[i] == most && member_id_is_known(newest) && id.value > newest.value))
+            continue;
+        most = facts->applied[i];
+        newest = id;
+    }
+    return newest;
+}
+
+/* A listed learner may have been promoted since its agent last read the list, so the quorum must exist either way. */
+static bool has_its_volumes(const struct rescue_facts *facts)
+{
+    size_t voters = member_list_voter_count(&facts->list), voters_here = 0, listed_here = 0;
+
+    for (size_t i = 0; i < facts->listed_count; i++) {
+        bool is_here = facts->fates[i] == VOLUME_HERE && !facts->is_given_up[i];
+        listed_here += is_here ? 1 : 0;
+        voters_here += is_here && !facts->list.members[i].is_learner ? 1 : 0;
+    }
+    return voters > 0 && voters_here >= quorum_size(voters) && listed_here >= quorum_size(facts->listed_count);
+}
+
+struct order_decision rescue_decide(const struct rescue_facts *facts)
+{
+    struct member_id unread = find_fate(facts, VOLUME_UNREAD), silent = find_fate(facts, VOLUME_SILENT), newest = find_highest(facts);
+
+    if (facts->live == LIVE_REACHABLE || facts->has_quorum)
+        return refuse(REASON_RESCUE_NOT_NEEDED, (struct member_id){0});
+    if (facts->awaits_restore)
+        return refuse(REASON_RESTORE_AWAITED, (struct member_id){0});
+    if (facts->has_two_clusters)
+        return refuse(REASON_VERIFY_TWO_CLUSTERS, (struct member_id){0});
+    if (has_its_volumes(facts))
+        return refuse(REASON_RESCUE_NOT_NEEDED, (struct member_id){0});
+    if (member_id_is_known(unread))
+        return refuse(REASON_RESCUE_UNREAD, unread);
+    if (member_id_is_known(silent))
+        return refuse(REASON_RESCUE_MAY_RETURN, silent);
+    if (!member_id_is_known(newest))
+        return refuse(REASON_RESCUE_NOTHING_LEFT, (struct member_id){0});
+    return (struct order_decision){.action = ORDER_READ, .reason = REASON_RESCUE_NEWEST, .target = newest};
+}

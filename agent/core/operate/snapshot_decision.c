@@ -1,0 +1,94 @@
+#include "usher/core/operate/snapshot_decision.h"
+
+static struct order_decision decided(enum order_action action, enum reason reason, struct member_id target)
+{
+    return (struct order_decision){.action = action, .reason = reason, .target = target};
+}
+
+static bool has_corrupt_alarm(const struct cluster_view *view)
+{
+    for (size_t i = 0; i < view->endpoint_count; i++)
+        if (view->endpoints[i].is_corrupt && !cluster_id_differs(view->endpoints[i].cluster, view->cluster))
+            return true;
+    return false;
+}
+
+static bool is_damaged(const struct snapshot_request *request, struct member_id id)
+{
+    for (size_t i = 0; i < request->damaged_count; i++)
+        if (member_id_equals(request->damaged[i], id))
+            return true;
+    return false;
+}
+
+static bool is_fit(const struct leave_facts *facts, const struct member *member)
+{
+    return !member->is_learner && facts->health.is_healthy[member - facts->view->list.members] && leave_is_caught_up(facts, member->id);
+}
+
+static uint64_t applied(const struct leave_facts *facts, const struct member *member)
+{
+    const struct endpoint_view *endpoint = cluster_view_who_answers_as(facts->view, facts->cluster, member->id);
+    return endpoint != NULL ? endpoint->raft_applied_index : 0;
+}
+
+static bool is_better(const struct leave_facts *facts, const struct member *a, const struct member *b)
+{
+    if (member_id_equals(a->id, facts->leader) || member_id_equals(b->id, facts->leader))
+        return member_id_equals(b->id, facts->leader);
+    return applied(facts, a) > applied(facts, b);
+}
+
+bool snapshot_is_fit(const struct leave_facts *facts, const struct member *member)
+{
+    return is_fit(facts, member) && !has_corrupt_alarm(facts->view);
+}
+
+bool snapshot_overrides_alarm(const struct snapshot_request *request)
+{
+    return member_id_is_known(request->from) && !request->joins_series;
+}
+
+static struct order_decision choose(const struct leave_facts *facts, const struct snapshot_request *request)
+{
+    const struct member_list *list = &facts->view->list;
+    const struct member *best = NULL;
+    bool has_candidate = false;
+
+    for (size_t i = 0; i < list->count; i++) {
+        const struct member *member = &list->members[i];
+        if (member->is_learner || is_damaged(request, member->id))
+            continue;
+        has_candidate = true;
+        if (is_fit(facts, member) && (best == NULL || is_better(facts, member, best)))
+            best = member;
+    }
+    if (!has_candidate && request->damaged_count > 0)
+        return decided(ORDER_REFUSE, REASON_SNAPSHOT_DAMAGED, request->damaged[request->damaged_count - 1]);
+    return best == NULL ? decided(ORDER_WAIT, REASON_SNAPSHOT_NOBODY_FIT, (struct member_id){0})
+                        : decided(ORDER_READ, REASON_SNAPSHOT_READ, best->id);
+}
+
+struct order_decision snapshot_decide(const struct leave_facts *facts, const struct snapshot_request *request)
+{
+    struct order_decision objection = order_objection(facts->view);
+    struct member_id from = request->from;
+    const struct member *member;
+
+    if (has_corrupt_alarm(facts->view) && !snapshot_overrides_alarm(request) && facts->view->live == LIVE_REACHABLE)
+        return decided(ORDER_REFUSE, REASON_SNAPSHOT_CORRUPT, (struct member_id){0});
+    if (facts->view->live == LIVE_NO_QUORUM && objection.reason == REASON_ORDER_NO_QUORUM)
+        return cluster_view_who_answers_as(facts->view, facts->cluster, from) != NULL && member_id_is_known(from)
+                   ? decided(ORDER_READ, REASON_SNAPSHOT_NO_QUORUM, from)
+                   : decided(ORDER_WAIT, REASON_SNAPSHOT_NO_QUORUM, (struct member_id){0});
+    if (objection.action != ORDER_UNKNOWN)
+        return objection;
+    if (!member_id_is_known(from))
+        return choose(facts, request);
+    member = member_list_find(&facts->view->list, from);
+    if (member == NULL)
+        return decided(ORDER_REFUSE, REASON_ORDER_NO_SUCH_MEMBER, from);
+    if (member->is_learner)
+        return decided(ORDER_REFUSE, REASON_SNAPSHOT_LEARNER, from);
+    return is_fit(facts, member) ? decided(ORDER_READ, REASON_SNAPSHOT_READ, from) : decided(ORDER_WAIT, REASON_SNAPSHOT_NOT_FIT, from);
+}

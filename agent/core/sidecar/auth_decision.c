@@ -1,0 +1,24 @@
+#include "usher/core/sidecar/auth_decision.h"
+
+/* The members and clients of another site, such as the source of a migration, may have no credentials. Without a set record, any other
+ * voter may belong to one. */
+static bool has_only_our_voters(const struct auth_facts *facts)
+{
+    const struct member_list *list = &facts->view->list;
+
+    for (size_t i = 0; member_list_voter_count(list) > 1 && i < list->count; i++)
+        if (!list->members[i].is_learner && !set_record_has_id(facts->record, list->members[i].id))
+            return false;
+    return facts->view->live == LIVE_REACHABLE;
+}
+
+bool auth_is_monitored(const struct auth_facts *facts) { return facts->has_credentials && facts->is_voter && facts->has_quorum; }
+
+enum auth_action auth_decide(const struct auth_facts *facts)
+{
+    if (!auth_is_monitored(facts) || facts->is_enabled != TRI_NO)
+        return AUTH_NOTHING;
+    if (!facts->may_enable)
+        return AUTH_WARN;
+    return has_only_our_voters(facts) ? AUTH_ENABLE : AUTH_POSTPONE;
+}

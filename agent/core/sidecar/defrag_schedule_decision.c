@@ -1,0 +1,47 @@
+#include "usher/core/sidecar/defrag_schedule_decision.h"
+
+#include "usher/core/operate/snapshot_decision.h"
+#include "usher/core/sidecar/no_space_decision.h"
+
+/* Half of the file is empty, or the quota is near and a fifth is. */
+enum { EMPTY_PERCENT = 50, NEAR_QUOTA_PERCENT = 80, EMPTY_NEAR_QUOTA_PERCENT = 20 };
+
+static bool is_within(struct day_span span, int minute)
+{
+    if (span.from <= span.until)
+        return minute >= span.from && minute < span.until;
+    return minute >= span.from || minute < span.until;
+}
+
+bool room_is_hour(const struct room_facts *facts)
+{
+    return is_within(facts->span, facts->minute) && facts->led_ms >= ROOM_LED_MS &&
+           (facts->since_last_ms < 0 || facts->since_last_ms >= ROOM_AGAIN_MS);
+}
+
+static bool is_worth_it(const struct endpoint_view *endpoint, int64_t quota_bytes)
+{
+    int64_t size = endpoint->db_size_bytes, empty = size - endpoint->db_in_use_bytes;
+    bool is_near_quota = quota_is_taken(size, quota_bytes, NEAR_QUOTA_PERCENT);
+
+    if (size <= 0 || endpoint->db_in_use_bytes <= 0 || empty < ROOM_LEAST_BYTES)
+        return false;
+    return empty / (is_near_quota ? EMPTY_NEAR_QUOTA_PERCENT : EMPTY_PERCENT) >= size / 100;
+}
+
+bool room_wants_shrink(const struct room_facts *facts)
+{
+    const struct cluster_view *view = facts->cluster->view;
+    bool is_any = no_space_alarms(view) != NULL; /* while no writes are taken, etcd does not count: what is not known may be worth it */
+
+    if (!room_is_hour(facts) || facts->snapshot_is_read || view->live != LIVE_REACHABLE || member_list_learner_count(&view->list) > 0)
+        return false;
+    for (size_t i = 0; i < view->list.count; i++) {
+        const struct member *member = &view->list.members[i];
+        const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, view->cluster, member->id);
+        if (endpoint == NULL || !snapshot_is_fit(facts->cluster, member))
+            return false;
+        is_any |= is_worth_it(endpoint, facts->quota_bytes);
+    }
+    return is_any;
+}

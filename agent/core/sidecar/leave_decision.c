@@ -1,0 +1,262 @@
+#include "usher/core/sidecar/leave_decision.h"
+
+#include "usher/core/sidecar/leave_proof.h"
+
+static struct leave_decision decided(enum leave_action action, enum reason reason)
+{
+    return (struct leave_decision){.action = action, .reason = reason};
+}
+
+/* Until the deadline `waiting`, then a STAY for `staying`. */
+static struct leave_decision wait_then_stay(const struct leave_facts *facts, enum reason waiting, enum reason staying)
+{
+    struct leave_decision decision = facts->is_deadline_over ? decided(LEAVE_STAY, staying) : decided(LEAVE_WAIT, waiting);
+    decision.again_in_ms = facts->is_deadline_over ? 0 : LEAVE_AGAIN_MS;
+    return decision;
+}
+
+static struct leave_decision wait_or_stay(const struct leave_facts *facts, enum reason reason)
+{
+    return wait_then_stay(facts, reason, reason == REASON_LEAVE_UNPROVEN ? REASON_STAY_UNPROVEN : reason);
+}
+
+/* --leave=always needs no proof. Where there is an API, its word is waited for, because a liveness restart runs the hook and restarts the sidecar, too.
+ * When nobody says anything until the deadline an exec hook is believed; HTTP is not, and a signal needs etcd's end beside it. */
+static enum reason always_objection(const struct leave_facts *facts, bool *out_may_pass)
+{
+    if (facts->pod_is_deleted == TRI_YES)
+        return REASON_UNKNOWN;
+    if (facts->pod_is_deleted == TRI_NO)
+        return REASON_STAY_NOT_DELETED;
+    *out_may_pass = facts->api_may_say && !facts->is_deadline_over;
+    if (*out_may_pass)
+        return REASON_LEAVE_UNPROVEN;
+    if (facts->asked == LEAVE_ASKED_HTTP)
+        return REASON_STAY_NOT_DELETED;
+    if (facts->asked == LEAVE_ASKED_HOOK || facts->client_port_accepts == TRI_NO)
+        return REASON_UNKNOWN;
+    *out_may_pass = true;
+    return REASON_STAY_ETCD_RUNS;
+}
+
+static bool has_slot(const struct leave_facts *facts, int64_t ordinal)
+{
+    for (size_t i = 0; i < facts->record->slot_count; i++)
+        if (stateful_set_ordinal(facts->set->name, facts->record->slots[i].name) == ordinal)
+            return member_id_is_known(facts->record->slots[i].id);
+    return false;
+}
+
+/* Each pod of the set that exists has told the record its ID: whoever is not in there is of another set. Nobody counts the pods of a set that is
+ * gone: then our own slot has to do. */
+static bool record_knows_all_pods(const struct leave_facts *facts)
+{
+    int64_t end;
+
+    if (facts->record->state != RECORD_CLUSTER || facts->set == NULL)
+        return false;
+    if (facts->set->answer == API_NOT_FOUND)
+        return has_slot(facts, facts->ordinal);
+    if (facts->set->created < 0 || facts->ordinal < facts->set->start)
+        return false;
+    end = facts->set->start + facts->set->created;
+    if (end <= facts->ordinal)
+        end = facts->ordinal + 1;
+    for (int64_t i = facts->set->start; i < end; i++)
+        if (!has_slot(facts, i))
+            return false;
+    return true;
+}
+
+/* --leave=proven. Replicas 0 is a pause, unless the voters outside our set can carry the cluster alone (the end of a move). That they cannot just
+ * now may pass (an election, a pod that restarts), and so may a record that is not read or written yet: a STAY would be for good. */
+static enum reason pause_objection(const struct leave_facts *facts, bool *out_may_pass)
+{
+    const struct seat_book book = leave_seat_book(facts);
+    size_t outside = 0, healthy = 0;
+
+    if (facts->view == NULL || facts->view->live != LIVE_REACHABLE) {
+        *out_may_pass = facts->outsiders_voted;
+        return facts->outsiders_voted ? REASON_LEAVE_NO_QUORUM : REASON_STAY_PAUSED;
+    }
+    for (size_t i = 0; i < facts->view->list.count; i++) {
+        const struct member *member = &facts->view->list.members[i];
+        if (member->is_learner || member_id_equals(member->id, facts->ours) || seat_is_ours(&book, member))
+            continue;
+        outside++;
+        healthy += facts->health.is_healthy[i] ? 1 : 0;
+    }
+    if (outside == 0 || facts->set == NULL || facts->record == NULL || facts->record->state == RECORD_NOT_CONFIGURED)
+        return REASON_STAY_PAUSED;
+    *out_may_pass = true;
+    if (!record_knows_all_pods(facts))
+        return REASON_LEAVE_UNPROVEN;
+    if (healthy < quorum_size(outside))
+        return REASON_LEAVE_QUORUM;
+    *out_may_pass = false;
+    return REASON_UNKNOWN;
+}
+
+static enum reason proven_objection(const struct leave_facts *facts, bool *out_may_pass)
+{
+    switch (facts->proof) {
+    case PROOF_SEAT_GIVEN_UP:
+        return REASON_UNKNOWN;
+    case PROOF_PAUSED:
+        return pause_objection(facts, out_may_pass);
+    case PROOF_NONE:
+        return REASON_STAY_COMES_BACK;
+    case PROOF_UNKNOWN:
+        break;
+    }
+    *out_may_pass = facts->api_may_say;
+    return facts->api_may_say ? REASON_LEAVE_UNPROVEN : REASON_STAY_UNPROVEN;
+}
+
+enum reason leave_objection(const struct leave_facts *facts, bool *out_may_pass)
+{
+    *out_may_pass = false;
+    if (facts->asked == LEAVE_NOT_ASKED)
+        return REASON_STAY_NOT_ASKED;
+    switch (facts->policy) {
+    case LEAVE_NEVER:
+        return REASON_STAY_NEVER;
+    case LEAVE_ASKED:
+        return facts->asked == LEAVE_ASKED_ORDER ? REASON_UNKNOWN : REASON_STAY_NOT_ORDERED;
+    case LEAVE_ALWAYS:
+        return facts->asked == LEAVE_ASKED_ORDER ? REASON_UNKNOWN : always_objection(facts, out_may_pass);
+    case LEAVE_PROVEN:
+        return facts->asked == LEAVE_ASKED_ORDER ? REASON_UNKNOWN : proven_objection(facts, out_may_pass);
+    case LEAVE_UNKNOWN:
+        break;
+    }
+    return REASON_STAY_UNPROVEN;
+}
+
+/* Its own sidecar waits for a turn to join, say: nothing has to be taken out. */
+static bool has_never_joined(const struct leave_facts *facts)
+{
+    return !member_id_is_known(facts->ours) && facts->view != NULL && facts->view->live == LIVE_REACHABLE && facts->peer_urls != NULL &&
+           member_list_find_by_peer_url(&facts->view->list, facts->peer_urls) == NULL;
+}
+
+/* Tried at least once, and not for ever: a request that has ended must not take the member out later. */
+static struct leave_decision remove_ours(const struct leave_facts *facts, enum reason reason)
+{
+    struct leave_decision decision;
+
+    if (facts->is_deadline_over && facts->removals_tried > 0)
+        return decided(LEAVE_STAY, REASON_STAY_NOT_TAKEN);
+    decision = decided(LEAVE_REMOVE, reason);
+    decision.target = facts->ours;
+    return decision;
+}
+
+static bool has_learner_of_another_site(const struct leave_facts *facts)
+{
+    const struct seat_book book = leave_seat_book(facts);
+
+    for (size_t i = 0; facts->view != NULL && i < facts->view->list.count; i++) {
+        const struct member *member = &facts->view->list.members[i];
+        if (member->is_learner && !member_id_equals(member->id, facts->ours) && !seat_is_ours(&book, member))
+            return true;
+    }
+    return false;
+}
+
+/* The last voter's pod or data will not come back, so the cluster would end with it. It waits if any other pod may still join. Nothing tells
+ * whether another site is restarting or was uninstalled, and a wait costs less than the data. */
+static bool waits_for_joiners(const struct leave_facts *facts)
+{
+    if (facts->asked == LEAVE_ASKED_ORDER || facts->proof != PROOF_SEAT_GIVEN_UP || facts->client_port_accepts == TRI_NO)
+        return false;
+    return (facts->set != NULL && stateful_set_wants_others(facts->set, facts->ordinal)) || facts->has_other_sites ||
+           has_learner_of_another_site(facts);
+}
+
+static struct leave_decision last_voter(const struct leave_facts *facts)
+{
+    if (waits_for_joiners(facts))
+        return wait_then_stay(facts, REASON_LEAVE_LAST_VOTER, REASON_STAY_LAST_VOTER);
+    return decided(LEAVE_STAY, REASON_STAY_LAST_VOTER);
+}
+
+/* The whole cluster is being deleted with its data, so no member remains that would miss our vote. */
+static bool whole_cluster_ends(const struct leave_facts *facts)
+{
+    return facts->asked != LEAVE_ASKED_ORDER && facts->proof == PROOF_SEAT_GIVEN_UP && facts->set != NULL &&
+           stateful_set_ends(facts->set) && facts->record != NULL && facts->record->state == RECORD_CLUSTER && !facts->record->has_others &&
+           !facts->outsiders_voted && !facts->has_other_sites;
+}
+
+/* The remaining voters may stop right after our removal, and then no member list will ever confirm it. */
+static struct leave_decision without_list(const struct leave_facts *facts)
+{
+    if (facts->has_lost_quorum && facts->removal_was_acknowledged)
+        return decided(LEAVE_GONE, REASON_LEFT);
+    if (facts->was_last_voter)
+        return last_voter(facts);
+    if (facts->has_lost_quorum && whole_cluster_ends(facts))
+        return decided(LEAVE_STAY, REASON_LEAVE_NO_QUORUM);
+    return wait_or_stay(facts, REASON_LEAVE_NO_QUORUM);
+}
+
+/* The second half: may the member list change now? */
+static struct leave_decision go(const struct leave_facts *facts)
+{
+    struct leave_decision decision;
+    const struct member *ours;
+    struct member_id next;
+
+    if (has_never_joined(facts))
+        return decided(LEAVE_STAY, REASON_STAY_NEVER_JOINED);
+    if (facts->view == NULL || facts->view->live != LIVE_REACHABLE || !cluster_id_equals(facts->view->cluster, facts->cluster) ||
+        !member_id_is_known(facts->ours))
+        return without_list(facts);
+    ours = member_list_find(&facts->view->list, facts->ours);
+    if (ours == NULL)
+        return decided(LEAVE_GONE, REASON_LEFT);
+    if (facts->view->access != REASON_UNKNOWN) /* we may look, and change nothing */
+        return wait_or_stay(facts, facts->view->access);
+    if (facts->list_age_ms > LEAVE_LIST_FRESH_MS) /* quorum rule: a barrier read right before the call */
+        return wait_or_stay(facts, REASON_LEAVE_LIST_OLD);
+    if (ours->is_learner)
+        return remove_ours(facts, REASON_LEAVE_LEARNER);
+    switch (quorum_judge(facts->view, &facts->health, QUORUM_REMOVE, facts->ours)) {
+    case QUORUM_ALLOWED:
+        break;
+    case QUORUM_LAST_VOTER:
+        return last_voter(facts);
+    case QUORUM_TOO_FEW_LEFT:
+    case QUORUM_NO_SUCH_MEMBER:
+    case QUORUM_UNKNOWN:
+        return wait_or_stay(facts, REASON_LEAVE_QUORUM);
+    }
+    next = leave_choose_leader(facts);
+    if (!facts->is_deadline_over && member_id_equals(facts->leader, facts->ours) && member_id_is_known(next) &&
+        facts->leader_moves_tried < LEADER_MOVES_MAX) {
+        decision = decided(LEAVE_MOVE_LEADER, REASON_LEAVE_MOVE_LEADER);
+        decision.target = next;
+        return decision;
+    }
+    return remove_ours(facts, REASON_LEAVE_REMOVE);
+}
+
+/* False while it is not known, too. */
+static bool is_listed(const struct leave_facts *facts)
+{
+    return facts->view != NULL && facts->view->live == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, facts->cluster) &&
+           member_list_find(&facts->view->list, facts->ours) != NULL;
+}
+
+bool leave_can_be_judged(enum live_cluster live, bool is_deadline_over) { return live != LIVE_UNKNOWN || is_deadline_over; }
+
+struct leave_decision leave_decide(const struct leave_facts *facts)
+{
+    bool may_pass;
+    enum reason objection = leave_objection(facts, &may_pass);
+
+    if (objection == REASON_UNKNOWN || ((facts->removal_is_open || facts->removal_was_acknowledged) && !is_listed(facts)))
+        return go(facts);
+    return may_pass ? wait_or_stay(facts, objection) : decided(LEAVE_STAY, objection);
+}

@@ -1,0 +1,105 @@
+/* The others, as somebody sees them who leaves: who can lead, and is any of our set left? The dead are in leave_dead.c. */
+#include <string.h>
+
+#include "usher/core/sidecar/leave_decision.h"
+
+struct seat_book leave_seat_book(const struct leave_facts *facts)
+{
+    return (struct seat_book){.record = facts->record, .set = facts->set, .peer_urls = facts->peer_urls};
+}
+
+/* --- the next leader --------------------------------------------------------------------------------------------------------------------- */
+static bool is_preferred(const char *preference, const struct member *member)
+{
+    uint64_t id;
+    return strcmp(preference, member->name) == 0 || (id_from_hex(preference, &id) && id == member->id.value);
+}
+
+size_t leave_preference_rank(const struct leave_facts *facts, const struct member *member)
+{
+    for (size_t i = 0; i < facts->preference_count; i++)
+        if (is_preferred(facts->preferences[i], member))
+            return i;
+    return facts->preference_count;
+}
+
+/* A large one where its name has none. Low ordinals leave last. */
+static int64_t ordinal_of(const struct member *member)
+{
+    const struct stateful_set_facts set = stateful_set_named(member->name);
+    int64_t ordinal = stateful_set_ordinal(set.name, member->name);
+
+    return ordinal < 0 ? INT64_MAX : ordinal;
+}
+
+/* Is `a` the better leader? Preference, then members outside our set (we are leaving; they are likely to stay), then low ordinals. */
+static bool is_better(const struct leave_facts *facts, const struct seat_book *book, const struct member *a, const struct member *b)
+{
+    size_t rank_a = leave_preference_rank(facts, a), rank_b = leave_preference_rank(facts, b);
+
+    if (rank_a != rank_b)
+        return rank_a < rank_b;
+    if (seat_is_ours(book, a) != seat_is_ours(book, b))
+        return !seat_is_ours(book, a);
+    return ordinal_of(a) < ordinal_of(b);
+}
+
+bool leave_is_caught_up(const struct leave_facts *facts, struct member_id id)
+{
+    const struct endpoint_view *endpoint = cluster_view_who_answers_as(facts->view, facts->cluster, id);
+    const struct endpoint_view *leader = cluster_view_who_answers_as(facts->view, facts->cluster, facts->leader);
+
+    if (endpoint == NULL || endpoint->state != ENDPOINT_SERVING)
+        return false;
+    return leader == NULL || endpoint->raft_applied_index + CAUGHT_UP_ENTRIES >= leader->raft_index;
+}
+
+struct member_id leave_choose_leader(const struct leave_facts *facts)
+{
+    const struct seat_book book = leave_seat_book(facts);
+    const struct member *best = NULL;
+
+    for (size_t i = 0; i < facts->view->list.count; i++) {
+        const struct member *member = &facts->view->list.members[i];
+        if (member->is_learner || !member_is_started(member) || member_id_equals(member->id, facts->ours) || !facts->health.is_healthy[i] ||
+            !leave_is_caught_up(facts, member->id) || seat_is_left(&book, member, NULL))
+            continue;
+        if (best == NULL || is_better(facts, &book, member, best))
+            best = member;
+    }
+    return best == NULL ? (struct member_id){0} : best->id;
+}
+
+/* --- the set, and the list --------------------------------------------------------------------------------------------------------------- */
+bool leave_was_last_of_set(const struct leave_facts *facts)
+{
+    const struct seat_book book = leave_seat_book(facts);
+
+    if (facts->set == NULL || !stateful_set_ends(facts->set) || facts->view == NULL || facts->view->live != LIVE_REACHABLE ||
+        !cluster_id_equals(facts->view->cluster, facts->cluster) || member_list_voter_count(&facts->view->list) == 0)
+        return false;
+    for (size_t i = 0; i < facts->view->list.count; i++)
+        if (member_id_equals(facts->view->list.members[i].id, facts->ours) || seat_is_ours(&book, &facts->view->list.members[i]))
+            return false;
+    return true;
+}
+
+void leave_believe_voters(struct cluster_view *view, struct member_id ours)
+{
+    bool is_wrong = false;
+
+    if (view->live != LIVE_REACHABLE)
+        return;
+    for (int round = 0; round < 2; round++)
+        for (size_t i = 0; i < view->list.count; i++) {
+            struct member *member = &view->list.members[i];
+            const struct endpoint_view *own_word = cluster_view_who_answers_as(view, view->cluster, member->id);
+            if (!cluster_view_may_vote(view, view->cluster, member))
+                continue;
+            if (own_word != NULL && own_word->state == ENDPOINT_SERVING)
+                is_wrong = true;
+            else if (!is_wrong && !member_id_equals(member->id, ours))
+                continue;
+            member->is_learner = false;
+        }
+}

@@ -1,0 +1,275 @@
+#include "usher/core/sidecar/member_owner.h"
+
+#include <string.h>
+
+#include "usher/core/sidecar/quorum.h"
+
+bool stateful_set_ends(const struct stateful_set_facts *set)
+{
+    return set->answer == API_NOT_FOUND || (set->answer == API_FOUND && (set->is_deleted || set->replicas == 0));
+}
+
+bool stateful_set_wants_others(const struct stateful_set_facts *set, int64_t ordinal)
+{
+    if (set->answer != API_FOUND || set->is_deleted || set->replicas <= 0)
+        return false;
+    return set->replicas > 1 || set->start != ordinal;
+}
+
+enum tri stateful_set_gave_up(const struct stateful_set_facts *set, int64_t ordinal)
+{
+    if (set->answer != API_FOUND || set->is_deleted || set->replicas <= 0 || set->start < 0 || ordinal < 0)
+        return TRI_UNKNOWN;
+    return ordinal < set->start || ordinal - set->start >= set->replicas ? TRI_YES : TRI_NO;
+}
+
+int64_t stateful_set_ordinal(const char *set_name, const char *pod_name)
+{
+    size_t length = strlen(set_name);
+    int64_t ordinal = 0;
+
+    if (length == 0 || strncmp(pod_name, set_name, length) != 0 || pod_name[length] != '-' || pod_name[length + 1] == '\0' ||
+        (pod_name[length + 1] == '0' && pod_name[length + 2] != '\0'))
+        return -1;
+    for (const char *digit = pod_name + length + 1; *digit != '\0'; digit++) {
+        if (*digit < '0' || *digit > '9' || ordinal > INT32_MAX / 10)
+            return -1;
+        ordinal = ordinal * 10 + (*digit - '0');
+    }
+    return ordinal;
+}
+
+struct stateful_set_facts stateful_set_named(const char *pod_name)
+{
+    struct stateful_set_facts set = {0};
+    const char *dash = strrchr(pod_name, '-');
+
+    if (dash != NULL && (size_t)(dash - pod_name) < sizeof set.name)
+        memcpy(set.name, pod_name, (size_t)(dash - pod_name));
+    return set;
+}
+
+bool stateful_set_waits_for_us(const struct stateful_set_facts *set)
+{
+    return set->answer == API_FOUND && !set->is_deleted && set->is_ordered && set->created >= 0 && set->created < set->replicas;
+}
+
+static bool has_record(const struct seat_book *book) { return book->record != NULL && book->record->state == RECORD_CLUSTER; }
+
+/* "etcd.space.svc:2380" behind the pod's own name, or "etcd:2380": only the DNS of our own cluster knows such a name. */
+static bool is_private(const char *domain)
+{
+    size_t length = strcspn(domain, ":/");
+    const char *service = strstr(domain, ".svc");
+
+    if (memchr(domain, '.', length) == NULL)
+        return true;
+    return service != NULL && service < domain + length && strchr(".:/", service[4]) != NULL; /* with the end of the text */
+}
+
+/* Where "http://etcd-1.peers:2380" says "1.peers:2380"; NULL when it is no pod of that set. */
+static const char *after_name(const char *set_name, const char *url)
+{
+    const char *host = strstr(url, "://");
+    size_t length = strlen(set_name);
+
+    if (host == NULL || length == 0 || strncmp(host + 3, set_name, length) != 0 || host[3 + length] != '-')
+        return NULL;
+    return host + 3 + length + 1;
+}
+
+static bool names_ordinal(const struct seat_book *book, int64_t ordinal)
+{
+    for (size_t i = 0; has_record(book) && i < book->record->slot_count; i++)
+        if (member_id_is_known(book->record->slots[i].id) && stateful_set_ordinal(book->set->name, book->record->slots[i].name) == ordinal)
+            return true;
+    return false;
+}
+
+/* What a name like ours, but for the ordinal, has to have beside it: both sides of a move may share a DNS zone. */
+enum ground { BY_PRIVATE_NAME, BY_RECORD_TOO, BY_ANY_NAME };
+
+/* The ordinal in `theirs` when it is ours but for that, and the name is private, or the record names the seat where that will do, too; else -1. */
+static int64_t ordinal_beside(const struct seat_book *book, const char *ours, const char *theirs, enum ground ground)
+{
+    const char *our_rest = after_name(book->set->name, ours), *their_rest = after_name(book->set->name, theirs);
+    int64_t ordinal = 0;
+    size_t digits;
+
+    if (our_rest == NULL || their_rest == NULL)
+        return -1;
+    our_rest += strspn(our_rest, "0123456789");
+    digits = strspn(their_rest, "0123456789");
+    if (digits == 0 || digits > 9 || strcmp(our_rest, their_rest + digits) != 0 || our_rest[0] != '.')
+        return -1;
+    for (size_t i = 0; i < digits; i++)
+        ordinal = ordinal * 10 + (their_rest[i] - '0');
+    return ground == BY_ANY_NAME || is_private(our_rest + 1) || (ground == BY_RECORD_TOO && names_ordinal(book, ordinal)) ? ordinal : -1;
+}
+
+static int64_t ordinal_of_url(const struct seat_book *book, const char *url, enum ground ground)
+{
+    int64_t ordinal = -1;
+
+    if (book->set == NULL || book->peer_urls == NULL)
+        return -1;
+    for (size_t i = 0; i < book->peer_urls->count && ordinal < 0; i++)
+        ordinal = ordinal_beside(book, book->peer_urls->url[i], url, ground);
+    return ordinal;
+}
+
+static int64_t ordinal_by_url(const struct seat_book *book, const struct member *member, enum ground ground)
+{
+    int64_t ordinal = -1;
+
+    for (size_t i = 0; i < member->peer_urls.count && ordinal < 0; i++)
+        ordinal = ordinal_of_url(book, member->peer_urls.url[i], ground);
+    return ordinal;
+}
+
+bool seat_is_ours(const struct seat_book *book, const struct member *member)
+{
+    return (has_record(book) && set_record_has_id(book->record, member->id)) || ordinal_by_url(book, member, BY_RECORD_TOO) >= 0;
+}
+
+bool seat_may_be_ours(const struct seat_book *book, const struct member *member)
+{
+    return seat_is_ours(book, member) || ordinal_by_url(book, member, BY_ANY_NAME) >= 0;
+}
+
+int64_t seat_ordinal_by_name(const struct seat_book *book, const struct member *member)
+{
+    return ordinal_by_url(book, member, BY_ANY_NAME);
+}
+
+static bool is_unwanted(const struct stateful_set_facts *set, int64_t ordinal)
+{
+    return ordinal >= 0 && (stateful_set_ends(set) || stateful_set_gave_up(set, ordinal) == TRI_YES);
+}
+
+bool seat_is_left(const struct seat_book *book, const struct member *member, int64_t *out_ordinal)
+{
+    int64_t ordinal = -1;
+
+    if (book->set == NULL)
+        return false;
+    for (size_t i = 0; has_record(book) && i < book->record->slot_count; i++) {
+        const struct record_slot *slot = &book->record->slots[i];
+        if (!member_id_equals(slot->id, member->id))
+            continue;
+        ordinal = stateful_set_ordinal(book->set->name, slot->name);
+        if (!is_unwanted(book->set, ordinal)) /* of two slots one may be wanted, or another set's */
+            return false;
+    }
+    if (ordinal < 0) /* a slot that was ours once may be another cluster's pod by now, in a DNS zone that both share */
+        ordinal = ordinal_by_url(book, member, BY_PRIVATE_NAME);
+    if (!is_unwanted(book->set, ordinal))
+        return false;
+    if (out_ordinal != NULL)
+        *out_ordinal = ordinal;
+    return true;
+}
+
+bool seat_may_be_left(const struct seat_book *book, const struct member *member, int64_t *out_ordinal)
+{
+    int64_t ordinal = ordinal_by_url(book, member, BY_ANY_NAME);
+
+    if ((has_record(book) && set_record_has_id(book->record, member->id)) || book->set == NULL || !is_unwanted(book->set, ordinal))
+        return false;
+    *out_ordinal = ordinal;
+    return true;
+}
+
+static bool answers(const struct seat_book *book, struct member_id id)
+{
+    return book->view != NULL && cluster_view_who_answers_as(book->view, book->cluster, id) != NULL;
+}
+
+/* That slot's pod came up with an empty volume, whoever was its member; or with a former member's, which runs there now: a backup was put back. Of a slot
+ * that never told its member the volume may have been empty before it joined: while its pod is not wanted, it may hold a voter, and the pod would tell. */
+static bool came_up_without(const struct seat_book *book, int64_t ordinal, struct member_id voter)
+{
+    for (size_t i = 0; has_record(book) && i < book->record->slot_count; i++) {
+        const struct record_slot *slot = &book->record->slots[i];
+        if (stateful_set_ordinal(book->set->name, slot->name) != ordinal)
+            continue;
+        if (slot->is_empty)
+            return member_id_is_known(slot->id) || !is_unwanted(book->set, ordinal);
+        return !member_id_equals(slot->id, voter) && answers(book, slot->id);
+    }
+    return false;
+}
+
+static void insert_sorted(struct missing_seats *seats, int64_t ordinal)
+{
+    size_t at = seats->count++;
+
+    for (; at > 0 && seats->ordinals[at - 1] > ordinal; at--)
+        seats->ordinals[at] = seats->ordinals[at - 1];
+    seats->ordinals[at] = ordinal;
+}
+
+/* The nearest seats first: those behind the wanted ones, then those before them. */
+static void reach_out(const struct stateful_set_facts *set, size_t needed, struct missing_seats *out)
+{
+    int64_t start = set->start, end = set->start + set->replicas;
+
+    for (size_t i = 0; i < out->count && needed > 0; i++)
+        if (out->ordinals[i] >= start) {
+            end = out->ordinals[i] + 1;
+            needed--;
+        }
+    for (size_t i = out->count; i > 0 && needed > 0; i--)
+        if (out->ordinals[i - 1] < set->start) {
+            start = out->ordinals[i - 1];
+            needed--;
+        }
+    out->start = start;
+    out->replicas = end - start;
+}
+
+/* Whose volume holds a voter: by its ID in the record, else by its name. -1: nobody's of our set, as far as is known. */
+static int64_t ordinal_of_voter(const struct seat_book *book, const struct record_slot *slot, const char *peer_url, bool *out_is_guess)
+{
+    int64_t ordinal = slot != NULL ? stateful_set_ordinal(book->set->name, slot->name) : ordinal_of_url(book, peer_url, BY_RECORD_TOO);
+
+    if (slot != NULL || ordinal >= 0)
+        return ordinal;
+    ordinal = ordinal_of_url(book, peer_url, BY_ANY_NAME);
+    *out_is_guess |= ordinal >= 0 && stateful_set_gave_up(book->set, ordinal) == TRI_YES;
+    return ordinal;
+}
+
+bool seat_find_missing(const struct seat_book *book, const struct member_id *voters, const char (*peer_urls)[URL_BYTES], size_t voter_count,
+                       struct missing_seats *out)
+{
+    struct missing_seats seats = {0};
+    size_t wanted = 0, count = 0;
+
+    if (book->set == NULL || book->set->answer != API_FOUND || book->set->is_deleted || book->set->replicas < 0 ||
+        voter_count > MEMBERS_MAX)
+        return false;
+    for (size_t i = 0; i < voter_count; i++) {
+        const struct record_slot *slot = has_record(book) ? set_record_find(book->record, voters[i]) : NULL;
+        int64_t ordinal;
+        if (slot != NULL && slot->has_left) /* since the list was seen from here */
+            continue;
+        count++;
+        if (answers(book, voters[i])) {
+            wanted++;
+            continue;
+        }
+        ordinal = ordinal_of_voter(book, slot, peer_urls[i], &seats.is_guess);
+        if (ordinal < 0 || came_up_without(book, ordinal, voters[i])) /* a voter all the same, which nobody brings back */
+            continue;
+        if (ordinal >= book->set->start && ordinal - book->set->start < book->set->replicas)
+            wanted++;
+        else
+            insert_sorted(&seats, ordinal);
+    }
+    if (count == 0 || wanted >= quorum_size(count) || wanted + seats.count < quorum_size(count))
+        return false;
+    reach_out(book->set, quorum_size(count) - wanted, &seats);
+    *out = seats;
+    return true;
+}

@@ -1,0 +1,134 @@
+#include "usher/core/sidecar/peer_connectivity.h"
+
+#include "usher/core/sidecar/quorum.h"
+
+enum { HEARD_TWICE = 2 }; /* one such row may be the last words of an etcd that ended a moment ago */
+
+void gauge_watch_reset(struct gauge_watch *watch) { *watch = (struct gauge_watch){.first_at_ms = -1}; }
+
+/* One etcd's word counts once: a client URL that leads elsewhere, to us or to all in turn, stands in the list for each who advertises it. */
+static bool is_asked(const struct gauge_asked *asked, const char *address)
+{
+    for (size_t i = 0; i < asked->count; i++)
+        if (url_equals(asked->addresses[i], address))
+            return true;
+    return false;
+}
+
+void gauge_choose(struct gauge_asked *asked, const struct cluster_view *view, struct member_id target)
+{
+    const struct endpoint_view *leader = cluster_view_leader(view);
+
+    asked->raft_term = leader == NULL ? 0 : leader->raft_term;
+    for (size_t i = 0; i < view->list.count; i++) {
+        const struct member *member = &view->list.members[i];
+        const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, view->cluster, member->id);
+        const char *address = endpoint != NULL ? endpoint->address : member->client_urls.count > 0 ? member->client_urls.url[0] : NULL;
+        if (member->is_learner || member_id_equals(member->id, target) || address == NULL || is_asked(asked, address))
+            continue;
+        asked->addresses[asked->count] = address;
+        asked->voters[asked->count] = member->id;
+        asked->is_leader[asked->count] = leader != NULL && member_id_equals(leader->member, member->id);
+        asked->count++;
+    }
+}
+
+/* etcd creates the counter with the first message from a peer, and followers do not talk to each other. So a leader that was elected or restarted
+ * after the member died has no counter for it, which means zero bytes. */
+static bool knows_received_bytes(const struct gauge_reading *reading) { return reading->has_received_bytes || reading->is_from_leader; }
+
+static void remember_first(struct gauge_watch *watch, const struct gauge_asked *asked, struct member_id target, int64_t now_ms)
+{
+    unsigned heard_in_a_row = member_id_equals(watch->target, target) ? watch->heard_in_a_row : 0;
+
+    gauge_watch_reset(watch);
+    watch->heard_in_a_row = heard_in_a_row;
+    watch->target = target;
+    watch->first_at_ms = now_ms;
+    watch->raft_term = asked->raft_term;
+    for (size_t i = 0; i < asked->count; i++) {
+        const struct gauge_reading *reading = &asked->readings[i];
+        if (!reading->was_read)
+            continue;
+        watch->voters[watch->voter_count].voter = asked->voters[i];
+        watch->voters[watch->voter_count].was_down = !reading->shows_connected;
+        watch->voters[watch->voter_count].has_received_bytes = knows_received_bytes(reading);
+        watch->voters[watch->voter_count].received_bytes = reading->received_bytes;
+        watch->voter_count++;
+    }
+}
+
+/* The leader exchanges heartbeats with every member many times a second: no byte from one in 2 s is silence on the wire, whatever the
+ * leaking gauge says, and more bytes are an etcd that runs. In another term somebody else may have led in between, and followers hear little of
+ * each other. */
+static enum tri leader_heard(const struct gauge_watch *watch, const struct gauge_asked *asked)
+{
+    for (size_t i = 0; i < asked->count && asked->raft_term == watch->raft_term; i++) {
+        if (!asked->is_leader[i] || !asked->readings[i].was_read || !knows_received_bytes(&asked->readings[i]))
+            continue;
+        for (size_t k = 0; k < watch->voter_count; k++)
+            if (member_id_equals(watch->voters[k].voter, asked->voters[i]) && watch->voters[k].has_received_bytes)
+                return watch->voters[k].received_bytes == asked->readings[i].received_bytes ? TRI_NO : TRI_YES;
+    }
+    return TRI_UNKNOWN;
+}
+
+static bool was_seen_first(const struct gauge_watch *watch, struct member_id voter, bool *out_was_down)
+{
+    for (size_t k = 0; k < watch->voter_count; k++)
+        if (member_id_equals(watch->voters[k].voter, voter)) {
+            *out_was_down = watch->voters[k].was_down;
+            return true;
+        }
+    return false;
+}
+
+static enum gauge_verdict judge(const struct gauge_watch *watch, const struct gauge_asked *asked, size_t voters, bool is_second,
+                                enum tri heard)
+{
+    size_t twice_down = 0;
+
+    if (heard == TRI_YES)
+        return GAUGE_CONNECTED;
+    for (size_t i = 0; i < asked->count; i++) {
+        bool was_down = false, is_down = !asked->readings[i].shows_connected;
+        if (!asked->readings[i].was_read)
+            continue;
+        if (!is_down && heard != TRI_NO)
+            return GAUGE_CONNECTED;
+        if (is_second && was_seen_first(watch, asked->voters[i], &was_down) && (heard == TRI_NO || (was_down && is_down)))
+            twice_down++;
+    }
+    return is_second && twice_down >= quorum_size(voters) ? GAUGE_DOWN : GAUGE_UNKNOWN;
+}
+
+/* How old the first read of this target is; -1 = none that could still be the first of two. */
+static int64_t age_of_first_ms(const struct gauge_watch *watch, struct member_id target, int64_t now_ms)
+{
+    int64_t age_ms = watch->first_at_ms < 0 || !member_id_equals(watch->target, target) ? -1 : now_ms - watch->first_at_ms;
+    return age_ms <= GAUGE_STALE_MS ? age_ms : -1;
+}
+
+bool gauge_is_second(const struct gauge_watch *watch, struct member_id target, int64_t now_ms)
+{
+    return age_of_first_ms(watch, target, now_ms) >= GAUGE_APART_MS;
+}
+
+enum gauge_verdict gauge_judge(struct gauge_watch *watch, const struct gauge_asked *asked, size_t voters, struct member_id target,
+                               int64_t now_ms)
+{
+    bool is_second = gauge_is_second(watch, target, now_ms);
+    enum tri heard = is_second ? leader_heard(watch, asked) : TRI_UNKNOWN;
+    enum gauge_verdict verdict = judge(watch, asked, voters, is_second, heard);
+
+    if (heard != TRI_UNKNOWN)
+        watch->heard_in_a_row = heard == TRI_YES ? watch->heard_in_a_row + 1 : 0;
+    if (age_of_first_ms(watch, target, now_ms) < 0 || (is_second && verdict != GAUGE_DOWN))
+        remember_first(watch, asked, target, now_ms); /* a read that proves nothing starts the two seconds anew */
+    return verdict;
+}
+
+bool gauge_hears(const struct gauge_watch *watch, struct member_id target)
+{
+    return member_id_equals(watch->target, target) && watch->heard_in_a_row >= HEARD_TWICE;
+}

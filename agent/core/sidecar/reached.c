@@ -1,0 +1,64 @@
+#include "usher/core/sidecar/reached.h"
+
+#include "usher/core/sidecar/quorum.h"
+
+/* etcd dials for a second and an election timeout, which is to be ten times the way there and back. */
+enum { DIAL_MS = 1500, ELECTION_WAYS = 10 };
+
+size_t reached_needed(size_t other_voters) { return quorum_size(other_voters + 1) - 1; }
+
+static struct reached_up follow(const struct reached_watch *watch, const struct reached_voter *voter, int64_t now_ms)
+{
+    struct reached_up up = {voter->id, now_ms, voter->way_ms};
+
+    for (size_t i = 0; i < watch->up_count; i++)
+        if (member_id_equals(watch->up[i].id, voter->id)) {
+            up.since_ms = watch->up[i].since_ms;
+            up.way_ms = watch->up[i].way_ms < up.way_ms ? watch->up[i].way_ms : up.way_ms;
+        }
+    return up;
+}
+
+/* Its own connection was there before, and has outlasted a handshake; or its gauge every dial. */
+static bool reaches(const struct reached_facts *facts, const struct reached_voter *voter, const struct reached_up *up)
+{
+    int64_t hangs_ms = DIAL_MS + ELECTION_WAYS * up->way_ms, steady_ms = REACHED_STEADY_MS;
+    int64_t handshake_ms = facts->is_plain ? 1 : REACHED_STEADY_MS + up->way_ms;
+
+    if (voter->held_ms >= handshake_ms)
+        return true;
+    if (facts->may_hang && !voter->is_here)
+        steady_ms = hangs_ms > REACHED_STEADY_SILENT_MS ? hangs_ms : REACHED_STEADY_SILENT_MS;
+    return facts->now_ms - up->since_ms >= steady_ms;
+}
+
+enum tri reached_judge(struct reached_watch *watch, const struct reached_facts *facts)
+{
+    size_t reached = 0, denied = 0, needed = reached_needed(facts->voter_count);
+    int64_t now_ms = facts->now_ms;
+    struct reached_watch next = {
+        .target = facts->target, .has_begun = true, .unasked_since_ms = watch->unasked_since_ms, .read_at_ms = now_ms};
+
+    if (!member_id_is_known(facts->target))
+        return TRI_UNKNOWN;
+    if (!watch->has_begun || !member_id_equals(watch->target, facts->target) || now_ms - watch->read_at_ms > REACHED_GAP_MS) {
+        *watch = (struct reached_watch){0};
+        next.unasked_since_ms = now_ms;
+    }
+    for (size_t i = 0; i < facts->voter_count; i++) {
+        const struct reached_voter *voter = &facts->voters[i];
+        denied += voter->is_up == TRI_NO ? 1 : 0;
+        if (voter->is_up != TRI_YES)
+            continue;
+        next.up[next.up_count] = follow(watch, voter, now_ms);
+        reached += reaches(facts, voter, &next.up[next.up_count++]) ? 1 : 0;
+    }
+    if (denied > 0)
+        next.unasked_since_ms = now_ms;
+    *watch = next;
+    if (reached >= needed)
+        return TRI_YES;
+    if (denied > 0)
+        return TRI_NO;
+    return next.up_count < needed && now_ms - next.unasked_since_ms >= REACHED_UNASKED_MS ? TRI_YES : TRI_UNKNOWN;
+}

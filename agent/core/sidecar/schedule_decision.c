@@ -1,0 +1,111 @@
+#include "usher/core/sidecar/schedule_decision.h"
+
+#include <string.h>
+
+#include "usher/core/operate/snapshot_decision.h"
+
+enum { STANDS_STILL_MS = 10 * 1000, DOUBLINGS_MAX = 16 };
+
+static bool is_credible(const struct taken_snapshot *snapshot, int64_t every_ms, int64_t now_s)
+{
+    return snapshot->at_s > 0 && snapshot->at_s <= now_s + every_ms / 1000;
+}
+
+bool schedule_is_due(const struct taken_snapshot *last, int64_t every_ms, int64_t now_s)
+{
+    return !is_credible(last, every_ms, now_s) || (now_s - last->at_s) * 1000 >= every_ms;
+}
+
+bool schedule_is_news(const struct taken_snapshot *told, const struct taken_snapshot *known, struct cluster_id ours, int64_t every_ms,
+                      int64_t now_s)
+{
+    return is_credible(told, every_ms, now_s) && !cluster_id_differs(told->cluster, ours) &&
+           (!is_credible(known, every_ms, now_s) || told->at_s > known->at_s);
+}
+
+/* What follows "s3://", "file:/" or "file:///", in either case. */
+static const char *after_scheme(const char *location)
+{
+    const char *colon = strchr(location, ':');
+
+    return colon == NULL ? location : colon + 1 + strspn(colon + 1, "/");
+}
+
+static bool is_directory(const char *location) { return location[0] == 'f' || location[0] == 'F'; }
+
+bool schedule_is_stored_in(const struct taken_snapshot *snapshot, const char *folder)
+{
+    const char *path = after_scheme(snapshot->place), *slash = strrchr(path, '/'), *wanted = after_scheme(folder);
+    size_t length = strlen(wanted);
+
+    if (length > 0 && wanted[length - 1] == '/')
+        length--;
+    return is_directory(snapshot->place) == is_directory(folder) && (slash == NULL ? 0 : (size_t)(slash - path)) == length &&
+           strncmp(path, wanted, length) == 0;
+}
+
+bool schedule_is_of_our_set(const struct set_record *record_or_null, struct member_id ours, struct member_id id)
+{
+    return record_or_null == NULL || record_or_null->state != RECORD_CLUSTER || !set_record_has_id(record_or_null, ours) ||
+           set_record_has_id(record_or_null, id);
+}
+
+static int64_t part_of(int64_t every_ms) { return every_ms / SCHEDULE_PARTS; }
+
+static bool stands_before_us(const struct leave_facts *cluster, const struct member *member)
+{
+    if (member->is_learner || member_id_equals(member->id, cluster->ours) || member_id_equals(member->id, cluster->leader) ||
+        !schedule_is_of_our_set(cluster->record, cluster->ours, member->id))
+        return false;
+    return member_id_equals(cluster->ours, cluster->leader) || member->id.value < cluster->ours.value;
+}
+
+/* Who keeps silent may live all the same, where its client URL leads nowhere from here: for the little that it gets all would else begin at once. */
+static int64_t gets_ms(const struct leave_facts *cluster, const struct member *member, int64_t every_ms)
+{
+    if (!stands_before_us(cluster, member))
+        return 0;
+    if (snapshot_is_fit(cluster, member))
+        return part_of(every_ms);
+    return cluster->health.is_healthy[member - cluster->view->list.members] ? 0 : part_of(every_ms) / SCHEDULE_PARTS;
+}
+
+/* After the first failure soon, then after twice as long each time; never longer than until the next one is due anyway. */
+static int64_t pause_ms(int64_t every_ms, unsigned failures)
+{
+    int64_t first_ms = part_of(every_ms) < SCHEDULE_RETRY_MS ? part_of(every_ms) : SCHEDULE_RETRY_MS;
+    int64_t pause = first_ms << (failures - 1 < DOUBLINGS_MAX ? failures - 1 : DOUBLINGS_MAX);
+
+    return pause < every_ms ? pause : every_ms;
+}
+
+/* Everything may look otherwise soon: who goes before us dies, the learner votes. */
+static struct schedule_decision wait_for(int64_t left_ms, int64_t every_ms, enum reason reason)
+{
+    int64_t look_ms = part_of(every_ms) < SCHEDULE_LOOK_MS ? part_of(every_ms) : SCHEDULE_LOOK_MS;
+
+    return (struct schedule_decision){.action = SCHEDULE_WAIT, .reason = reason, .again_in_ms = left_ms < look_ms ? left_ms : look_ms};
+}
+
+struct schedule_decision schedule_decide(const struct schedule_facts *facts)
+{
+    const struct leave_facts *cluster = facts->cluster;
+    const struct member_list *list = &cluster->view->list;
+    const struct member *ours = cluster->view->live == LIVE_REACHABLE ? member_list_find(list, cluster->ours) : NULL;
+    int64_t begins_ms = 0;
+
+    if (ours == NULL || !snapshot_is_fit(cluster, ours))
+        return wait_for(facts->every_ms, facts->every_ms, REASON_SCHEDULE_NOT_FIT);
+    for (size_t i = 0; i < list->count; i++)
+        begins_ms += facts->stores_elsewhere[i] ? 0 : gets_ms(cluster, &list->members[i], facts->every_ms);
+    begins_ms += member_list_learner_count(list) > 0 ? part_of(facts->every_ms) : 0;
+    if (facts->due_for_ms < begins_ms)
+        return wait_for(begins_ms - facts->due_for_ms, facts->every_ms, REASON_SCHEDULE_OTHERS);
+    if (facts->another_takes)
+        return wait_for(facts->every_ms, facts->every_ms, REASON_SCHEDULE_OTHERS);
+    if (facts->failures > 0 && facts->since_failure_ms < pause_ms(facts->every_ms, facts->failures))
+        return wait_for(pause_ms(facts->every_ms, facts->failures) - facts->since_failure_ms, facts->every_ms, REASON_SCHEDULE_FAILED);
+    return (struct schedule_decision){.action = SCHEDULE_TAKE, .reason = REASON_SCHEDULE_OURS};
+}
+
+bool schedule_must_let_go(int64_t since_quorum_read_ms) { return since_quorum_read_ms >= STANDS_STILL_MS; }

@@ -1,0 +1,139 @@
+#include "usher/core/sidecar/url_decision.h"
+
+#include <string.h>
+
+static const struct member *our_voter(const struct url_facts *facts)
+{
+    const struct member *ours;
+
+    if (facts->view == NULL || facts->view->live != LIVE_REACHABLE || !cluster_id_equals(facts->view->cluster, facts->cluster))
+        return NULL;
+    ours = member_list_find(&facts->view->list, facts->ours);
+    return ours == NULL || ours->is_learner ? NULL : ours;
+}
+
+bool url_has_moved(const struct url_list *registered, const struct url_list *peer_urls)
+{
+    return registered->count > 0 && peer_urls->count > 0 && !url_list_overlaps(registered, peer_urls);
+}
+
+bool url_entry_is_stale(const struct url_facts *facts)
+{
+    const struct member *ours = our_voter(facts);
+    return ours != NULL && facts->peer_urls != NULL && url_has_moved(&ours->peer_urls, facts->peer_urls);
+}
+
+/* http://a:2380 and https://a:2380 are one port, which speaks one of the two. */
+static bool is_same_place(const char *a, const char *b)
+{
+    const char *host_a = strstr(a, "://"), *host_b = strstr(b, "://");
+    return host_a != NULL && host_b != NULL && url_equals(host_a, host_b);
+}
+
+bool url_scheme_is_stale(const struct url_facts *facts)
+{
+    const struct member *ours = our_voter(facts);
+
+    if (!url_entry_is_stale(facts))
+        return false;
+    for (size_t i = 0; i < ours->peer_urls.count; i++) {
+        bool is_ours = false;
+        for (size_t k = 0; k < facts->peer_urls->count; k++)
+            is_ours |= is_same_place(ours->peer_urls.url[i], facts->peer_urls->url[k]);
+        if (!is_ours)
+            return false;
+    }
+    return true;
+}
+
+/* etcd's default: each of the others finds itself there. */
+static bool is_local(const char *url)
+{
+    static const char *const hosts[] = {"://localhost:", "://127.0.0.1:", "://[::1]:"};
+
+    for (size_t i = 0; i < sizeof hosts / sizeof hosts[0]; i++)
+        if (strstr(url, hosts[i]) != NULL)
+            return true;
+    return false;
+}
+
+static bool former_url_works(const struct url_facts *facts, const struct member *ours)
+{
+    for (size_t i = 0; i < ours->peer_urls.count; i++) {
+        bool is_replaced = is_local(ours->peer_urls.url[i]);
+        for (size_t k = 0; k < facts->peer_urls->count; k++)
+            is_replaced |= is_same_place(ours->peer_urls.url[i], facts->peer_urls->url[k]);
+        if (!is_replaced && facts->former_reach[i] == REACH_ACCEPTS)
+            return true;
+    }
+    return false;
+}
+
+/* Should the others not find us at the new place, they have to carry the quorum alone. Of two voters none ever can. */
+static bool others_carry(const struct url_facts *facts)
+{
+    const struct member_list *list = &facts->view->list;
+    size_t voters = member_list_voter_count(list), healthy = 0;
+
+    for (size_t i = 0; i < list->count; i++)
+        healthy +=
+            !list->members[i].is_learner && !member_id_equals(list->members[i].id, facts->ours) && facts->health.is_healthy[i] ? 1 : 0;
+    return voters <= 2 || healthy >= quorum_size(voters);
+}
+
+bool url_respell(const char *url, char out_url[URL_BYTES])
+{
+    static const char mapped[] = {'[', ':', ':', 'f', 'f', 'f', 'f', ':'};
+    const char *host = strstr(url, "://");
+    size_t scheme, length;
+
+    if (host == NULL || host[3] == '[' || strlen(url) + sizeof "[::ffff:]" > URL_BYTES)
+        return false;
+    host += 3;
+    scheme = (size_t)(host - url);
+    length = strcspn(host, ":/");
+    if (strspn(host, "0123456789.") == length) {
+        memcpy(out_url, url, scheme);
+        memcpy(out_url + scheme, mapped, sizeof mapped);
+        memcpy(out_url + scheme + sizeof mapped, host, length);
+        out_url[scheme + sizeof mapped + length] = ']';
+        memcpy(out_url + scheme + sizeof mapped + length + 1, host + length, strlen(host + length) + 1);
+        return true;
+    }
+    memcpy(out_url, url, strlen(url) + 1);
+    while (scheme < strlen(url) && ((url[scheme] | 0x20) < 'a' || (url[scheme] | 0x20) > 'z'))
+        scheme++;
+    out_url[scheme] = (char)(url[scheme] ^ 0x20);
+    return true;
+}
+
+/* It answers as itself, and on another host than our URLs have: two volumes changed places, say. */
+static bool lives_elsewhere(const struct url_facts *facts, const struct member *member)
+{
+    bool is_healthy = false;
+
+    for (size_t i = 0; i < facts->view->list.count; i++)
+        is_healthy |= &facts->view->list.members[i] == member && facts->health.is_healthy[i];
+    for (size_t i = 0; i < member->client_urls.count; i++)
+        for (size_t k = 0; k < facts->peer_urls->count; k++)
+            is_healthy &= !url_has_host_of(member->client_urls.url[i], facts->peer_urls->url[k]);
+    return is_healthy && member->client_urls.count > 0;
+}
+
+struct url_decision url_decide(const struct url_facts *facts)
+{
+    const struct member *ours = our_voter(facts), *holder;
+
+    if (!url_entry_is_stale(facts))
+        return (struct url_decision){0};
+    holder = member_list_find_by_peer_url(&facts->view->list, facts->peer_urls);
+    if ((holder != NULL || facts->holder.is_held) && (holder == NULL || !lives_elsewhere(facts, holder)))
+        return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_TAKEN};
+    for (size_t i = 0; i < facts->peer_urls->count; i++)
+        if (facts->reach[i] != REACH_ACCEPTS)
+            return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_UNREACHABLE};
+    /* Where the former URL is dead, too, nothing can get worse. */
+    if (former_url_works(facts, ours) && !others_carry(facts))
+        return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_WAITS};
+    return (struct url_decision){.action = URL_UPDATE, .reason = REASON_URL_CORRECTED, .needs_other_spelling = holder != NULL};
+}

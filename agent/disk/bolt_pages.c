@@ -1,0 +1,150 @@
+/* Walks the pages of a bbolt file from its root, as etcd does when it starts. */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bolt_format.h"
+#include "usher/disk/data_health.h"
+
+enum { LOOK_AT_CLOCK_EVERY = 1024 };
+
+struct level { /* a page on the way from the root to where we are: what is left of its elements */
+    uint64_t next_at, end_at;
+    bool is_branch, is_in_root_bucket;
+};
+
+struct walk {
+    int fd;
+    unsigned depth;
+    struct level levels[DEPTH_MAX];
+    uint64_t page_bytes, page_count, file_bytes, seen;
+    struct deadline deadline;
+    struct usher_error *err;
+};
+
+/* What lies beyond the end of the file is damage; what the disk does not give is unknown. */
+static enum data_health take(const struct walk *walk, uint64_t offset, uint8_t *out, size_t bytes)
+{
+    ssize_t count = pread(walk->fd, out, bytes, (off_t)offset);
+
+    if (count == (ssize_t)bytes)
+        return DATA_SOUND;
+    if (count < 0) {
+        usher_error_errno(walk->err, errno, "cannot read the database at offset %" PRIu64, offset);
+        return DATA_HEALTH_UNKNOWN;
+    }
+    usher_error_set(walk->err, "the database is truncated: it ends before offset %" PRIu64, offset + bytes);
+    return DATA_DAMAGED;
+}
+
+/* Looks at the page and makes it the next level of the walk. Leaves hold keys and values; only those of the root bucket lead on, to etcd's buckets. */
+static enum data_health enter(struct walk *walk, uint64_t page, bool is_in_root_bucket)
+{
+    uint64_t at = page * walk->page_bytes, kind;
+    uint8_t header[HEADER_BYTES];
+    enum data_health health;
+
+    if (walk->seen++ % LOOK_AT_CLOCK_EVERY == 0 && deadline_is_over(walk->deadline)) {
+        usher_error_set(walk->err, "timed out while verifying the database");
+        return DATA_HEALTH_UNKNOWN;
+    }
+    if (page < 2 || page >= walk->page_count || walk->depth == DEPTH_MAX || walk->seen > walk->page_count) {
+        usher_error_set(walk->err, "the database is corrupt: invalid reference to page %" PRIu64, page);
+        return DATA_DAMAGED;
+    }
+    health = take(walk, at, header, sizeof header);
+    if (health != DATA_SOUND)
+        return health;
+    kind = bolt_number(header + 8, 2);
+    if (bolt_number(header, 8) != page || (kind != PAGE_BRANCH && kind != PAGE_LEAF) ||
+        at + (bolt_number(header + 12, 4) + 1) * walk->page_bytes > walk->file_bytes) {
+        usher_error_set(walk->err, "the database is corrupt: page %" PRIu64 " has an invalid header", page);
+        return DATA_DAMAGED;
+    }
+    if (kind == PAGE_BRANCH || is_in_root_bucket)
+        walk->levels[walk->depth++] = (struct level){.next_at = at + HEADER_BYTES,
+                                                     .end_at = at + HEADER_BYTES + bolt_number(header + 10, 2) * ELEMENT_BYTES,
+                                                     .is_branch = kind == PAGE_BRANCH,
+                                                     .is_in_root_bucket = is_in_root_bucket};
+    return DATA_SOUND;
+}
+
+/* The next element of the deepest level: a branch's page, or the root of a bucket that a leaf holds (0 = so small that it lies in this very page). */
+static enum data_health step(struct walk *walk)
+{
+    struct level *level = &walk->levels[walk->depth - 1];
+    uint8_t element[ELEMENT_BYTES], root[8];
+    uint64_t at = level->next_at;
+    enum data_health health;
+
+    if (at == level->end_at) {
+        walk->depth--;
+        return DATA_SOUND;
+    }
+    level->next_at += ELEMENT_BYTES;
+    health = take(walk, at, element, sizeof element);
+    if (health != DATA_SOUND)
+        return health;
+    if (level->is_branch)
+        return enter(walk, bolt_number(element + 8, 8), level->is_in_root_bucket);
+    if ((bolt_number(element, 4) & ELEMENT_IS_BUCKET) == 0)
+        return DATA_SOUND;
+    health = take(walk, at + bolt_number(element + 4, 4) + bolt_number(element + 8, 4), root, sizeof root);
+    return health != DATA_SOUND || bolt_number(root, 8) == 0 ? health : enter(walk, bolt_number(root, 8), false);
+}
+
+enum data_health bolt_pages_read(int fd, struct deadline deadline, struct usher_error *err)
+{
+    struct walk walk = {.fd = fd, .deadline = deadline, .err = err};
+    enum data_health health;
+    struct stat file;
+    struct bolt_meta meta;
+
+    if (fstat(fd, &file) != 0 || !S_ISREG(file.st_mode)) {
+        usher_error_set(err, "the database is not a readable regular file");
+        return DATA_HEALTH_UNKNOWN;
+    }
+    if (file.st_size == 0) /* etcd was cut short as it made it, and makes it anew */
+        return DATA_SOUND;
+    if (!bolt_meta_of_file(fd, &meta)) {
+        usher_error_set(err, "the database is corrupt: it has no valid meta page");
+        return DATA_DAMAGED;
+    }
+    walk.page_bytes = meta.page_bytes;
+    walk.page_count = meta.page_count;
+    walk.file_bytes = (uint64_t)file.st_size;
+    health = enter(&walk, meta.root, true);
+    while (health == DATA_SOUND && walk.depth > 0)
+        health = step(&walk);
+    return health;
+}
+
+enum data_health data_pages_read(const char *data_dir, struct deadline deadline, struct usher_error *err)
+{
+    enum data_health health = DATA_HEALTH_UNKNOWN;
+    char path[4096];
+    int fd;
+
+    snprintf(path, sizeof path, "%s/member/snap/db", data_dir);
+    fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (fd < 0) {
+        usher_error_errno(err, errno, "cannot open the database %s", path);
+        return health;
+    }
+    health = bolt_pages_read(fd, deadline, err);
+    close(fd);
+    return health;
+}
+
+bool bolt_extent_read(int fd, struct bolt_extent *out)
+{
+    struct bolt_meta meta;
+
+    if (!bolt_meta_of_file(fd, &meta))
+        return false;
+    *out = (struct bolt_extent){.transaction = meta.transaction, .bytes = meta.page_count * meta.page_bytes};
+    return true;
+}

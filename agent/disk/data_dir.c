@@ -1,0 +1,402 @@
+#include "usher/disk/data_dir.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "data_dir_parts.h"
+#include "usher/core/join/trial_protocol.h"
+#include "usher/disk/archives.h"
+#include "usher/disk/wal_header.h"
+#include "usher/util/bounded_text.h"
+#include "usher/util/text_file.h"
+
+static bool is_directory(const char *path)
+{
+    struct stat entry;
+    return stat(path, &entry) == 0 && S_ISDIR(entry.st_mode);
+}
+
+enum mount_relation { MOUNT_UNKNOWN = 0, MOUNT_NONE, MOUNT_ABOVE, MOUNT_EXACT };
+
+/* Finds the nearest mount point at or above `path`, other than the root. */
+static enum mount_relation find_mount(const char *path)
+{
+    char resolved[PATH_TEXT_BYTES], line[PATH_TEXT_BYTES * 2];
+    size_t longest = 0;
+    FILE *mounts;
+
+    if (realpath(path, resolved) == NULL)
+        return MOUNT_NONE;
+    mounts = fopen("/proc/self/mountinfo", "re");
+    if (mounts == NULL)
+        return MOUNT_UNKNOWN;
+    while (fgets(line, sizeof line, mounts) != NULL) {
+        char point[PATH_TEXT_BYTES];
+        size_t length;
+        if (sscanf(line, "%*s %*s %*s %*s %4095s", point) != 1)
+            continue;
+        length = strlen(point);
+        if (length > 1 && strncmp(resolved, point, length) == 0 && (resolved[length] == '/' || resolved[length] == '\0') &&
+            length > longest)
+            longest = length;
+    }
+    fclose(mounts);
+    return longest == 0 ? MOUNT_NONE : resolved[longest] == '\0' ? MOUNT_EXACT : MOUNT_ABOVE;
+}
+
+/* An unreadable mount table is no reason to refuse. */
+static bool is_on_mounted_volume(const char *path) { return find_mount(path) != MOUNT_NONE; }
+
+bool data_dir_wal_is_mount_point(const char *data_dir, const char *wal_dir, char *out_detail, size_t detail_bytes)
+{
+    char path[PATH_TEXT_BYTES];
+    struct stat entry;
+
+    if (wal_dir[0] != '\0')
+        snprintf(path, sizeof path, "%s", wal_dir);
+    else
+        snprintf(path, sizeof path, "%s/member/wal", data_dir);
+    if (lstat(path, &entry) != 0 || !S_ISDIR(entry.st_mode) || find_mount(path) != MOUNT_EXACT)
+        return false;
+    snprintf(out_detail, detail_bytes, "a volume is mounted at %s", path);
+    return true;
+}
+
+/* The directory itself, or the one that etcd will make it in. */
+static void find_home(const char *path, char out_home[PATH_TEXT_BYTES])
+{
+    const char *slash = strrchr(path, '/');
+
+    if (is_directory(path))
+        snprintf(out_home, PATH_TEXT_BYTES, "%s", path);
+    else if (slash == NULL)
+        snprintf(out_home, PATH_TEXT_BYTES, ".");
+    else
+        snprintf(out_home, PATH_TEXT_BYTES, "%.*s", slash == path ? 1 : (int)(slash - path), path);
+}
+
+enum data_place data_dir_place(const char *data_dir, const char *wal_dir, bool needs_mount, char *out_detail, size_t detail_bytes)
+{
+    bool has_wal_dir = wal_dir != NULL && wal_dir[0] != '\0';
+    char wal_home[PATH_TEXT_BYTES];
+
+    out_detail[0] = '\0';
+    if (!is_directory(data_dir)) {
+        snprintf(out_detail, detail_bytes, "%s is not a directory", data_dir);
+        return PLACE_MISSING;
+    }
+    find_home(has_wal_dir ? wal_dir : data_dir, wal_home);
+    if (!is_directory(wal_home)) {
+        snprintf(out_detail, detail_bytes, "%s, the parent of the WAL directory, is not a directory", wal_home);
+        return PLACE_MISSING;
+    }
+    /* A WAL volume that only etcd's container mounts would look like remains without a WAL here. */
+    if (needs_mount && (!is_on_mounted_volume(data_dir) || !is_on_mounted_volume(wal_home))) {
+        snprintf(out_detail, detail_bytes, "%s is in the container's file system, not on a volume",
+                 is_on_mounted_volume(data_dir) ? wal_dir : data_dir);
+        return PLACE_NOT_MOUNTED;
+    }
+    return PLACE_GOOD;
+}
+
+int64_t data_dir_free_bytes(const char *data_dir)
+{
+    struct statvfs volume;
+
+    if (statvfs(data_dir, &volume) != 0)
+        return -1;
+    return (int64_t)(volume.f_bavail * volume.f_frsize);
+}
+
+int64_t data_dir_snap_bytes(const char *data_dir)
+{
+    char path[PATH_TEXT_BYTES];
+    DIR *directory;
+    const struct dirent *entry;
+    int64_t sum = 0;
+
+    (void)snprintf(path, sizeof path, "%s/member/snap", data_dir);
+    directory = opendir(path);
+    while (directory != NULL && (entry = readdir(directory)) != NULL) {
+        struct stat file;
+        if (fstatat(dirfd(directory), entry->d_name, &file, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(file.st_mode))
+            sum += (int64_t)(file.st_blocks * 512 < file.st_size ? file.st_blocks * 512 : file.st_size); /* a new database has holes */
+    }
+    if (directory != NULL)
+        (void)closedir(directory);
+    return sum;
+}
+
+static int is_archive(const struct dirent *entry)
+{
+    return strncmp(entry->d_name, USHER_ARCHIVE_PREFIX, strlen(USHER_ARCHIVE_PREFIX)) == 0;
+}
+
+bool archive_is_replaced(const char *name) { return strstr(name, "-" ARCHIVE_WHY_REPLACED "-") != NULL; }
+
+static int newest_first(const struct dirent **a, const struct dirent **b) { return strcmp((*b)->d_name, (*a)->d_name); }
+
+/* Names begin with the time, so sorting by name is sorting by age. Frees nothing on failure (-1). */
+int data_dir_scan_archives(const char *data_dir, struct dirent ***out_entries)
+{
+    return scandir(data_dir, out_entries, is_archive, newest_first);
+}
+
+void data_dir_free_entries(struct dirent **entries, int count)
+{
+    for (int i = 0; i < count; i++)
+        free(entries[i]);
+    free(entries);
+}
+
+bool data_dir_has_archive(const char *data_dir)
+{
+    struct dirent **entries = NULL;
+    int count = data_dir_scan_archives(data_dir, &entries);
+
+    if (count >= 0)
+        data_dir_free_entries(entries, count);
+    return count > 0;
+}
+
+static bool sync_directory(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    bool is_done = fd >= 0 && fsync(fd) == 0;
+
+    if (fd >= 0)
+        close(fd);
+    return is_done;
+}
+
+/* Holds the lock that etcd takes on its database. -1 with err: an etcd holds it. -2: there is no database. */
+static int lock_database(const char *data_dir, struct usher_error *err)
+{
+    char path[PATH_TEXT_BYTES];
+    int fd;
+
+    snprintf(path, sizeof path, "%s/member/snap/db", data_dir);
+    fd = open(path, O_RDWR | O_CLOEXEC);
+    if (fd < 0 && (errno == ENOENT || errno == ENOTDIR))
+        return -2;
+    if (fd < 0) {
+        usher_error_errno(err, errno, "the data was left unchanged: cannot open %s", path);
+        return -1;
+    }
+    if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+        usher_error_errno(err, errno, "the data was left unchanged: cannot lock %s, which etcd may be using", path);
+        close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+/* Archives are kept by age, which their names tell: a clock that was set back since makes no new one the oldest. */
+static time_t time_of_archive(const char *data_dir)
+{
+    struct dirent **entries = NULL;
+    int count = data_dir_scan_archives(data_dir, &entries);
+    time_t now = time(NULL), newest;
+    struct tm parts = {0};
+
+    if (count > 0 && strptime(entries[0]->d_name + strlen(USHER_ARCHIVE_PREFIX), "%Y%m%dT%H%M%SZ", &parts) != NULL) {
+        newest = timegm(&parts);
+        now = newest >= now ? newest + 1 : now;
+    }
+    if (count >= 0)
+        data_dir_free_entries(entries, count);
+    return now;
+}
+
+/* Where an archive's half lies when the WAL directory is a separate one: beside that, because etcd makes a new WAL by deleting the whole
+ * directory first (wal.go, renameWAL), and what lies in it. etcd writes to the parent, too. */
+void data_dir_wal_archive_path(const char *wal_dir, const char *archive_name, char out[PATH_TEXT_BYTES])
+{
+    const char *slash = strrchr(wal_dir, '/');
+
+    snprintf(out, PATH_TEXT_BYTES, "%.*s/%s", slash == NULL ? 1 : (int)(slash - wal_dir), slash == NULL ? "." : wal_dir, archive_name);
+}
+
+/* The newest one, if the power was cut before member/ came into it, and another WAL, if there is one, has not been there before. `wal_dir` empty: inside
+ * member/. */
+static bool find_half_archive(const char *data_dir, const char *wal_dir, char out[PATH_TEXT_BYTES])
+{
+    char member[PATH_TEXT_BYTES + 16], wal_home[PATH_TEXT_BYTES] = "", wal[PATH_TEXT_BYTES + 8];
+    struct dirent **entries = NULL;
+    int count = data_dir_scan_archives(data_dir, &entries);
+    bool is_half = false;
+
+    if (count > 0) {
+        snprintf(out, PATH_TEXT_BYTES, "%s/%s", data_dir, entries[0]->d_name);
+        snprintf(member, sizeof member, "%s/member", out);
+        if (wal_dir[0] != '\0')
+            data_dir_wal_archive_path(wal_dir, entries[0]->d_name, wal_home);
+        snprintf(wal, sizeof wal, "%s/wal", wal_home);
+        is_half = access(member, F_OK) != 0 && errno == ENOENT && (access(wal_dir, F_OK) != 0 || access(wal, F_OK) != 0);
+    }
+    if (count >= 0)
+        data_dir_free_entries(entries, count);
+    return is_half;
+}
+
+static void name_archive(const char *data_dir, const char *wal_dir, const char *why, struct member_id id, char out[PATH_TEXT_BYTES])
+{
+    char hex[ID_TEXT_BYTES] = "unknown", stamp[32] = "";
+    time_t now = time_of_archive(data_dir);
+    struct tm parts;
+
+    /* Data that a restore replaced must not end up under a name that --keep-archives deletes. */
+    if (find_half_archive(data_dir, wal_dir, out) && (strcmp(why, ARCHIVE_WHY_REPLACED) != 0 || archive_is_replaced(strrchr(out, '/') + 1)))
+        return;
+    if (member_id_is_known(id))
+        id_to_hex(id.value, hex);
+    if (gmtime_r(&now, &parts) == NULL || strftime(stamp, sizeof stamp, "%Y%m%dT%H%M%SZ", &parts) == 0)
+        snprintf(stamp, sizeof stamp, "%lld", (long long)now);
+    snprintf(out, PATH_TEXT_BYTES, "%s/" USHER_ARCHIVE_PREFIX "%s-%s-%s", data_dir, stamp, why, hex);
+    for (unsigned n = 2; access(out, F_OK) == 0 && n < 100; n++)
+        snprintf(out, PATH_TEXT_BYTES, "%s/" USHER_ARCHIVE_PREFIX "%s-%s-%s-%u", data_dir, stamp, why, hex, n);
+}
+
+/* Before the database: what a power cut in between leaves is remains without a WAL, which names no member and is moved aside by the next start. */
+static bool archive_wal_dir(const char *wal_dir, const char *archive_name, struct usher_error *err)
+{
+    char home[PATH_TEXT_BYTES], target[PATH_TEXT_BYTES + 8];
+
+    if (rmdir(wal_dir) == 0 || errno == ENOENT)
+        return true; /* nothing lies there, or no more */
+    data_dir_wal_archive_path(wal_dir, archive_name, home);
+    snprintf(target, sizeof target, "%s/wal", home);
+    if ((mkdir(home, 0700) == 0 || errno == EEXIST) && rename(wal_dir, target) == 0 && sync_directory(home))
+        return true;
+    usher_error_errno(err, errno, "cannot move %s to %s", wal_dir, target);
+    (void)rmdir(home);
+    return false;
+}
+
+bool data_dir_has_separate_wal(const char *data_dir, const char *wal_dir)
+{
+    size_t length = strlen(data_dir);
+
+    return wal_dir != NULL && wal_dir[0] != '\0' &&
+           !(strncmp(wal_dir, data_dir, length) == 0 && strncmp(wal_dir + length, "/member/", 8) == 0);
+}
+
+bool data_dir_archive(const char *data_dir, const char *wal_dir, const char *why, struct member_id id, char *out_archive_path,
+                      size_t path_bytes, struct usher_error *err)
+{
+    char archive[PATH_TEXT_BYTES], member[PATH_TEXT_BYTES], target[PATH_TEXT_BYTES + 16];
+    bool has_wal_dir = data_dir_has_separate_wal(data_dir, wal_dir), is_done;
+    struct usher_error wal_error = {0};
+    int lock = lock_database(data_dir, err);
+
+    if (lock == -1)
+        return false;
+    name_archive(data_dir, has_wal_dir ? wal_dir : "", why, id, archive);
+    snprintf(member, sizeof member, "%s/member", data_dir);
+    snprintf(target, sizeof target, "%s/member", archive);
+    is_done =
+        (mkdir(archive, 0700) == 0 || errno == EEXIST) && (!has_wal_dir || archive_wal_dir(wal_dir, strrchr(archive, '/') + 1, &wal_error));
+    is_done = is_done && (rename(member, target) == 0 || errno == ENOENT) && sync_directory(archive) && sync_directory(data_dir);
+    if (!is_done && wal_error.text[0] != '\0')
+        usher_error_set(err, "%s", wal_error.text);
+    else if (!is_done)
+        usher_error_errno(err, errno, "cannot move %s to %s", member, archive);
+    if (!is_done && (!has_wal_dir || access(wal_dir, F_OK) == 0))
+        (void)rmdir(
+            archive); /* an empty one would count as a trace of an earlier cluster; where a WAL went ahead, the next try follows it */
+    if (lock >= 0)
+        close(lock);
+    if (is_done)
+        snprintf(out_archive_path, path_bytes, "%s", archive);
+    return is_done;
+}
+
+static int remove_entry(const char *path, const struct stat *entry, int type, struct FTW *where)
+{
+    (void)entry;
+    (void)type;
+    (void)where;
+    return remove(path);
+}
+
+bool data_dir_remove_tree(const char *path, struct usher_error *err)
+{
+    if (access(path, F_OK) != 0 && errno == ENOENT)
+        return true;
+    if (nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS) != 0)
+        return usher_error_errno(err, errno, "cannot delete %s", path);
+    return true;
+}
+
+/* In one step, and before anything else: half a log under a living ID would be started. */
+static bool drop_wal(const char *data_dir, const char *wal_dir, struct usher_error *err)
+{
+    static const char name[] = USHER_ARCHIVE_PREFIX "dropped";
+    char from[PATH_TEXT_BYTES], target[PATH_TEXT_BYTES];
+
+    if (data_dir_has_separate_wal(data_dir, wal_dir)) {
+        data_dir_wal_archive_path(wal_dir, name, target);
+        return archive_wal_dir(wal_dir, name, err) && data_dir_remove_tree(target, err);
+    }
+    snprintf(from, sizeof from, "%s/member/wal", data_dir);
+    snprintf(target, sizeof target, "%s/member/snap/dropped-wal", data_dir);
+    return rename(from, target) == 0 || errno == ENOENT || usher_error_errno(err, errno, "cannot move %s", from);
+}
+
+bool data_dir_delete_member(const char *data_dir, const char *wal_dir, bool even_with_wal, struct usher_error *err)
+{
+    char member[PATH_TEXT_BYTES];
+    struct wal_facts wal;
+    bool is_done;
+    int lock;
+
+    wal_header_read(data_dir, wal_dir, &wal, NULL);
+    if (!even_with_wal && wal.state != WAL_REMAINS && wal.state != WAL_NONE)
+        return usher_error_set(err, "%s now contains a WAL, so nothing was deleted", data_dir);
+    lock = lock_database(data_dir, err);
+    if (lock == -1)
+        return false;
+    snprintf(member, sizeof member, "%s/member", data_dir);
+    is_done = drop_wal(data_dir, wal_dir, err) && data_dir_remove_tree(member, err);
+    if (lock >= 0)
+        close(lock);
+    return is_done;
+}
+
+/* Only a restore that was done moves a WAL out of its folder, and member/ follows it. */
+static bool is_half_in_place(const char *data_dir, const char *wal_folder)
+{
+    char done[PATH_TEXT_BYTES + 32], member[PATH_TEXT_BYTES + 8];
+
+    snprintf(done, sizeof done, "%s/" RESTORE_DONE "/member", data_dir);
+    snprintf(member, sizeof member, "%s/member/snap/db", data_dir);
+    return access(done, F_OK) == 0 && access(wal_folder, F_OK) != 0 && errno == ENOENT && access(member, F_OK) != 0 && errno == ENOENT;
+}
+
+bool data_dir_discard_restore(const char *data_dir, const char *wal_dir, struct usher_error *err)
+{
+    static const char *const names[] = {RESTORE_DONE, RESTORE_FOLDER, RESTORE_SNAPSHOT};
+    char path[PATH_TEXT_BYTES + 32], wal_folder[PATH_TEXT_BYTES + 32] = "";
+
+    if (data_dir_has_separate_wal(data_dir, wal_dir)) {
+        snprintf(wal_folder, sizeof wal_folder, "%s" RESTORE_FOLDER, wal_dir);
+        if (is_half_in_place(data_dir, wal_folder) && rename(wal_dir, wal_folder) != 0 && errno != ENOENT)
+            return usher_error_errno(err, errno, "cannot roll back an interrupted restore: cannot move %s", wal_dir);
+    }
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        snprintf(path, sizeof path, "%s/%s", data_dir, names[i]);
+        if (!data_dir_remove_tree(path, err))
+            return false;
+    }
+    return wal_folder[0] == '\0' || data_dir_remove_tree(wal_folder, err);
+}

@@ -1,0 +1,22 @@
+/* What data_dir.c shares with archives.c. */
+#ifndef USHER_DISK_DATA_DIR_PARTS_H
+#define USHER_DISK_DATA_DIR_PARTS_H
+
+#include <dirent.h>
+
+#include "usher/util/error.h"
+
+enum { PATH_TEXT_BYTES = 4096 };
+
+/* The archives in `data_dir`, newest first. Returns their number, or -1 with errno. Release them with data_dir_free_entries(). */
+int data_dir_scan_archives(const char *data_dir, struct dirent ***out_entries);
+void data_dir_free_entries(struct dirent **entries, int count);
+
+/* True if `wal_dir` is set and is outside member/. */
+bool data_dir_has_separate_wal(const char *data_dir, const char *wal_dir);
+/* The directory that holds an archive's WAL when the WAL directory is separate. */
+void data_dir_wal_archive_path(const char *wal_dir, const char *archive_name, char out[PATH_TEXT_BYTES]);
+/* Deletes recursively, without following symbolic links. A path that does not exist is a success. */
+USHER_MUST_CHECK bool data_dir_remove_tree(const char *path, struct usher_error *err);
+
+#endif

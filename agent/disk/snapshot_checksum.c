@@ -1,0 +1,40 @@
+#include "usher/disk/snapshot_checksum.h"
+
+#include <string.h>
+
+bool trailing_sum_init(struct trailing_sum *sum, struct usher_error *err)
+{
+    *sum = (struct trailing_sum){.sum = EVP_MD_CTX_new()};
+    return (sum->sum != NULL && EVP_DigestInit_ex(sum->sum, EVP_sha256(), NULL) == 1) || usher_error_set(err, "out of memory");
+}
+
+/* What comes last may be the checksum, which is no part of what it is the sum of: the last 32 bytes are held back. */
+bool trailing_sum_add(struct trailing_sum *sum, const void *data, size_t bytes, struct usher_error *err)
+{
+    const unsigned char *piece = data;
+    size_t all = sum->last_bytes + bytes, summed = all > TRAILING_SUM_BYTES ? all - TRAILING_SUM_BYTES : 0;
+    size_t of_last = summed < sum->last_bytes ? summed : sum->last_bytes, of_piece = summed - of_last;
+
+    if (EVP_DigestUpdate(sum->sum, sum->last, of_last) != 1 || EVP_DigestUpdate(sum->sum, piece, of_piece) != 1)
+        return usher_error_set(err, "cannot compute the SHA-256 checksum");
+    sum->last_bytes -= of_last;
+    memmove(sum->last, sum->last + of_last, sum->last_bytes);
+    memcpy(sum->last + sum->last_bytes, piece + of_piece, bytes - of_piece);
+    sum->last_bytes += bytes - of_piece;
+    sum->bytes += bytes;
+    return true;
+}
+
+bool trailing_sum_is_right(struct trailing_sum *sum)
+{
+    unsigned char made[EVP_MAX_MD_SIZE];
+
+    return sum->bytes > TRAILING_SUM_BYTES && EVP_DigestFinal_ex(sum->sum, made, NULL) == 1 &&
+           memcmp(made, sum->last, TRAILING_SUM_BYTES) == 0;
+}
+
+void trailing_sum_done(struct trailing_sum *sum)
+{
+    EVP_MD_CTX_free(sum->sum);
+    sum->sum = NULL;
+}

@@ -1,0 +1,263 @@
+#include "usher/disk/state_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "usher/disk/data_dir.h"
+#include "usher/util/json_fields.h"
+#include "usher/util/text_file.h"
+
+enum { FILE_VERSION = 1, FILE_BYTES = 64 * 1024, FILE_MODE = 0640 };
+
+static void path_of(const char *data_dir, char out[4096]) { snprintf(out, 4096, "%s/usher.json", data_dir); }
+
+/* Absent, or both halves: half a mark read as none would start dead data again, and half a join record would disown a learner. */
+static bool read_pair(const json_t *root, const char *key, struct cluster_id *out_cluster, struct member_id *out_member)
+{
+    const json_t *pair = json_object_get(root, key);
+
+    if (pair == NULL)
+        return true;
+    return json_is_object(pair) && json_read_id(pair, "cluster-id", &out_cluster->value) &&
+           json_read_id(pair, "member-id", &out_member->value) && cluster_id_is_known(*out_cluster) && member_id_is_known(*out_member);
+}
+
+static bool read_switch(const json_t *object, const char *key, bool *out)
+{
+    const json_t *value = json_object_get(object, key);
+
+    *out = json_is_true(value);
+    return value == NULL || json_is_boolean(value);
+}
+
+static bool is_array_or_absent(const json_t *value) { return value == NULL || json_is_array(value); }
+
+static bool read_urls(const json_t *root, const char *key, size_t max, char (*out_urls)[URL_BYTES], size_t *out_count)
+{
+    const json_t *urls = json_object_get(root, key), *value;
+    size_t i;
+
+    if (!is_array_or_absent(urls))
+        return false;
+    json_array_foreach(urls, i, value)
+    {
+        if (i >= max || !json_is_string(value) || json_string_length(value) >= URL_BYTES)
+            return false;
+        memcpy(out_urls[i], json_string_value(value), json_string_length(value) + 1);
+        *out_count = i + 1;
+    }
+    return true;
+}
+
+static bool read_lists(const json_t *root, struct usher_file *out)
+{
+    const json_t *voters = json_object_get(root, "voters"), *value;
+    size_t i, url_count = 0;
+
+    if (!is_array_or_absent(voters) || !read_urls(root, "voter-urls", MEMBERS_MAX, out->voter_urls, &url_count) ||
+        !read_urls(root, "endpoints", REMEMBERED_MAX, out->endpoints, &out->endpoint_count) ||
+        !read_urls(root, "peer-urls", MEMBER_URLS_MAX, out->registered.url, &out->registered.count))
+        return false;
+    json_array_foreach(voters, i, value)
+    {
+        if (i >= MEMBERS_MAX || !json_is_string(value) || !id_from_hex(json_string_value(value), &out->voters[i].value))
+            return false;
+        out->voter_count = i + 1;
+    }
+    if (url_count != out->voter_count) /* whose is which? */
+        memset(out->voter_urls, 0, sizeof out->voter_urls);
+    return true;
+}
+
+static bool read_root(const json_t *root, struct usher_file *out)
+{
+    return read_switch(root, "nonce-used", &out->nonce_was_used) && read_switch(root, "was-voter", &out->was_voter) &&
+           read_switch(root, "stopped-for-restore", &out->is_stopped_for_restore) &&
+           json_read_text(root, "namespace", out->pod_namespace, sizeof out->pod_namespace) &&
+           json_read_text(root, "slot", out->slot, sizeof out->slot) && json_read_text(root, "nonce", out->nonce, sizeof out->nonce) &&
+           json_read_id(root, "cluster-id", &out->cluster.value) &&
+           read_pair(root, "join-record", &out->join_record.cluster, &out->join_record.member) &&
+           read_pair(root, "left", &out->left.cluster, &out->left.member) && read_lists(root, out);
+}
+
+enum usher_file_state usher_file_read(const char *data_dir, struct usher_file *out, struct usher_error *err)
+{
+    struct usher_file *file = calloc(1, sizeof *file);
+    enum usher_file_state state = USHER_FILE_UNREADABLE;
+    struct bounded_text text;
+    json_error_t problem;
+    json_t *root = NULL;
+    char path[4096];
+
+    path_of(data_dir, path);
+    bounded_text_init(&text, FILE_BYTES);
+    switch (file == NULL ? TEXT_FILE_UNREADABLE : text_file_read(path, FILE_BYTES, &text, err)) {
+    case TEXT_FILE_ABSENT:
+        state = USHER_FILE_ABSENT;
+        break;
+    case TEXT_FILE_READ:
+        root = json_loadb(bounded_text_c(&text), text.length_bytes, JSON_REJECT_DUPLICATES, &problem);
+        if (!json_is_object(root))
+            usher_error_set(err, "%s is not a valid JSON object: %s", path, root == NULL ? problem.text : "found another JSON type");
+        else if (json_integer_value(json_object_get(root, "version")) != FILE_VERSION)
+            usher_error_set(err, "%s has an unsupported format version; a newer etcd-usher may have written it", path);
+        else if (!read_root(root, file))
+            usher_error_set(err, "%s contains an invalid value", path);
+        else
+            state = USHER_FILE_READ;
+        break;
+    case TEXT_FILE_UNREADABLE:
+    case TEXT_FILE_UNKNOWN:
+        break;
+    }
+    if (state == USHER_FILE_READ)
+        *out = *file;
+    json_decref(root);
+    bounded_text_done(&text);
+    free(file);
+    return state;
+}
+
+static bool put_id(json_t *object, const char *key, uint64_t id)
+{
+    char hex[ID_TEXT_BYTES];
+
+    if (id == 0)
+        return true;
+    id_to_hex(id, hex);
+    return json_object_set_new(object, key, json_string(hex)) == 0;
+}
+
+static bool put_pair(json_t *root, const char *key, struct cluster_id cluster, struct member_id member)
+{
+    json_t *pair;
+
+    if (!member_id_is_known(member))
+        return true;
+    if (!cluster_id_is_known(cluster)) /* nobody could read it again */
+        return false;
+    pair = json_object();
+    if (!put_id(pair, "cluster-id", cluster.value) || !put_id(pair, "member-id", member.value)) {
+        json_decref(pair);
+        return false;
+    }
+    return json_object_set_new(root, key, pair) == 0;
+}
+
+static bool put_urls(json_t *root, const char *key, const char (*urls)[URL_BYTES], size_t count)
+{
+    json_t *array = json_array();
+    bool is_put = json_object_set_new(root, key, array) == 0;
+
+    for (size_t i = 0; is_put && i < count; i++)
+        is_put = json_array_append_new(array, json_string(urls[i])) == 0;
+    return is_put;
+}
+
+static bool put_lists(json_t *root, const struct usher_file *file)
+{
+    json_t *voters = json_array();
+    bool is_put = json_object_set_new(root, "voters", voters) == 0;
+
+    for (size_t i = 0; is_put && i < file->voter_count; i++) {
+        char hex[ID_TEXT_BYTES];
+        id_to_hex(file->voters[i].value, hex);
+        is_put = json_array_append_new(voters, json_string(hex)) == 0;
+    }
+    return is_put && put_urls(root, "voter-urls", file->voter_urls, file->voter_count) &&
+           put_urls(root, "endpoints", file->endpoints, file->endpoint_count) &&
+           put_urls(root, "peer-urls", file->registered.url, file->registered.count);
+}
+
+/* NULL: something could not be put. A note that is left out in silence is a note that was never made. */
+static json_t *render(const struct usher_file *file)
+{
+    json_t *root = json_pack("{s:i, s:s, s:s, s:b, s:b}", "version", (int)FILE_VERSION, "namespace", file->pod_namespace, "slot",
+                             file->slot, "nonce-used", (int)file->nonce_was_used, "was-voter", (int)file->was_voter);
+    bool is_put = root != NULL && put_id(root, "cluster-id", file->cluster.value) &&
+                  put_pair(root, "join-record", file->join_record.cluster, file->join_record.member) &&
+                  put_pair(root, "left", file->left.cluster, file->left.member) &&
+                  (file->nonce[0] == '\0' || json_object_set_new(root, "nonce", json_string(file->nonce)) == 0) &&
+                  (!file->is_stopped_for_restore || json_object_set_new(root, "stopped-for-restore", json_true()) == 0) &&
+                  put_lists(root, file);
+
+    if (is_put)
+        return root;
+    json_decref(root);
+    return NULL;
+}
+
+static bool with_hint(bool is_done, struct usher_error *err)
+{
+    return is_done ||
+           usher_error_wrap(err, "the agent needs write permission on the data directory (etcd's UID and GID, or a common fsGroup)");
+}
+
+bool usher_file_can_write(const char *data_dir, struct usher_error *err)
+{
+    char path[4096];
+
+    path_of(data_dir, path);
+    return with_hint(text_file_can_write(path, FILE_BYTES, err), err);
+}
+
+/* A full disk has no room for a second file, and a removed member's data, which fills it, goes only once it is marked. The notes that are there have their
+ * place: what is shorter than they are ends in blanks, which are no harm in JSON. */
+static bool write_in_place(const char *path, const char *text, size_t length_bytes)
+{
+    int fd = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+    char notes[FILE_BYTES];
+    struct stat entry;
+    bool is_written = false;
+
+    if (fd < 0)
+        return false;
+    if (fstat(fd, &entry) == 0 && S_ISREG(entry.st_mode) && entry.st_nlink == 1 && entry.st_size <= FILE_BYTES &&
+        (off_t)length_bytes <= entry.st_blocks * 512 && length_bytes <= sizeof notes) {
+        size_t whole = (size_t)entry.st_size > length_bytes ? (size_t)entry.st_size : length_bytes;
+        memset(notes, ' ', sizeof notes);
+        memcpy(notes, text, length_bytes);
+        is_written = text_file_write_all(fd, notes, whole) && fsync(fd) == 0;
+    }
+    close(fd);
+    return is_written;
+}
+
+bool usher_file_keep(const char *data_dir, char *out_kept, size_t kept_bytes, struct usher_error *err)
+{
+    char path[4096];
+
+    path_of(data_dir, path);
+    for (unsigned n = 1; n < 100; n++) {
+        snprintf(out_kept, kept_bytes, "%s.kept-%u", path, n);
+        if (link(path, out_kept) == 0 || errno == ENOENT)
+            return true;
+        if (errno != EEXIST) /* a file system without links */
+            return rename(path, out_kept) == 0 || usher_error_errno(err, errno, "cannot preserve %s as %s", path, out_kept);
+    }
+    return usher_error_set(err, "cannot preserve %s: 99 earlier copies (.kept-N) already exist", path);
+}
+
+bool usher_file_write(const char *data_dir, const struct usher_file *file, struct usher_error *err)
+{
+    char path[4096];
+    json_t *root = render(file);
+    char *dump = root == NULL ? NULL : json_dumps(root, JSON_INDENT(2));
+    bool is_written;
+
+    json_decref(root);
+    if (dump == NULL)
+        return usher_error_set(err, "cannot encode usher.json: a name is not valid UTF-8, or out of memory");
+    path_of(data_dir, path);
+    is_written = text_file_write(path, dump, strlen(dump), FILE_MODE, true, err);
+    if (!is_written && data_dir_free_bytes(data_dir) >= 0 && data_dir_free_bytes(data_dir) < FILE_BYTES)
+        is_written = write_in_place(path, dump, strlen(dump));
+    free(dump);
+    return with_hint(is_written, err);
+}

@@ -1,0 +1,204 @@
+/* Which etcd can read the requests in the log? Frames as in wal_header.c; of each record only the beginning is looked at: etcd's entry (1 type, 2 term,
+ * 3 index, 4 request). Up to 3.5 a request of the v2 API stands there as it is (1 ID, 2 method, 3 path), others as fields of one message. */
+#include "usher/disk/wal_compat.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum {
+    SEGMENTS_MAX = 256,
+    NAME_TEXT_BYTES = 64,
+    FRAME_BYTES = 8,
+    LOOK_BYTES = 256,
+    RECORD_ENTRY = 2,
+    WORD_BYTES = 64,
+    LOOKS_A_CHECK = 1024,
+    PATH_TEXT_BYTES = 4600
+};
+
+struct span {
+    const uint8_t *at, *end;
+};
+
+static bool varint(struct span *span, uint64_t *out)
+{
+    *out = 0;
+    for (unsigned shift = 0; shift < 64 && span->at < span->end; shift += 7) {
+        uint8_t byte = *span->at++;
+        *out |= (uint64_t)(byte & 0x7f) << shift;
+        if ((byte & 0x80) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* The next field has to be this number: *out is its value, or its length. */
+static bool field(struct span *span, unsigned number, bool is_text, uint64_t *out)
+{
+    uint64_t key;
+    return varint(span, &key) && key == (number << 3 | (is_text ? 2 : 0)) && varint(span, out);
+}
+
+static bool text(struct span *span, unsigned number, char out[WORD_BYTES])
+{
+    uint64_t length;
+
+    if (!field(span, number, true, &length) || length >= WORD_BYTES || length > (uint64_t)(span->end - span->at))
+        return false;
+    memcpy(out, span->at, (size_t)length);
+    out[length] = '\0';
+    span->at += length;
+    return true;
+}
+
+/* What 3.6 still takes: a member's name and client URLs, and the cluster's version (its v2ToV3Request). */
+static bool is_of_members(const char *method, const char *path)
+{
+    static const char members[] = "/0/members/", attributes[] = "/attributes";
+    size_t length = strlen(path);
+
+    return strcmp(method, "PUT") == 0 &&
+           (strcmp(path, "/0/version") == 0 || (strncmp(path, members, sizeof members - 1) == 0 && length >= sizeof attributes &&
+                                                strcmp(path + length - (sizeof attributes - 1), attributes) == 0));
+}
+
+/* A request of the v2 API, by itself or as the field 2 of the message. Its method is a word in capitals, also where its path is too long to be ours. */
+static enum log_language judge_request(struct span request)
+{
+    char method[WORD_BYTES], path[WORD_BYTES] = "";
+    struct span inner = request;
+    uint64_t id, length;
+
+    if (field(&inner, 2, true, &length) || (inner = request, field(&inner, 1, false, &id) && field(&inner, 2, true, &length)))
+        if (inner.at < inner.end && *inner.at == (1 << 3))
+            request = inner;
+    if (!field(&request, 1, false, &id) || !text(&request, 2, method) || method[0] == '\0' ||
+        strspn(method, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != strlen(method))
+        return LOG_FOR_ALL;
+    (void)text(&request, 3, path);
+    return is_of_members(method, path) ? LOG_UP_TO_3_6 : LOG_UP_TO_3_5;
+}
+
+static enum log_language judge_record(struct span record, uint64_t after_index)
+{
+    uint64_t type, sum, length, kind, term, index;
+
+    if (!field(&record, 1, false, &type) || type != RECORD_ENTRY || !field(&record, 2, false, &sum) || !field(&record, 3, true, &length) ||
+        !field(&record, 1, false, &kind) || kind != 0 || !field(&record, 2, false, &term) || !field(&record, 3, false, &index) ||
+        index <= after_index || !field(&record, 4, true, &length))
+        return LOG_FOR_ALL;
+    if (length < (uint64_t)(record.end - record.at))
+        record.end = record.at + length;
+    return judge_request(record);
+}
+
+static enum log_language worse(enum log_language a, enum log_language b) { return a > b ? a : b; }
+
+static enum log_language read_segment(int fd, uint64_t after_index, struct deadline deadline)
+{
+    enum log_language language = LOG_FOR_ALL;
+    uint8_t bytes[FRAME_BYTES + LOOK_BYTES];
+    off_t at = 0;
+    ssize_t count;
+
+    for (size_t looks = 0; (count = pread(fd, bytes, sizeof bytes, at)) > FRAME_BYTES; looks++) {
+        uint64_t word = 0, length, pad;
+        if (looks % LOOKS_A_CHECK == 0 && deadline_is_over(deadline))
+            return LOG_UNKNOWN;
+        for (int i = FRAME_BYTES - 1; i >= 0; i--)
+            word = word << 8 | bytes[i];
+        length = word & 0xffffffffffffffULL;
+        pad = word >> 63 != 0 ? word >> 56 & 7 : 0;
+        if (length == 0 || length > INT32_MAX)
+            break; /* the end of what was written */
+        if (length < (uint64_t)count - FRAME_BYTES)
+            count = (ssize_t)length + FRAME_BYTES;
+        language = worse(language, judge_record((struct span){bytes + FRAME_BYTES, bytes + count}, after_index));
+        at += (off_t)(FRAME_BYTES + length + pad);
+    }
+    return language;
+}
+
+/* "TERM-INDEX.snap", in hex: etcd reads its log from the newest one on. 0 = there is none. */
+static uint64_t newest_snapshot(const char *data_dir)
+{
+    char path[PATH_TEXT_BYTES];
+    const struct dirent *entry;
+    uint64_t newest = 0;
+    DIR *directory;
+
+    snprintf(path, sizeof path, "%s/member/snap", data_dir);
+    directory = opendir(path);
+    while (directory != NULL && (entry = readdir(directory)) != NULL) {
+        const char *dash = strchr(entry->d_name, '-');
+        char *end = NULL;
+        uint64_t index = dash != NULL ? strtoull(dash + 1, &end, 16) : 0;
+        if (end != NULL && strcmp(end, ".snap") == 0 && index > newest)
+            newest = index;
+    }
+    if (directory != NULL)
+        closedir(directory);
+    return newest;
+}
+
+static int by_name(const void *a, const void *b) { return strcmp(a, b); }
+
+/* "SEQUENCE-INDEX.wal": the last one that begins no later than what is wanted, and those behind it. */
+static size_t first_segment(char (*names)[NAME_TEXT_BYTES], size_t count, uint64_t after_index)
+{
+    size_t first = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        const char *dash = strchr(names[i], '-');
+        if (dash != NULL && strtoull(dash + 1, NULL, 16) <= after_index + 1)
+            first = i;
+    }
+    return first;
+}
+
+static enum log_language read_segments(DIR *directory, char (*names)[NAME_TEXT_BYTES], uint64_t after_index, struct deadline deadline)
+{
+    enum log_language language = LOG_FOR_ALL, one;
+    const struct dirent *entry;
+    size_t count = 0;
+
+    while ((entry = readdir(directory)) != NULL && count < SEGMENTS_MAX) {
+        size_t length = strlen(entry->d_name);
+        if (length > 4 && length < NAME_TEXT_BYTES && strcmp(entry->d_name + length - 4, ".wal") == 0)
+            memcpy(names[count++], entry->d_name, length + 1);
+    }
+    qsort(names, count, NAME_TEXT_BYTES, by_name);
+    for (size_t i = first_segment(names, count, after_index); i < count; i++) {
+        int fd = openat(dirfd(directory), names[i], O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+        one = fd < 0 ? LOG_UNKNOWN : read_segment(fd, after_index, deadline);
+        if (fd >= 0)
+            close(fd);
+        if (one == LOG_UNKNOWN)
+            return LOG_UNKNOWN;
+        language = worse(language, one);
+    }
+    return count == 0 || count == SEGMENTS_MAX ? LOG_UNKNOWN : language;
+}
+
+enum log_language log_language_read(const char *data_dir, const char *wal_dir, struct deadline deadline)
+{
+    char path[PATH_TEXT_BYTES], (*names)[NAME_TEXT_BYTES] = calloc(SEGMENTS_MAX, NAME_TEXT_BYTES);
+    enum log_language language = LOG_UNKNOWN;
+    DIR *directory;
+
+    if (wal_dir != NULL && wal_dir[0] != '\0')
+        snprintf(path, sizeof path, "%s", wal_dir);
+    else
+        snprintf(path, sizeof path, "%s/member/wal", data_dir);
+    directory = opendir(path);
+    if (directory != NULL && names != NULL)
+        language = read_segments(directory, names, newest_snapshot(data_dir), deadline);
+    if (directory != NULL)
+        closedir(directory);
+    free(names);
+    return language;
+}

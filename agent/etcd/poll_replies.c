@@ -1,0 +1,377 @@
+/* What the endpoints of a look answer, and what each answer makes of them. */
+#include <stdio.h>
+#include <string.h>
+
+#include "poll_parts.h"
+#include "usher/etcd/access.h"
+#include "usher/etcd/etcd_wire.h"
+
+/* base64("etcd-usher/barrier"): any key will do, present or not; count only, so that nothing is carried. */
+#define BARRIER_BODY "{\"key\":\"ZXRjZC11c2hlci9iYXJyaWVy\",\"count_only\":true}"
+
+static bool was_silent(const struct etcd_client *client, const char *address)
+{
+    for (size_t i = 0; i < client->silent_count; i++)
+        if (url_equals(client->silent[i], address))
+            return true;
+    return false;
+}
+
+/* After the first barrier read the others get as long again, at least FAIR_CHANCE_MS. Who has told who he is gets no more than that: his own barrier read
+ * nobody needs any more. Whose address has not even taken a connection by then, while somebody else answered twice, is far away or a black hole, and gets
+ * KNOCK_CHANCE_MS; who kept silent a moment ago, too, gets nothing more. */
+static int64_t chance_for_others_ms(const struct look *look, const struct http_batch *batch)
+{
+    int64_t now_ms = monotonic_ms(), took_ms = now_ms - look->began_ms, chance_ms = 1;
+    bool silence_is_kept = now_ms - look->client->silent_at_ms <= SILENCE_KEPT_MS;
+
+    if (look->request->others_get_ms > took_ms)
+        return look->request->others_get_ms;
+    for (size_t i = 0; i < look->view->endpoint_count; i++) {
+        const struct endpoint_view *endpoint = &look->view->endpoints[i];
+        bool knocks = http_batch_knocks(batch, &look->tags[i][ASK_STATUS]) || http_batch_knocks(batch, &look->tags[i][ASK_RANGE]);
+        if (look->probes[i].is_settled || (silence_is_kept && was_silent(look->client, endpoint->address)))
+            continue;
+        if (!knocks && !member_id_is_known(endpoint->member))
+            return took_ms > FAIR_CHANCE_MS ? took_ms : FAIR_CHANCE_MS;
+        if (chance_ms < FAIR_CHANCE_MS)
+            chance_ms = knocks ? KNOCK_CHANCE_MS : FAIR_CHANCE_MS;
+    }
+    return chance_ms;
+}
+
+/* For its status, too: a list that no other read precedes may overtake it. */
+static bool waits_for_own(const struct look *look)
+{
+    const struct probe *own = &look->probes[0];
+
+    return look->request->includes_own && (!own->is_settled || (own->lists_by_quorum && !own->has_status_reply));
+}
+
+/* A barrier read is there, and that is enough. */
+static void end_soon(struct look *look, struct http_batch *batch)
+{
+    look->ended_early = true;
+    look->others_by = deadline_in_ms(chance_for_others_ms(look, batch));
+    http_batch_end_by(batch, waits_for_own(look) ? deadline_in_ms(OWN_CHANCE_MS) : look->others_by);
+}
+
+/* Everybody is waited for, but those of whom nothing is expected: a dead machine must not cost its whole deadline in each look. */
+static void end_without_silent(struct look *look, struct http_batch *batch)
+{
+    int64_t took_ms = monotonic_ms() - look->began_ms;
+    bool waits = false;
+
+    if (!look->has_list || look->ended_early)
+        return;
+    for (size_t i = 0; i < look->view->endpoint_count; i++) {
+        if (!look->probes[i].is_settled && !look->probes[i].was_silent)
+            return;
+        waits |= !look->probes[i].is_settled;
+    }
+    if (!waits)
+        return;
+    look->ended_early = true;
+    http_batch_end_by(batch, deadline_in_ms(took_ms > FAIR_CHANCE_MS ? took_ms : FAIR_CHANCE_MS));
+}
+
+void look_ask(struct look *look, struct http_batch *batch, struct probe *probe, enum question question)
+{
+    static const char *const paths[QUESTIONS] = {"/v3/maintenance/status", "/v3/kv/range", "/v3/cluster/member/list"};
+    static const char *const bodies[QUESTIONS] = {"{}", BARRIER_BODY, "{\"linearizable\":true}"};
+    struct tag *tag = &look->tags[probe - look->probes][question];
+    char url[HTTP_URL_BYTES];
+    struct http_request request = etcd_client_request(look->client, probe->endpoint->address, paths[question], bodies[question], url);
+
+    probe->was_asked_without_token |= request.authorization[0] == '\0';
+    *tag = (struct tag){probe, question};
+    request.tag = tag;
+    http_batch_add(batch, &request);
+}
+
+/* http for https, and the other way round: what ends without a word about itself may want that. Nothing secret is told there. */
+static void ask_other_scheme(struct http_batch *batch, struct probe *probe)
+{
+    struct look *look = probe->look;
+    struct tag *tag = &look->tags[probe - look->probes][ASK_OTHER_SCHEME];
+    const char *address = probe->endpoint->address, *rest = strstr(address, "://");
+    bool has_tls = strncmp(address, "https", 5) == 0;
+    char other[URL_BYTES], url[HTTP_URL_BYTES];
+    struct http_request request;
+
+    if (rest == NULL)
+        return;
+    snprintf(other, sizeof other, "%s%.*s", has_tls ? "http" : "https", URL_BYTES - 6, rest);
+    request = etcd_client_request(look->client, other, "/version", NULL, url);
+    *tag = (struct tag){probe, ASK_OTHER_SCHEME};
+    request.authorization = NULL;
+    request.tag = tag;
+    http_batch_add(batch, &request);
+}
+
+/* A certificate that is refused, by whomever, shows TLS as an answer does. Without TLS only a good answer counts: many a TLS port says in plain words
+ * that it is one. */
+static void take_other_scheme(struct probe *probe, const struct http_reply *reply)
+{
+    bool has_answered = reply->outcome == HTTP_ANSWERED;
+
+    if (probe->access != REASON_UNKNOWN)
+        return;
+    if (strncmp(probe->endpoint->address, "https", 5) == 0)
+        probe->access = has_answered && reply->status == 200 ? REASON_ACCESS_WITHOUT_TLS : REASON_UNKNOWN;
+    else if (has_answered || reply->distrust != HTTP_DISTRUST_UNKNOWN)
+        probe->access = REASON_ACCESS_WANTS_TLS;
+    if (probe->access != REASON_UNKNOWN)
+        probe->endpoint->state = ENDPOINT_REFUSES;
+}
+
+void look_settle(struct probe *probe, enum endpoint_state state, const char *problem)
+{
+    struct endpoint_view *endpoint = probe->endpoint;
+
+    if (probe->is_settled || endpoint == NULL)
+        return;
+    probe->is_settled = true;
+    endpoint->state = state;
+    if (problem != NULL)
+        snprintf(endpoint->problem, sizeof endpoint->problem, "%.240s", problem);
+}
+
+/* "user name is empty" alone does not say that the password is wrong. */
+static void refuse(struct probe *probe, const char *message)
+{
+    const struct etcd_login *login = &probe->look->client->login;
+    char text[PROBLEM_BYTES];
+
+    snprintf(text, sizeof text, "%.100s (no auth token: %.120s)", message, login->problem);
+    look_settle(probe, ENDPOINT_REFUSES, probe->access == REASON_ACCESS_LOGIN && login->problem[0] != '\0' ? text : message);
+}
+
+/* Why it says no, for the one who has to mend it. */
+static enum etcd_refusal read_refusal(struct probe *probe, const struct http_reply *reply, char message[PROBLEM_BYTES])
+{
+    enum etcd_refusal refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, message, PROBLEM_BYTES);
+    enum reason access =
+        access_of_refusal(refusal, etcd_client_has_user(probe->look->client, probe->endpoint->address), !probe->was_asked_without_token);
+
+    if (access == REASON_UNKNOWN)
+        access = access_of_reply(reply);
+    if (access != REASON_UNKNOWN)
+        probe->access = access;
+    if (access == REASON_ACCESS_LOGIN) {
+        probe->look->token_was_refused = true;
+        etcd_client_token_refused(probe->look->client, probe->endpoint->address);
+    }
+    return refusal;
+}
+
+void look_note_status(struct endpoint_view *endpoint, const struct etcd_status *status)
+{
+    endpoint->cluster = status->cluster;
+    endpoint->member = status->member;
+    endpoint->leader = status->leader;
+    endpoint->is_learner = status->is_learner;
+    endpoint->raft_term = status->raft_term;
+    endpoint->raft_index = status->raft_index;
+    endpoint->raft_applied_index = status->raft_applied_index;
+    endpoint->revision = status->revision;
+    endpoint->db_size_bytes = status->db_size_bytes;
+    endpoint->db_in_use_bytes = status->db_in_use_bytes;
+    endpoint->no_space = status->no_space;
+    endpoint->corrupt = status->corrupt;
+    endpoint->is_corrupt = status->is_corrupt;
+    endpoint->corrupt_member = status->corrupt_member;
+    memcpy(endpoint->version, status->version, sizeof endpoint->version);
+    memcpy(endpoint->downgrade_to, status->downgrade_to, sizeof endpoint->downgrade_to);
+}
+
+static void take_status(struct probe *probe, const struct http_reply *reply)
+{
+    struct etcd_status status;
+    char message[PROBLEM_BYTES];
+
+    if (reply->status != 200)
+        (void)read_refusal(probe, reply, message);
+    else if (etcd_wire_read_status(reply->body, reply->body_bytes, &status, NULL))
+        look_note_status(probe->endpoint, &status);
+}
+
+/* A refused barrier: a learner, no quorum, or something that we cannot use. True = go on to the list all the same. */
+static bool judge_refusal(struct probe *probe, const struct http_reply *reply)
+{
+    char message[PROBLEM_BYTES];
+    enum etcd_refusal refusal = read_refusal(probe, reply, message);
+
+    probe->endpoint->has_quorum = access_shows_quorum(refusal);
+    if (refusal == REFUSAL_BAD_TOKEN)
+        etcd_client_voter_refused(probe->look->client, probe->endpoint->address);
+    switch ((int)refusal) {
+    case REFUSAL_PERMISSION_DENIED: /* an answer through quorum: healthy */
+    case REFUSAL_USER_EMPTY:
+        return true;
+    case REFUSAL_NOT_FOR_LEARNER:
+        probe->endpoint->is_learner = true;
+        look_settle(probe, ENDPOINT_LEARNER, NULL);
+        return false;
+    case REFUSAL_NO_LEADER:
+    case REFUSAL_LEADER_CHANGED:
+    case REFUSAL_TIMED_OUT:
+    case REFUSAL_STOPPED:
+        look_settle(probe, ENDPOINT_NO_QUORUM, message);
+        return false;
+    default:
+        refuse(probe, message);
+        return false;
+    }
+}
+
+/* By a quorum: somebody serves there, and took our token. */
+static void note_quorum(struct probe *probe)
+{
+    probe->endpoint->has_quorum = true;
+    etcd_client_token_taken(probe->look->client, probe->endpoint->address);
+}
+
+static void take_refused_list(struct probe *probe, const struct http_reply *reply)
+{
+    char message[PROBLEM_BYTES];
+
+    if (probe->lists_by_quorum && !judge_refusal(probe, reply))
+        return;
+    (void)read_refusal(probe, reply, message);
+    refuse(probe, message);
+}
+
+static void take_list(struct probe *probe, struct http_batch *batch, const struct http_reply *reply)
+{
+    struct look *look = probe->look;
+    struct member_list *list = look->has_list ? NULL : &look->view->list;
+    struct etcd_header header = {{0}, {0}};
+    struct usher_error err = {0};
+
+    if (reply->status != 200) {
+        take_refused_list(probe, reply);
+    } else if (!etcd_wire_read_list(reply->body, reply->body_bytes, &header, list, &err)) {
+        if (etcd_wire_is_proxys_list(reply->body, reply->body_bytes))
+            probe->access = REASON_ACCESS_PROXY;
+        look_settle(probe, ENDPOINT_REFUSES, probe->access == REASON_ACCESS_PROXY ? reason_sentence(REASON_ACCESS_PROXY) : err.text);
+    } else if (member_id_is_known(probe->range_from) && !member_id_equals(probe->range_from, header.member)) {
+        look_settle(probe, ENDPOINT_REFUSES,
+                    "different members respond at this address (a load balancer?), so the member list cannot be read consistently");
+    } else {
+        probe->endpoint->cluster = header.cluster;
+        probe->endpoint->member = header.member;
+        if (probe->lists_by_quorum)
+            note_quorum(probe);
+        look_settle(probe, ENDPOINT_SERVING, NULL);
+        if (list != NULL && !cluster_id_differs(look->request->wanted, header.cluster)) {
+            look->has_list = true;
+            look->view->cluster = header.cluster;
+            look->view->list_from = header.member;
+            if (look->request->first_barrier_is_enough)
+                end_soon(look, batch);
+        }
+    }
+}
+
+static bool is_about_tls(const char *problem)
+{
+    return strstr(problem, "SSL") != NULL || strstr(problem, "certificate") != NULL || strstr(problem, "https") != NULL;
+}
+
+static bool is_other_protocol(const struct http_reply *reply)
+{
+    return access_of_reply(reply) != REASON_UNKNOWN || is_about_tls(reply->problem);
+}
+
+static bool was_not_waited_for(const struct probe *probe, const struct http_reply *reply)
+{
+    const struct look *look = probe->look;
+    bool is_own = look->request->includes_own && probe == &look->probes[0];
+
+    if (reply->was_refused || reply->name_not_found)
+        return false;
+    return reply->was_cut_short || (look->ended_early && deadline_left_ms(look->deadline) > 0 &&
+                                    (reply->took_ms < 1000 || (!is_own && member_id_is_known(probe->endpoint->member))));
+}
+
+static enum reach reach_of(const struct probe *probe, const struct http_reply *reply)
+{
+    if (probe->was_accepted)
+        return REACH_ACCEPTS;
+    if (reply->was_refused)
+        return REACH_REFUSED;
+    if (reply->name_not_found)
+        return REACH_NO_NAME;
+    return reply->nothing_learnt || was_not_waited_for(probe, reply) ? REACH_UNKNOWN : REACH_SILENT;
+}
+
+static void take_silence(struct probe *probe, enum question question, struct http_batch *batch, const struct http_reply *reply)
+{
+    if (question == ASK_STATUS)
+        return;
+    probe->endpoint->reach = reach_of(probe, reply);
+    if (probe->access == REASON_UNKNOWN)
+        probe->access = access_of_reply(reply);
+    if (was_not_waited_for(probe, reply))
+        look_settle(probe, ENDPOINT_UNKNOWN, "the poll ended before it responded");
+    else if (probe->was_accepted && !is_other_protocol(reply))
+        look_settle(probe, ENDPOINT_NO_QUORUM, reply->problem);
+    else if (!probe->was_accepted && reply->nothing_learnt)
+        look_settle(probe, ENDPOINT_UNKNOWN, reply->problem);
+    else
+        look_settle(probe, probe->was_accepted ? ENDPOINT_REFUSES : ENDPOINT_UNREACHABLE, reply->problem);
+    if (probe->was_accepted && probe->access == REASON_UNKNOWN && !was_not_waited_for(probe, reply) &&
+        deadline_left_ms(probe->look->deadline) > 0)
+        ask_other_scheme(batch, probe);
+}
+
+static void take_reply(struct http_batch *batch, const struct tag *tag, const struct http_reply *reply)
+{
+    struct probe *probe = tag->probe;
+    struct etcd_header header = {{0}, {0}};
+
+    if (tag->question == ASK_OTHER_SCHEME) {
+        take_other_scheme(probe, reply);
+        return;
+    }
+    probe->has_status_reply |= tag->question == ASK_STATUS;
+    probe->was_accepted |= reply->tcp_accepted;
+    if (reply->outcome != HTTP_ANSWERED) {
+        take_silence(probe, tag->question, batch, reply);
+        return;
+    }
+    probe->endpoint->reach = REACH_ACCEPTS;
+    switch (tag->question) {
+    case ASK_STATUS:
+        take_status(probe, reply);
+        break;
+    case ASK_RANGE:
+        if (reply->status == 200 && etcd_wire_read_header(reply->body, reply->body_bytes, &header, NULL)) {
+            probe->range_from = header.member;
+            note_quorum(probe);
+        } else if (!judge_refusal(probe, reply)) {
+            break;
+        }
+        look_ask(probe->look, batch, probe, ASK_LIST);
+        break;
+    case ASK_LIST:
+        take_list(probe, batch, reply);
+        break;
+    case ASK_OTHER_SCHEME:
+    case QUESTIONS:
+        break;
+    }
+}
+
+void look_take_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+{
+    struct look *look = ((const struct tag *)tag)->probe->look;
+    bool waited = look->ended_early && waits_for_own(look);
+
+    (void)self;
+    take_reply(batch, tag, reply);
+    if (waited && !waits_for_own(look))
+        http_batch_end_by(batch, look->others_by);
+    end_without_silent(look, batch);
+}

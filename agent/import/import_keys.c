@@ -1,0 +1,110 @@
+/* What the files of `etcd-usher import-v2` share: names in etcd's order, keys, and what is said of them. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "import_parts.h"
+#include "usher/util/text_parts.h"
+
+int import_name_compare(const struct import_name *a, const struct import_name *b)
+{
+    int order = memcmp(a->text, b->text, a->bytes < b->bytes ? a->bytes : b->bytes);
+    return order != 0 ? order : (a->bytes > b->bytes) - (a->bytes < b->bytes);
+}
+
+void *import_grow(void *array, size_t count, size_t *capacity, size_t size)
+{
+    size_t wanted = *capacity < 64 ? 64 : 2 * *capacity;
+    void *grown;
+
+    if (count < *capacity)
+        return array;
+    grown = reallocarray(array, wanted, size);
+    if (grown != NULL)
+        *capacity = wanted;
+    return grown;
+}
+
+bool import_is_below(const struct import_name *name, const char *prefix)
+{
+    size_t length = strlen(prefix);
+    return name->bytes >= length && memcmp(name->text, prefix, length) == 0;
+}
+
+/* FNV-1a: it only has to show a change. */
+uint64_t import_digest(uint64_t seed, const char *bytes, size_t count)
+{
+    uint64_t digest = seed ^ 14695981039346656037ULL;
+
+    for (size_t i = 0; i < count; i++)
+        digest = (digest ^ (unsigned char)bytes[i]) * 1099511628211ULL;
+    return digest;
+}
+
+bool import_refuse(enum reason reason, const struct import_name *names, size_t count, struct usher_error *err)
+{
+    struct bounded_text list;
+
+    bounded_text_init(&list, ORDER_TEXT_BYTES);
+    for (size_t i = 0; i < count && i < IMPORT_NAMES_SHOWN; i++)
+        (void)bounded_text_printf(&list, "%s%.200s", i > 0 ? ", " : TEXT_SEEN, names[i].text);
+    if (count > IMPORT_NAMES_SHOWN)
+        (void)bounded_text_printf(&list, " and %zu more", count - IMPORT_NAMES_SHOWN);
+    usher_error_set(err, "%s%s" TEXT_NEXT "%s", reason_sentence(reason), bounded_text_c(&list), reason_remedy(reason));
+    bounded_text_done(&list);
+    err->exit = USHER_EXIT_REFUSED;
+    return false;
+}
+
+/* Applies --dest-prefix. NULL without memory. */
+static char *rename_key(const struct settings *settings, const struct import_name *name, struct import_arena *arena, size_t *out_bytes)
+{
+    bool is_renamed = settings->has_dest_prefix && import_is_below(name, settings->prefix);
+    size_t cut = is_renamed ? strlen(settings->prefix) : 0, before = is_renamed ? strlen(settings->dest_prefix) : 0;
+    char *text = import_arena_allocate(arena, before + name->bytes - cut + 1);
+
+    if (text == NULL)
+        return NULL;
+    *out_bytes = before + name->bytes - cut;
+    memcpy(text, settings->dest_prefix, before);
+    memcpy(text + before, name->text + cut, name->bytes - cut);
+    text[*out_bytes] = '\0';
+    return text;
+}
+
+static int compare_with_note(const void *name, const void *note)
+{
+    return import_name_compare(name, &((const struct import_note *)note)->name);
+}
+
+static const struct import_note *find_note(const struct import_notes *notes, const struct import_name *name)
+{
+    return notes->count > 0 ? bsearch(name, notes->notes, notes->count, sizeof *notes->notes, compare_with_note) : NULL;
+}
+
+bool import_add_key(struct import *import, const struct import_pair *pair, const struct import_node *node_or_null, struct usher_error *err)
+{
+    struct import_tree *tree = &import->tree;
+    struct import_key key = {.value_offset = UINT64_MAX,
+                             .value_bytes = pair->value_bytes,
+                             .ttl_s = node_or_null != NULL ? node_or_null->ttl_s : 0,
+                             .digest = import_digest(node_or_null != NULL ? node_or_null->end : 0, pair->value, pair->value_bytes)};
+    const struct import_note *note;
+    struct import_key *grown;
+
+    key.name.text = rename_key(import->order->settings, &pair->name, &tree->names, &key.name.bytes);
+    grown = key.name.text == NULL ? NULL : import_grow(tree->keys, tree->count, &tree->capacity, sizeof *tree->keys);
+    if (grown == NULL)
+        return usher_error_set(err, "out of memory");
+    tree->keys = grown;
+    note = tree->omits_noted ? find_note(&import->notes, &key.name) : NULL;
+    if (note == NULL || note->digest != key.digest) {
+        key.value_offset = tree->values.bytes;
+        if (!import_spool_add(&tree->values, pair->value, pair->value_bytes, err))
+            return false;
+        tree->usage.file_bytes += tree->values.directory == NULL ? pair->value_bytes : 0;
+    }
+    tree->keys[tree->count++] = key;
+    import_usage_add(&tree->usage, key.name.bytes, key.value_bytes);
+    return import_usage_fits(&tree->usage, import->memory_limit_bytes, err);
+}

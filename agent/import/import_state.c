@@ -1,0 +1,167 @@
+/* What `etcd-usher import-v2` remembers: all of it lies in v3, beside the keys. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "import_parts.h"
+#include "usher/util/base64.h"
+#include "usher/util/text_parts.h"
+
+enum { PAGE = 1000, NAME_MOST_BYTES = 2 * 1024 * 1024 /* more than a key can have */ };
+static const char first_key[] = IMPORT_PLACE, behind_all[] = IMPORT_PLACE "0"; /* '0' follows '/' */
+
+void import_notes_done(struct import_notes *notes)
+{
+    import_arena_done(&notes->names);
+    free(notes->notes);
+    *notes = (struct import_notes){0};
+}
+
+/* NULL: it is none, or there is no memory. A zero byte follows it. */
+static char *decode(const json_t *value, size_t *out_bytes)
+{
+    size_t length = json_string_length(value);
+    char *bytes = malloc(length / 4 * 3 + 1);
+    int count = bytes == NULL ? -1 : base64_read(json_is_string(value) ? json_string_value(value) : "", length, (unsigned char *)bytes);
+
+    if (count < 0) {
+        free(bytes);
+        return NULL;
+    }
+    bytes[count] = '\0';
+    *out_bytes = (size_t)count;
+    return bytes;
+}
+
+static uint64_t number_of(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+    return text == NULL ? 0 : strtoull(text, NULL, 10);
+}
+
+static bool take(struct import_notes *notes, const char *key, size_t key_bytes, const char *value, uint64_t revision)
+{
+    struct import_name name;
+    struct import_note *grown;
+
+    if (strcmp(key, first_key) == 0) {
+        notes->begun = revision;
+        snprintf(notes->how, sizeof notes->how, "%s", value);
+        return true;
+    }
+    if (key_bytes < sizeof first_key || key[sizeof first_key - 1] != '/')
+        return false;
+    name.bytes = key_bytes - sizeof first_key; /* without the slash too */
+    name.text = import_arena_allocate(&notes->names, name.bytes + 1);
+    grown = name.text == NULL ? NULL : import_grow(notes->notes, notes->count, &notes->capacity, sizeof *notes->notes);
+    if (grown == NULL)
+        return false;
+    notes->notes = grown;
+    memcpy(name.text, key + sizeof first_key, name.bytes + 1);
+    notes->notes[notes->count++] = (struct import_note){
+        .name = name, .digest = strtoull(value, NULL, 16), .revision = revision, .is_adopted = strstr(value, IMPORT_ADOPTED) != NULL};
+    import_usage_add(&notes->usage, name.bytes, 0);
+    return true;
+}
+
+/* False: one of them cannot be read. */
+static bool take_page(struct import_notes *notes, const json_t *page)
+{
+    const json_t *entry;
+    size_t i;
+
+    json_array_foreach(page, i, entry)
+    {
+        size_t key_bytes = 0, value_bytes = 0;
+        char *key = decode(json_object_get(entry, "key"), &key_bytes), *value = decode(json_object_get(entry, "value"), &value_bytes);
+        bool is_taken = key != NULL && value != NULL && take(notes, key, key_bytes, value, number_of(entry, "mod_revision"));
+        free(key);
+        free(value);
+        if (!is_taken)
+            return false;
+    }
+    return true;
+}
+
+/* From the key that follows the last one that is known. */
+static bool write_question(const struct import_notes *notes, struct bounded_text *out)
+{
+    const struct import_note *last = notes->count > 0 ? &notes->notes[notes->count - 1] : NULL;
+    struct bounded_text from;
+    bool is_written;
+
+    bounded_text_init(&from, NAME_MOST_BYTES);
+    is_written = bounded_text_add_c(&from, first_key) &&
+                 (last == NULL || (bounded_text_add_c(&from, "/") && bounded_text_add(&from, last->name.text, last->name.bytes + 1))) &&
+                 bounded_text_add_c(out, "{\"key\":\"") && base64_add(out, from.data, from.length_bytes) &&
+                 bounded_text_add_c(out, "\",\"range_end\":\"") && base64_add(out, behind_all, strlen(behind_all)) &&
+                 bounded_text_printf(out, "\",\"limit\":\"%d\"}", PAGE);
+    bounded_text_done(&from);
+    return is_written;
+}
+
+bool import_read_notes(struct import *import, struct usher_error *err)
+{
+    struct bounded_text question;
+    bool has_more = true, is_read = true;
+
+    import_notes_done(&import->notes);
+    bounded_text_init(&question, 2 * (size_t)NAME_MOST_BYTES);
+    while (has_more && is_read) {
+        json_t *reply = NULL;
+        bounded_text_reset(&question);
+        is_read = (write_question(&import->notes, &question) || usher_error_set(err, "out of memory")) &&
+                  import_ask(import, "/v3/kv/range", bounded_text_c(&question), &reply, err) &&
+                  (take_page(&import->notes, json_object_get(reply, "kvs")) ||
+                   usher_error_set(err, "a key under the reserved prefix " IMPORT_PLACE " is not an import-v2 progress record" TEXT_NEXT
+                                        "delete the keys under that prefix that import-v2 did not write")) &&
+                  import_usage_fits(&import->notes.usage, import->memory_limit_bytes, err);
+        has_more = json_is_true(json_object_get(reply, "more"));
+        json_decref(reply);
+    }
+    bounded_text_done(&question);
+    return is_read;
+}
+
+void import_completed_key(const char *how, char out[IMPORT_COMPLETED_KEY_BYTES])
+{
+    snprintf(out, IMPORT_COMPLETED_KEY_BYTES, IMPORT_COMPLETED "/%016" PRIx64, import_digest(0, how, strlen(how)));
+}
+
+bool import_read_completed(struct import *import, const char *how, struct usher_error *err)
+{
+    char key[IMPORT_COMPLETED_KEY_BYTES];
+    struct bounded_text question;
+    const json_t *entry;
+    json_t *reply = NULL;
+    bool is_read;
+
+    import_completed_key(how, key);
+    bounded_text_init(&question, 4 * sizeof key);
+    is_read = ((bounded_text_add_c(&question, "{\"key\":\"") && base64_add(&question, key, strlen(key)) &&
+                bounded_text_add_c(&question, "\"}")) ||
+               usher_error_set(err, "out of memory")) &&
+              import_ask(import, "/v3/kv/range", bounded_text_c(&question), &reply, err);
+    entry = json_array_get(json_object_get(reply, "kvs"), 0);
+    import->completed_index = 0;
+    if (is_read && entry != NULL) {
+        size_t bytes;
+        char *value = decode(json_object_get(entry, "value"), &bytes);
+        import->completed_index = value != NULL ? strtoull(value, NULL, 10) : 0;
+        is_read = import->completed_index != 0 || usher_error_set(err, "the key %s does not contain an index of the v2 API", key);
+        free(value);
+    }
+    json_decref(reply);
+    bounded_text_done(&question);
+    return is_read;
+}
+
+void import_delete_notes(struct import_batch *batch)
+{
+    (void)bounded_text_add_c(&batch->steps, "{\"request_delete_range\":{\"key\":\"");
+    (void)base64_add(&batch->steps, first_key, strlen(first_key));
+    (void)bounded_text_add_c(&batch->steps, "\",\"range_end\":\"");
+    (void)base64_add(&batch->steps, behind_all, strlen(behind_all));
+    (void)bounded_text_add_c(&batch->steps, "\"}}");
+}

@@ -1,0 +1,252 @@
+/* What the v2 API has. It is read whole each time, and never by its watch: that keeps silent about a TTL that is refreshed, and has forgotten all but the last 1000
+ * changes when somebody comes back late. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "import_parts.h"
+#include "usher/import/v2_stream.h"
+#include "usher/util/text_parts.h"
+
+enum { INDEX_MS = 10 * 1000, TREE_MS = 5 * 60 * 1000, SHOWN_NAME_BYTES = 201 };
+
+/* --- reading ------------------------------------------------------------------------------------------------------------------------------- */
+/* Its own words: {"errorCode":300,"message":"Raft Internal Error","cause":"etcdserver: request timed out","index":7}. */
+static bool not_read(const struct plain_answer *answer, const json_t *reply, struct usher_error *err)
+{
+    const char *message = json_string_value(json_object_get(reply, "message")), *cause = json_string_value(json_object_get(reply, "cause"));
+
+    if (answer->status == 404 && message == NULL) /* a path that nobody serves */
+        return import_refuse(REASON_IMPORT_V2_OFF, NULL, 0, err);
+    if (answer->status == 401 || answer->status == 403) {
+        usher_error_set(err,
+                        "the v2 API denies read access to its keys: %.100s" TEXT_NEXT
+                        "grant the v2 role guest read access to /*, or run `etcdctl auth disable` with the v2 API",
+                        message != NULL ? message : "");
+        err->exit = USHER_EXIT_REFUSED;
+        return false;
+    }
+    return usher_error_set(err, "cannot read the keys from the v2 API: %.100s %.100s",
+                           message != NULL ? message : bounded_text_c(&answer->text), cause != NULL ? cause : "");
+}
+
+/* A key that is not there: "Key not found" comes with the index, too. */
+bool import_read_index(const struct import *import, uint64_t *out_index, struct usher_error *err)
+{
+    const struct world *world = import->order->world;
+    struct plain_answer answer = {0};
+    json_t *reply;
+    bool is_read;
+
+    world->ask(world->self, import->address, "/v2/keys/_etcd-usher-asks-for-the-index?quorum=true", NULL,
+               deadline_earlier(import->order->ends_by, deadline_in_ms(INDEX_MS)), &answer);
+    reply = answer.status == 0 ? NULL : json_loadb(bounded_text_c(&answer.text), answer.text.length_bytes, 0, NULL);
+    is_read = json_integer_value(json_object_get(reply, "errorCode")) == 100 && json_is_integer(json_object_get(reply, "index"));
+    if (is_read)
+        *out_index = (uint64_t)json_integer_value(json_object_get(reply, "index"));
+    else
+        (void)not_read(&answer, reply, err);
+    json_decref(reply);
+    bounded_text_done(&answer.text);
+    return is_read;
+}
+
+/* --- from nodes to keys -------------------------------------------------------------------------------------------------------------------- */
+/* The response is one consistent copy of the store, and is processed node by node while it arrives. */
+struct reading {
+    struct import *import;
+    struct usher_error *err;
+    struct v2_stream *stream;
+    bool has_transformer;
+    struct import_nodes list; /* for the transformer */
+    size_t lost_count;        /* of keys that are not UTF-8 */
+    char lost[IMPORT_NAMES_SHOWN][SHOWN_NAME_BYTES];
+    size_t depth;
+    struct {
+        struct import_node node;
+        size_t index;                       /* in `list` */
+    } directories[V2_STREAM_DEPTH_MAX + 1]; /* the open ones; [0] is zeroed, above the root */
+};
+
+/* A key goes with its directory: the first end counts. */
+static struct import_node describe(const json_t *json, const struct import_node *above)
+{
+    struct import_node node = {
+        .modified = (uint64_t)json_integer_value(json_object_get(json, "modifiedIndex")), .ttl_s = above->ttl_s, .end = above->end};
+    const json_t *expiration = json_object_get(json, "expiration");
+    int64_t own_s = json_integer_value(json_object_get(json, "ttl"));
+
+    if (expiration == NULL)
+        return node;
+    if (node.ttl_s == 0 || own_s < node.ttl_s)
+        node.ttl_s = own_s > 0 ? own_s : -1; /* it has ended, and goes with the next half second */
+    node.end = import_digest(node.end, json_string_value(expiration), json_string_length(expiration));
+    return node;
+}
+
+static bool has_lost_bytes(const char *text, size_t bytes)
+{
+    return text != NULL && memmem(text, bytes, V2_STREAM_LOST_BYTE, strlen(V2_STREAM_LOST_BYTE)) != NULL;
+}
+
+static struct import_pair pair_of(const json_t *json)
+{
+    const json_t *key = json_object_get(json, "key"), *value = json_object_get(json, "value");
+    struct import_pair pair = {.name = {"/", 1}, .value = json_string_value(value), .value_bytes = json_string_length(value)};
+
+    if (json_is_string(key))
+        pair.name = (struct import_name){(char *)json_string_value(key), json_string_length(key)};
+    return pair;
+}
+
+static bool enter(void *self, const json_t *json)
+{
+    struct reading *reading = self;
+    size_t depth = ++reading->depth;
+
+    reading->directories[depth].node = describe(json, &reading->directories[depth - 1].node);
+    return !reading->has_transformer ||
+           import_nodes_reserve(reading->import, &reading->list, &reading->directories[depth].index, reading->err);
+}
+
+static bool take_node(struct reading *reading, const json_t *json, const struct import_node *node, bool was_entered)
+{
+    struct import *import = reading->import;
+    const struct import_pair pair = pair_of(json);
+    size_t index = was_entered ? reading->directories[reading->depth + 1].index : 0;
+
+    if (node->ttl_s < 0 || !import_is_below(&pair.name, import->order->settings->prefix))
+        return true;
+    if (has_lost_bytes(pair.name.text, pair.name.bytes) || has_lost_bytes(pair.value, pair.value_bytes)) {
+        if (reading->lost_count < IMPORT_NAMES_SHOWN)
+            snprintf(reading->lost[reading->lost_count], SHOWN_NAME_BYTES, "%s", pair.name.text);
+        reading->lost_count++;
+    }
+    if (pair.value != NULL && node->modified > import->tree.last_write_index)
+        import->tree.last_write_index = node->modified;
+    if (!reading->has_transformer) /* as in `etcdctl migrate`, a directory is not a key */
+        return pair.value == NULL || import_add_key(import, &pair, node, reading->err);
+    return (was_entered || import_nodes_reserve(import, &reading->list, &index, reading->err)) &&
+           import_nodes_set(import, &reading->list, index, node, json, reading->err);
+}
+
+static bool visit(void *self, const json_t *json, bool was_entered)
+{
+    struct reading *reading = self;
+    const struct import_node *entered = was_entered ? &reading->directories[reading->depth--].node : NULL;
+    const struct import_node node = describe(json, &reading->directories[reading->depth].node);
+
+    if (entered != NULL && (entered->ttl_s != node.ttl_s || entered->end != node.end)) /* its keys would never expire */
+        return usher_error_set(reading->err, "the v2 API sent the TTL of %.200s after its keys" TEXT_NEXT "connect to etcd without a proxy",
+                               pair_of(json).name.text);
+    return take_node(reading, json, &node, was_entered);
+}
+
+static bool take_piece(void *self, const char *piece, size_t bytes) { return v2_stream_add(self, piece, bytes); }
+
+static int compare_keys(const void *a, const void *b)
+{
+    return import_name_compare(&((const struct import_key *)a)->name, &((const struct import_key *)b)->name);
+}
+
+static bool check_names(const struct import_tree *tree, struct usher_error *err)
+{
+    bool is_nameless = tree->count > 0 && tree->keys[0].name.bytes == 0;
+
+    for (size_t i = 1; i < tree->count; i++)
+        if (import_name_compare(&tree->keys[i - 1].name, &tree->keys[i].name) == 0)
+            usher_error_set(err, "two v2 keys map to the same v3 key: %.200s", tree->keys[i].name.text);
+    if (is_nameless)
+        usher_error_set(err, "a v2 key maps to an empty v3 key");
+    if (err->text[0] == '\0')
+        return true;
+    err->exit = USHER_EXIT_REFUSED;
+    return false;
+}
+
+static bool finish_keys(struct reading *reading, struct usher_error *err)
+{
+    struct import_tree *tree = &reading->import->tree;
+    struct import_name lost[IMPORT_NAMES_SHOWN];
+
+    for (size_t i = 0; i < IMPORT_NAMES_SHOWN; i++)
+        lost[i] = (struct import_name){reading->lost[i], strlen(reading->lost[i])};
+    if (reading->lost_count > 0)
+        return import_refuse(REASON_IMPORT_NO_TEXT, lost, reading->lost_count, err);
+    if (reading->has_transformer && !import_transform(reading->import, &reading->list, err))
+        return false;
+    if (tree->count > 0)
+        qsort(tree->keys, tree->count, sizeof *tree->keys, compare_keys);
+    err->text[0] = '\0';
+    return check_names(tree, err);
+}
+
+static bool check_response(const struct reading *reading, const struct plain_answer *answer, struct usher_error *err)
+{
+    enum v2_stream_state state = v2_stream_state(reading->stream);
+    json_t *reply;
+
+    if (state == V2_STREAM_STOPPED)
+        return false;
+    if (state == V2_STREAM_TOO_LARGE) {
+        usher_error_set(err,
+                        "a value in the v2 API is too large for the available memory" TEXT_SEEN "its JSON exceeds %zu kB" TEXT_NEXT
+                        "raise the container's memory limit, or run the command on another machine",
+                        import_largest_node_bytes(reading->import->memory_limit_bytes) / 1000);
+        err->exit = USHER_EXIT_REFUSED;
+        return false;
+    }
+    if (state == V2_STREAM_MALFORMED || answer->status == 200)
+        return state == V2_STREAM_COMPLETE || usher_error_set(err, "the response of the v2 API is malformed, or nested too deeply");
+    reply = answer->status != 0 ? json_loadb(bounded_text_c(&answer->text), answer->text.length_bytes, 0, NULL) : NULL;
+    (void)not_read(answer, reply, err);
+    json_decref(reply);
+    return false;
+}
+
+/* From this member's memory: what a quorum had a moment ago it has applied, too, and nobody else waits. The last time it is a quorum read, for which all members stop
+ * for a moment: a proxy may lead each question to another member. */
+static bool read_keys(struct reading *reading, struct usher_error *err)
+{
+    static const char path[] = "/v2/keys/?recursive=true&sorted=true", quorum_path[] = "/v2/keys/?recursive=true&sorted=true&quorum=true";
+    struct import *import = reading->import;
+    const struct world *world = import->order->world;
+    struct plain_answer answer = {.take_piece = take_piece, .self = reading->stream};
+    bool is_read;
+
+    import->tree.read_at_ms = world->now_ms(world->self);
+    world->ask(world->self, import->address, import->order->settings->writers_moved ? quorum_path : path, NULL,
+               deadline_earlier(import->order->ends_by, deadline_in_ms(TREE_MS)), &answer);
+    is_read = check_response(reading, &answer, err);
+    bounded_text_done(&answer.text);
+    return is_read && finish_keys(reading, err);
+}
+
+bool import_read_tree(struct import *import, bool omits_noted, struct usher_error *err)
+{
+    struct reading *reading = calloc(1, sizeof *reading);
+    bool is_read;
+
+    import_tree_done(&import->tree);
+    import->tree.omits_noted = omits_noted;
+    if (reading == NULL)
+        return usher_error_set(err, "out of memory");
+    reading->import = import;
+    reading->err = err;
+    reading->has_transformer = import->order->settings->transformer[0] != '\0';
+    reading->stream = v2_stream_new(&(struct v2_visitor){enter, visit, reading}, import_largest_node_bytes(import->memory_limit_bytes));
+    is_read = (reading->stream != NULL || usher_error_set(err, "out of memory")) && import_read_index(import, &import->tree.index, err) &&
+              read_keys(reading, err);
+    v2_stream_free(reading->stream);
+    import_nodes_done(&reading->list);
+    free(reading);
+    return is_read;
+}
+
+void import_tree_done(struct import_tree *tree)
+{
+    free(tree->keys);
+    import_arena_done(&tree->names);
+    import_spool_done(&tree->values);
+    *tree = (struct import_tree){0};
+}

@@ -1,0 +1,56 @@
+/* What this volume remembers (usher.json): the lowest of the apply files, which all of them use. */
+#include <stdio.h>
+#include <string.h>
+
+#include "usher/join/apply.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
+
+/* What a newer etcd-usher wrote, say, that was rolled back since: it may be wanted again. */
+static bool keep_unreadable(struct usher *usher, struct usher_error *err)
+{
+    char kept[PATH_BYTES + 64];
+
+    if (usher->notes_state != USHER_FILE_UNREADABLE)
+        return true;
+    if (!usher_file_keep(usher->settings->data_dir, kept, sizeof kept, err))
+        return false;
+    log_warn("the member state file usher.json is unreadable and is being recreated" TEXT_SEEN "%s; the old file is kept as %s" TEXT_NEXT
+             "if a newer version of etcd-usher wrote it, go back to that version",
+             usher->notes_problem.text, kept);
+    return true;
+}
+
+bool apply_notes(struct usher *usher, struct usher_error *err)
+{
+    const struct settings *settings = usher->settings;
+
+    if (!keep_unreadable(usher, err))
+        return false;
+    snprintf(usher->notes.slot, sizeof usher->notes.slot, "%s", settings->join.slot_name);
+    if (settings->pod_namespace[0] != '\0')
+        snprintf(usher->notes.pod_namespace, sizeof usher->notes.pod_namespace, "%s", settings->pod_namespace);
+    if (!usher_file_write(settings->data_dir, &usher->notes, err))
+        return usher_error_wrap(err, "cannot write the member state file usher.json");
+    usher->notes_state = USHER_FILE_READ;
+    return true;
+}
+
+void apply_note_members(struct usher *usher, struct member_id ours)
+{
+    struct usher_file *notes = &usher->notes;
+    const struct member_list *list = &usher->view.list;
+
+    notes->endpoint_count = notes->voter_count = 0;
+    notes->cluster = usher->view.cluster;
+    for (size_t i = 0; i < list->count; i++) {
+        const struct member *member = &list->members[i];
+        if (!member->is_learner) {
+            snprintf(notes->voter_urls[notes->voter_count], URL_BYTES, "%s", member->peer_urls.count > 0 ? member->peer_urls.url[0] : "");
+            notes->voters[notes->voter_count++] = member->id;
+        }
+        for (size_t k = 0; k < member->client_urls.count && notes->endpoint_count < REMEMBERED_MAX; k++)
+            if (!member_id_equals(member->id, ours))
+                memcpy(notes->endpoints[notes->endpoint_count++], member->client_urls.url[k], URL_BYTES);
+    }
+}

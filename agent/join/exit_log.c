@@ -1,0 +1,80 @@
+#include "usher/join/exit_log.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "usher/core/join/trial_protocol.h"
+#include "usher/util/text_file.h"
+
+enum { FILE_BYTES = 8192 };
+
+static const char *text_of(const json_t *line, const char *key)
+{
+    const char *text = json_string_value(json_object_get(line, key));
+    return text != NULL ? text : "";
+}
+
+static bool read_json(const char *text, char out[LAST_WORDS_BYTES])
+{
+    json_t *line = json_loads(text, 0, NULL);
+    const char *error = text_of(line, "error"), *message = text_of(line, "msg");
+    bool is_line = message[0] != '\0';
+
+    if (error[0] != '\0' && strcmp(message, "discovery failed") == 0) /* so etcd 3.5 to 3.7 begins whatever ends its start */
+        snprintf(out, LAST_WORDS_BYTES, "%.700s", error);
+    else if (is_line)
+        snprintf(out, LAST_WORDS_BYTES, "%.300s%s%.400s", message, error[0] != '\0' ? ": " : "", error);
+    json_decref(line);
+    return is_line;
+}
+
+/* A refusal of the launcher has parts of its own (text_parts.h); here it is a part. */
+static void read_plain(const char *text, char out[LAST_WORDS_BYTES])
+{
+    static const char launcher[] = "etcd-usher-exec: ";
+    const char *behind_time = strstr(text, " | "), *next, *seen;
+
+    text = behind_time != NULL && text[0] >= '0' && text[0] <= '9' ? behind_time + 3 : text;
+    text += strncmp(text, launcher, sizeof launcher - 1) == 0 ? sizeof launcher - 1 : 0;
+    next = strstr(text, ". Next: ");
+    seen = strstr(text, ". Seen: ");
+    if (seen != NULL && (next == NULL || seen < next))
+        snprintf(out, LAST_WORDS_BYTES, "%.*s: %.*s", (int)(seen - text), text, next != NULL ? (int)(next - seen - 8) : 400, seen + 8);
+    else
+        snprintf(out, LAST_WORDS_BYTES, "%.*s", next != NULL ? (int)(next - text) : 700, text);
+}
+
+void last_words_read_line(const char *line, char out[LAST_WORDS_BYTES])
+{
+    if (!read_json(line, out))
+        read_plain(line, out);
+    for (char *at = out; *at != '\0'; at++)
+        if ((unsigned char)*at < ' ')
+            *at = ' ';
+}
+
+void last_words_of_etcd(const struct settings *settings, char out[LAST_WORDS_BYTES])
+{
+    char path[PATH_BYTES + 32];
+    struct bounded_text text;
+
+    out[0] = '\0';
+    snprintf(path, sizeof path, "%s/" ETCD_END_FILE, settings->plan_dir);
+    bounded_text_init(&text, FILE_BYTES);
+    if (text_file_read(path, FILE_BYTES, &text, NULL) == TEXT_FILE_READ)
+        last_words_read_line(bounded_text_c(&text), out);
+    bounded_text_done(&text);
+}
+
+void last_words_forget(const struct settings *settings)
+{
+    static const char *const names[] = {ETCD_STARTS_FILE, ETCD_END_FILE};
+    char path[PATH_BYTES + 32];
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        snprintf(path, sizeof path, "%s/%s", settings->plan_dir, names[i]);
+        (void)unlink(path); /* mostly absent */
+    }
+}

@@ -1,0 +1,147 @@
+/* Nobody of a cluster answers, and this volume is empty: what do the etcd-ushers beside the other machines know? Their word stands in the place of an etcd that is
+ * down, and of a port that takes every connection for it (a container's port mapping, a balancer). */
+#include <stdio.h>
+#include <string.h>
+
+#include "usher/core/join/bootstrap_peers.h"
+#include "usher/join/observe.h"
+
+/* Filled at once for all of the view's endpoints whose machine lives; the others stay UNKNOWN. */
+static void ask_neighbours(const struct usher *usher, struct neighbour out_neighbours[ENDPOINTS_MAX])
+{
+    const struct world *world = usher->world;
+    const struct cluster_view *view = &usher->view;
+    struct neighbour answers[ENDPOINTS_MAX] = {{0}};
+    const char *urls[ENDPOINTS_MAX];
+    size_t index_of[ENDPOINTS_MAX] = {0}, count = 0;
+
+    for (size_t i = 0; i < view->endpoint_count; i++)
+        if (view->endpoints[i].reach == REACH_REFUSED || view->endpoints[i].reach == REACH_ACCEPTS) {
+            urls[count] = view->endpoints[i].address;
+            index_of[count++] = i;
+        }
+    world->neighbours(world->self, urls, count, deadline_in_ms(WAYS_MS), answers);
+    for (size_t i = 0; i < count; i++) {
+        out_neighbours[index_of[i]] = answers[i];
+        if (url_list_contains(&usher->settings->client_urls, answers[i].client_url)) /* ourselves, through a balancer or localhost */
+            out_neighbours[index_of[i]].stands_first = TRI_NO;
+    }
+}
+
+static bool is_url(const char *endpoint) { return strncmp(endpoint, "http", 4) == 0; }
+
+/* Our own URL's index in --endpoints, however it is spelled there; their count: we stand nowhere. */
+static size_t find_our_place(const struct usher *usher)
+{
+    const struct settings *settings = usher->settings;
+    const struct url_list *ours = &settings->client_urls;
+    const char *urls[MEMBER_URLS_MAX + ENDPOINT_TEXTS_MAX];
+    struct url_place places[MEMBER_URLS_MAX + ENDPOINT_TEXTS_MAX] = {{0}};
+    size_t count = ours->count;
+
+    for (size_t i = 0; i < settings->endpoint_count; i++)
+        if (url_list_contains(ours, settings->endpoints[i]))
+            return i;
+    for (size_t i = 0; i < ours->count; i++)
+        urls[i] = ours->url[i];
+    for (size_t i = 0; i < settings->endpoint_count; i++)
+        if (is_url(settings->endpoints[i]))
+            urls[count++] = settings->endpoints[i];
+    if (usher->world->places != NULL && ours->count > 0 && count > ours->count)
+        usher->world->places(usher->world->self, urls, count, deadline_in_ms(WAYS_MS), places);
+    count = ours->count;
+    for (size_t i = 0; i < settings->endpoint_count; i++)
+        if (is_url(settings->endpoints[i]) && url_places_meet(places, ours->count, &places[count++], 1))
+            return i;
+    return settings->endpoint_count;
+}
+
+/* From a snapshot, too: that is fetched when all else is known. */
+static bool would_found(const struct join_facts *facts)
+{
+    struct join_decision decision = join_decide(facts);
+
+    return decision.action == JOIN_FOUND || decision.reason == REASON_SNAPSHOT_COMES || decision.reason == REASON_RESTORE_UNSAID;
+}
+
+/* Who does not find its own URL there has nobody before it. */
+static size_t find_before_us(const struct usher *usher, const char *out_before_us[ENDPOINT_TEXTS_MAX])
+{
+    const struct settings *settings = usher->settings;
+    size_t our_place = find_our_place(usher), count = 0;
+
+    for (size_t i = 0; our_place < settings->endpoint_count && i < our_place; i++)
+        if (is_url(settings->endpoints[i])) /* names behind which several members stand have no order */
+            out_before_us[count++] = settings->endpoints[i];
+    return count;
+}
+
+/* What no record and no ready pod tells any more, an older volume may still hold. Only pods whose sidecar does the work of init can say it while they
+ * wait, and the others' are as ours. */
+static void hear_elders(struct usher *usher, const struct neighbour *neighbours_or_null)
+{
+    const struct world *world = usher->world;
+    struct join_facts *facts = &usher->facts;
+    struct elder_volumes elders = {0};
+
+    if (world->elder_volumes == NULL || facts->set.answer != API_FOUND || !usher->settings->with_init)
+        return;
+    if (world->elder_volumes(world->self, &facts->set, deadline_in_ms(CLAIMS_READ_MS), &elders))
+        facts->founding.has_elder = founding_misses_an_elder(facts, neighbours_or_null, &elders, &facts->founding.elder);
+    else
+        facts->set.answer = API_UNKNOWN; /* half an answer is none */
+}
+
+/* Who may found by the record stands beside it, and tells so. Read after the neighbours spoke: who reads the same one had signed there before. NULL: this one did
+ * not, and a record that it cannot write lets nobody found. */
+static const struct record_readers *sign_record(struct usher *usher, struct record_readers *out)
+{
+    const struct record_store *store = &usher->record_store;
+
+    out->know_ours = usher->reader[0] != '\0';
+    if (store->readers == NULL || !founding_may_claim(&usher->facts)) {
+        usher->reader[0] = '\0';
+        return NULL;
+    }
+    if (!out->know_ours)
+        snprintf(usher->reader, sizeof usher->reader, "%016llx", (unsigned long long)usher->world->random(usher->world->self));
+    if (store->readers(store->self, usher->reader, deadline_in_ms(RECORD_READ_MS), out->ids, &usher->record_problem))
+        return out;
+    usher->record = (struct set_record){.state = RECORD_UNREADABLE};
+    usher->reader[0] = '\0';
+    return NULL;
+}
+
+/* Apart from its caller for its 100 KB of stack: a start that founds nothing must not touch each page of them. */
+static void hear_neighbours(struct usher *usher, bool is_unclear, const char *const *before_us, size_t count)
+{
+    struct join_facts *facts = &usher->facts;
+    struct neighbour neighbours[ENDPOINTS_MAX] = {{0}};
+    struct record_readers readers;
+    bool has_neighbours = usher->world->neighbours != NULL;
+
+    if (has_neighbours)
+        ask_neighbours(usher, neighbours);
+    if (is_unclear)
+        founding_believe_the_empty(&usher->view, neighbours);
+    facts->founding = founding_hear(facts, has_neighbours ? neighbours : NULL, sign_record(usher, &readers), before_us, count);
+    hear_elders(usher, has_neighbours ? neighbours : NULL);
+    usher->stands_first = facts->founding.founder[0] == '\0' ? TRI_YES : TRI_NO; /* who has another name does not count */
+}
+
+void observe_founding(struct usher *usher)
+{
+    const struct join_facts *facts = &usher->facts;
+    bool is_unclear = facts->wal.state == WAL_NONE && usher->view.live == LIVE_NO_QUORUM && !founding_etcd_has_spoken(&usher->view);
+    const char *before_us[ENDPOINT_TEXTS_MAX];
+    size_t count;
+
+    if (!is_unclear && (facts->wal.state != WAL_NONE || usher->view.live != LIVE_UNREACHABLE) && !would_found(facts))
+        return;
+    count = find_before_us(usher, before_us);
+    usher->stands_first = count == 0 ? TRI_YES : TRI_NO; /* also while we wait: whoever founds meanwhile has to know */
+    if (is_unclear || would_found(facts))
+        hear_neighbours(usher, is_unclear, before_us, count);
+    else
+        (void)sign_record(usher, &(struct record_readers){0});
+}

@@ -1,0 +1,303 @@
+#include "usher/join/wait_details.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "usher/core/sidecar/quorum.h"
+#include "usher/join/observe.h"
+#include "usher/join/restore.h"
+#include "usher/util/bounded_text.h"
+#include "usher/util/text_parts.h"
+
+enum { MEMBER_TEXT_BYTES = 512, MB = 1000 * 1000, GONE_AFTER_MS = 120 * 1000, GONE_AGAIN_MS = 10 * 1000 };
+
+static const char *member_text(const struct usher *usher, const struct member *member, char *out)
+{
+    char hex[ID_TEXT_BYTES];
+
+    id_to_hex(member->id.value, hex);
+    snprintf(out, MEMBER_TEXT_BYTES, "member %s (%.100s, %.300s)", hex, usher_name_of(usher, member),
+             member->peer_urls.count > 0 ? member->peer_urls.url[0] : "no URL");
+    return out;
+}
+
+static const char *unknown_own_url(const struct join_facts *facts)
+{
+    for (size_t i = 0; i < facts->settings.peer_urls.count; i++)
+        if (facts->ways.ours[i] == REACH_NO_NAME)
+            return facts->settings.peer_urls.url[i];
+    return "";
+}
+
+static void describe_holder(const struct usher *usher, const struct member *member, char *out, size_t out_bytes)
+{
+    const struct url_holder *holder = &usher->facts.ways.holder;
+    char text[MEMBER_TEXT_BYTES];
+
+    if (member == NULL)
+        snprintf(out, out_bytes, "a member of this cluster responds at %s", holder->url);
+    else if (holder->address[0] == '\0')
+        snprintf(out, out_bytes, "peer URL %s resolves to the local host on every member; %s uses it too", holder->url,
+                 member_text(usher, member, text));
+    else
+        snprintf(out, out_bytes, "%s resolves to %s, the address of %s", holder->url, holder->address, member_text(usher, member, text));
+}
+
+/* By what it is taken for ours: two machines may have one URL, or, with one set record, one name. */
+static void describe_twin(const struct usher *usher, const struct member *member, char *out, size_t out_bytes)
+{
+    const struct join_settings *settings = &usher->settings->join;
+    const char *address = usher_address_of(usher, member->id);
+    char text[MEMBER_TEXT_BYTES];
+
+    if (url_list_overlaps(&member->peer_urls, &settings->peer_urls))
+        snprintf(out, out_bytes, "%s responds at %s and has this member's peer URL", member_text(usher, member, text),
+                 address != NULL ? address : "?");
+    else
+        snprintf(out, out_bytes, "%s responds at %s, and the set record lists it under this member's name, \"%.100s\"",
+                 member_text(usher, member, text), address != NULL ? address : "?", settings->slot_name);
+}
+
+/* Without a quorum: those voters of the list that one member keeps that did not answer the look. */
+static void add_missing_voters(const struct usher *usher, char *out, size_t out_bytes)
+{
+    const struct cluster_view *view = &usher->view;
+    struct bounded_text text;
+    char member[MEMBER_TEXT_BYTES];
+
+    if (!usher->facts.has_own_list)
+        return;
+    bounded_text_init(&text, 4096);
+    for (size_t i = 0; i < view->list.count; i++)
+        if (!view->list.members[i].is_learner && cluster_view_who_answers_as(view, view->cluster, view->list.members[i].id) == NULL)
+            bounded_text_printf(&text, "%s%s", text.length_bytes > 0 ? ", " : "no response from ",
+                                member_text(usher, &view->list.members[i], member));
+    text_parts_fit(bounded_text_c(&text), out, out_bytes);
+    bounded_text_done(&text);
+}
+
+void whom_describe(const struct usher *usher, const struct join_decision *decision, char *out, size_t out_bytes)
+{
+    const struct member *member = member_list_find(&usher->view.list, decision->target);
+    char text[MEMBER_TEXT_BYTES];
+
+    out[0] = '\0';
+    switch ((int)decision->reason) {
+    case REASON_LEARNER_BEFORE_US:
+    case REASON_LEARNER_LEFT_BEHIND:
+        usher_describe_learner(usher, out, out_bytes);
+        break;
+    case REASON_VOLUME_TOO_SMALL:
+        snprintf(out, out_bytes, "the database is %lld MB, and %lld MB are free after reserving space for the WAL",
+                 (long long)(join_size_to_come(&usher->view) / MB), (long long)(join_room_for_database(&usher->facts) / MB));
+        break;
+    case REASON_QUOTA_TOO_SMALL:
+        snprintf(out, out_bytes, "the database is %lld MB, and etcd's quota here is %lld MB",
+                 (long long)(join_size_to_come(&usher->view) / MB), (long long)(usher->facts.quota_bytes / MB));
+        break;
+    case REASON_ETCD_CANNOT_START:
+        text_parts_fit(usher->etcd_words, out, out_bytes);
+        break;
+    case REASON_FOUND_FROM_SNAPSHOT:
+    case REASON_SNAPSHOT_COMES:
+    case REASON_NO_SNAPSHOT:
+    case REASON_SNAPSHOT_TOO_NEW:
+        text_parts_fit(usher->restore_words, out, out_bytes);
+        break;
+    case REASON_RESTORE_STOPPING:
+    case REASON_RESTORE_AWAITED:
+    case REASON_RESTORE_UNUSABLE:
+    case REASON_RESTORE_OLDER:
+    case REASON_RESTORE_SITE_RUNS:
+        restore_describe_decision(usher, decision, out, out_bytes);
+        break;
+    case REASON_OWN_URL_UNKNOWN:
+        snprintf(out, out_bytes, "cannot resolve %s", unknown_own_url(&usher->facts));
+        break;
+    case REASON_OWN_URL_HELD:
+        describe_holder(usher, member, out, out_bytes);
+        break;
+    case REASON_NAME_UNKNOWN:
+    case REASON_MEMBER_ELSEWHERE:
+        if (member != NULL)
+            snprintf(out, out_bytes, "%s", member_text(usher, member, text));
+        break;
+    case REASON_VERSION_TOO_NEW:
+    case REASON_VERSION_NEEDS_PATCH:
+    case REASON_VERSION_TOO_OLD:
+        if (member != NULL)
+            snprintf(out, out_bytes, "%s runs etcd %.32s", member_text(usher, member, text), member->version);
+        else if (usher->view.version[0] != '\0')
+            snprintf(out, out_bytes, "an unreachable member may run etcd %.32s, which is still the cluster version", usher->view.version);
+        break;
+    case REASON_DOWNGRADE_IS_ON:
+        snprintf(out, out_bytes, "the downgrade target is etcd %.32s", usher->facts.downgrade_to);
+        break;
+    case REASON_LIVE_TWIN:
+        if (member != NULL)
+            describe_twin(usher, member, out, out_bytes);
+        break;
+    case REASON_QUORUM_LOST:
+    case REASON_NO_QUORUM_WAIT:
+        add_missing_voters(usher, out, out_bytes);
+        break;
+    default:
+        break;
+    }
+}
+
+/* Its client URL may lead nowhere from here, and no leader could be asked whom it hears: then who refused us tells to whom it is connected. Nobody is told to
+ * remove a member that lives. */
+static bool lives_elsewhere(const struct usher *usher, const char *address, struct member_id id)
+{
+    const struct world *world = usher->world;
+    struct gauge_reading reading = {0};
+
+    if (cluster_view_leader(&usher->view) != NULL)
+        return false;
+    world->gauges(world->self, &address, 1, id, deadline_in_ms(GAUGE_READ_MS), &reading);
+    return reading.was_read && reading.shows_connected;
+}
+
+/* `etcd-usher retire` works in this pod, which has no etcd yet, but only if it reaches the living members at their client URLs. */
+static void add_removal(const char *hex, const char *endpoint_or_null, struct bounded_text *next)
+{
+    if (endpoint_or_null == NULL)
+        bounded_text_printf(next, "`etcd-usher remove-member %s`", hex);
+    else
+        bounded_text_printf(next, "`etcdctl member remove %s --endpoints=%s` on a host of the cluster", hex, endpoint_or_null);
+}
+
+/* Voters that answer nobody, with both ways out. False: there are none. */
+static bool add_silent_voters(const struct usher *usher, const char *address, struct bounded_text *text)
+{
+    const struct member_list *list = &usher->view.list;
+    struct quorum_health health;
+    struct bounded_text next;
+    char hex[ID_TEXT_BYTES], member[MEMBER_TEXT_BYTES];
+    bool is_silent[MEMBERS_MAX] = {false}, reaches_all_living = true;
+    size_t count = 0;
+
+    bounded_text_init(&next, 4096);
+    observe_health(usher, &health);
+    for (size_t i = 0; i < list->count; i++) {
+        if (list->members[i].is_learner || health.is_healthy[i])
+            continue;
+        is_silent[i] = !lives_elsewhere(usher, address, list->members[i].id);
+        reaches_all_living &= is_silent[i];
+    }
+    for (size_t i = 0; i < list->count; i++) {
+        if (!is_silent[i])
+            continue;
+        id_to_hex(list->members[i].id.value, hex);
+        bounded_text_printf(text, "%s%s %s", count > 0 ? "; " : "", member_text(usher, &list->members[i], member),
+                            member_is_started(&list->members[i]) ? "does not respond" : "was added but never started");
+        bounded_text_add_c(&next, count++ > 0 ? ", or " : TEXT_NEXT "bring the member back or, if it is permanently gone, remove it: ");
+        add_removal(hex, reaches_all_living ? NULL : address, &next);
+    }
+    bounded_text_add_c(text, bounded_text_c(&next));
+    bounded_text_done(&next);
+    return count > 0;
+}
+
+/* All voters answer, yet the one that was asked has no connection to some of them: it does not trust their certificates, or they do not trust its. */
+static bool add_unreached_voters(const struct usher *usher, const char *address, struct bounded_text *text)
+{
+    const struct world *world = usher->world;
+    const struct member_list *list = &usher->view.list;
+    const struct member *asked = NULL;
+    char one[MEMBER_TEXT_BYTES], other[MEMBER_TEXT_BYTES];
+    size_t count = 0;
+
+    for (size_t i = 0; i < usher->view.endpoint_count; i++)
+        if (url_equals(usher->view.endpoints[i].address, address))
+            asked = member_list_find(list, usher->view.endpoints[i].member);
+    for (size_t i = 0; asked != NULL && i < list->count; i++) {
+        struct gauge_reading reading = {0};
+        if (list->members[i].is_learner || &list->members[i] == asked)
+            continue;
+        world->gauges(world->self, &address, 1, list->members[i].id, deadline_in_ms(GAUGE_READ_MS), &reading);
+        if (!reading.was_read || reading.shows_connected)
+            continue;
+        bounded_text_printf(text, "%s%s has no peer connection to %s", count++ > 0 ? "; " : "", member_text(usher, asked, one),
+                            member_text(usher, &list->members[i], other));
+    }
+    if (count > 0)
+        bounded_text_add_c(text, "; both respond to clients" TEXT_NEXT
+                                 "give the first member the same peer TLS certificates and flags as the second, and restart it");
+    return count > 0;
+}
+
+void whom_describe_away(const struct usher *usher, const char *address, char *out, size_t out_bytes)
+{
+    struct bounded_text text;
+
+    bounded_text_init(&text, 4096);
+    if (!add_silent_voters(usher, address, &text) && !add_unreached_voters(usher, address, &text))
+        bounded_text_add_c(&text, "all voters respond; etcd accepts the change once they have been connected for 5 s");
+    text_parts_fit(bounded_text_c(&text), out, out_bytes);
+    bounded_text_done(&text);
+}
+
+static bool nothing_listens(const struct world *world, const struct url_list *urls)
+{
+    const char *asked[MEMBER_URLS_MAX];
+    enum reach reached[MEMBER_URLS_MAX] = {REACH_UNKNOWN};
+    bool is_gone = urls->count > 0;
+
+    for (size_t i = 0; i < urls->count; i++)
+        asked[i] = urls->url[i];
+    world->reach(world->self, asked, urls->count, deadline_in_ms(WAYS_MS), reached);
+    for (size_t i = 0; i < urls->count; i++)
+        is_gone &= reached[i] == REACH_REFUSED || reached[i] == REACH_NO_NAME;
+    return is_gone;
+}
+
+struct member_id whom_is_gone(struct usher *usher)
+{
+    const struct world *world = usher->world;
+    struct learner_watch *watch = &usher->other_learner;
+    const struct member *learner = member_list_find(&usher->view.list, watch->id);
+    int64_t now_ms = world->now_ms(world->self);
+
+    if (learner == NULL || world->reach == NULL)
+        return (struct member_id){0};
+    if (watch->asked_at_ms == 0 || now_ms - watch->asked_at_ms >= GONE_AGAIN_MS) {
+        if (now_ms - watch->asked_at_ms >= LEARNER_GONE_KEPT_MS)
+            watch->gone_since_ms = 0; /* nobody looked in between */
+        watch->asked_at_ms = now_ms;
+        if (!nothing_listens(world, &learner->peer_urls))
+            watch->gone_since_ms = 0; /* a pod that restarts in the middle of a long copy is not gone */
+        else if (watch->gone_since_ms == 0)
+            watch->gone_since_ms = now_ms;
+    }
+    return watch->gone_since_ms != 0 && now_ms - watch->gone_since_ms >= GONE_AFTER_MS ? learner->id : (struct member_id){0};
+}
+
+void whom_may_have_data(const struct join_facts *facts, struct bounded_text *text)
+{
+    const char *before = "The volumes of removed members may hold older data that can be restored (docs/disaster-recovery.md): ";
+
+    if (!facts->has_api)
+        bounded_text_add_c(text, "First check that the data disk of each machine is mounted. ");
+    for (size_t i = 0; i < facts->record->slot_count; i++) {
+        const struct record_slot *slot = &facts->record->slots[i];
+        if (!slot->has_left || slot->is_empty || strcmp(slot->name, facts->settings.slot_name) == 0)
+            continue;
+        bounded_text_printf(text, "%s%s", before, slot->name);
+        before = ", ";
+    }
+    if (before[0] == ',')
+        bounded_text_add_c(text, ". ");
+}
+
+void whom_may_be_another(const struct join_facts *facts, const struct join_decision *decision, struct bounded_text *text)
+{
+    const struct member *member = member_list_find(&facts->view->list, decision->target);
+
+    if (member != NULL && member->name[0] != '\0' && strcmp(member->name, facts->settings.name) != 0)
+        bounded_text_printf(
+            text,
+            "That member is named \"%.100s\" and has the peer URL %.300s: if it is a different machine, give this one its own --peer-url. ",
+            member->name, member->peer_urls.count > 0 ? member->peer_urls.url[0] : "(none)");
+}

@@ -1,0 +1,159 @@
+/* Why did etcd end? Its own last words say it best. They go to the usher beside us, which quotes them and decides nothing by them. */
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "launcher.h"
+#include "usher/core/join/trial_protocol.h"
+
+enum { RANK_NONE = 0, RANK_PLAIN, RANK_WARNING, RANK_ERROR, RANK_END, SECRET_BYTES_MIN = 4, FINISH_MS = 2000 };
+
+static bool has_one_of(const char *line, const char *const marks[], size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (strstr(line, marks[i]) != NULL)
+            return true;
+    return false;
+}
+
+/* The marks of etcd's three kinds of log (json, console, capnslog), and of Go's own end. */
+static int rank_of(const char *line)
+{
+    static const char *const ends[] = {"\"level\":\"fatal\"", "\"level\":\"panic\"", "\tfatal\t", "\tpanic\t", " C | "};
+    static const char *const errors[] = {"\"level\":\"error\"", "\terror\t", " E | "};
+
+    if (has_one_of(line, ends, sizeof ends / sizeof ends[0]) || strncmp(line, "panic: ", 7) == 0 || strncmp(line, "fatal error: ", 13) == 0)
+        return RANK_END;
+    if (has_one_of(line, errors, sizeof errors / sizeof errors[0]))
+        return RANK_ERROR;
+    if (strstr(line, "\"level\":\"warn\"") != NULL && strstr(line, ",\"error\":") != NULL) /* flags that do not fit each other */
+        return RANK_WARNING;
+    return line[0] == '\0' || line[0] == '{' || line[0] == '[' || (line[0] >= '0' && line[0] <= '9') ? RANK_NONE : RANK_PLAIN;
+}
+
+static void take_line(struct last_words *words)
+{
+    char *trace;
+    int rank;
+
+    words->line[words->length] = '\0';
+    words->length = 0;
+    rank = rank_of(words->line);
+    if (rank < words->rank || rank == RANK_NONE || (rank == RANK_PLAIN && words->rank == RANK_PLAIN))
+        return;
+    trace = strstr(words->line, ",\"stacktrace\":");
+    if (trace != NULL)
+        memcpy(trace, "}", 2);
+    words->rank = rank;
+    memcpy(words->kept, words->line, sizeof words->kept);
+}
+
+void last_words_take(struct last_words *words, const char *text, size_t length)
+{
+    for (size_t i = 0; i < length; i++) {
+        if (text[i] == '\n')
+            take_line(words);
+        else if (words->length < sizeof words->line - 1) /* the end of a long line counts for nothing */
+            words->line[words->length++] = text[i];
+    }
+}
+
+static bool is_secret(const char *variable, size_t name_length)
+{
+    static const char *const marks[] = {"PASSWORD", "SECRET", "TOKEN"};
+    char name[128];
+
+    if (name_length >= sizeof name)
+        return true;
+    memcpy(name, variable, name_length);
+    name[name_length] = '\0';
+    return has_one_of(name, marks, sizeof marks / sizeof marks[0]);
+}
+
+const char *last_words_told(struct last_words *words)
+{
+    if (words->length > 0)
+        take_line(words);
+    for (char **variable = environ; *variable != NULL; variable++) {
+        size_t name_length = strcspn(*variable, "=");
+        const char *value = *variable + name_length + ((*variable)[name_length] == '=' ? 1 : 0);
+        if (strlen(value) < SECRET_BYTES_MIN || !is_secret(*variable, name_length))
+            continue;
+        for (char *at = strstr(words->kept, value); at != NULL; at = strstr(at, value))
+            memset(at, '*', strlen(value));
+    }
+    return words->kept;
+}
+
+static void write_all(const char *text, ssize_t length)
+{
+    while (length > 0) {
+        ssize_t count = write(STDERR_FILENO, text, (size_t)length);
+        if (count < 0 && errno != EINTR)
+            return; /* nobody reads: etcd must not wait for that */
+        text += count > 0 ? count : 0;
+        length -= count > 0 ? count : 0;
+    }
+}
+
+/* Until every writer has ended: a signal to all processes of a unit must not end this one first. */
+static _Noreturn void listen_to(int from)
+{
+    static struct last_words words;
+    char text[4096];
+    ssize_t count;
+
+    signal(SIGTERM, SIG_IGN);
+    signal(SIGINT, SIG_IGN);
+    while ((count = read(from, text, sizeof text)) > 0 || (count < 0 && errno == EINTR))
+        if (count > 0) {
+            write_all(text, count);
+            last_words_take(&words, text, (size_t)count);
+        }
+    (void)leave_in_plan_directory("etcd-end", last_words_told(&words));
+    _exit(EXIT_DONE);
+}
+
+static pid_t listener;
+
+/* Has an etcd been started here that nobody has seen serve since? Notes that one is started now. */
+static bool is_started_again(void)
+{
+    char path[4096];
+    bool is_again = path_in_plan_directory(ETCD_STARTS_FILE, path) && access(path, F_OK) == 0;
+
+    (void)leave_in_plan_directory(ETCD_STARTS_FILE, "");
+    return is_again;
+}
+
+bool last_words_listen(void)
+{
+    int ends[2];
+
+    if (!is_started_again() || pipe(ends) != 0)
+        return false;
+    listener = fork();
+    if (listener == 0) {
+        close(ends[1]);
+        listen_to(ends[0]);
+    }
+    if (listener > 0)
+        (void)dup2(ends[1], STDERR_FILENO);
+    close(ends[0]);
+    close(ends[1]);
+    return listener > 0;
+}
+
+void last_words_finish(void)
+{
+    long long until_ms = now_ms() + FINISH_MS;
+
+    if (listener <= 0)
+        return;
+    close(STDERR_FILENO); /* the last writer: nothing else comes */
+    while (waitpid(listener, NULL, WNOHANG) == 0 && now_ms() < until_ms)
+        poll(NULL, 0, 5);
+}

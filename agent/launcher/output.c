@@ -1,0 +1,62 @@
+#include <stdarg.h>
+#include <stdbool.h>
+#include <string.h>
+#include <sys/uio.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "launcher.h"
+
+enum { PARTS_MAX = 24, MARK_BYTES = 8 };
+
+static struct iovec bytes(const char *text, size_t length) { return (struct iovec){(void *)(unsigned long)text, length}; }
+
+/* The sentence ends here, and what was seen or what to do follows (usher/util/text_parts.h). */
+static const char *find_mark(const char *text)
+{
+    while ((text = strstr(text, ". ")) != NULL && strncmp(text, ". Seen: ", MARK_BYTES) != 0 && strncmp(text, ". Next: ", MARK_BYTES) != 0)
+        text++;
+    return text;
+}
+
+void say(const char *first, ...)
+{
+    struct iovec parts[PARTS_MAX];
+    bool is_terminal = isatty(STDERR_FILENO) == 1;
+    int count = 0;
+    va_list values;
+
+    parts[count++] = bytes("etcd-usher-exec: ", 17);
+    va_start(values, first);
+    for (const char *part = first; part != NULL && count < PARTS_MAX - 1; part = va_arg(values, const char *)) {
+        for (const char *mark; is_terminal && count < PARTS_MAX - 3 && (mark = find_mark(part)) != NULL; part = mark + 2) {
+            parts[count++] = bytes(part, (size_t)(mark - part));
+            parts[count++] = bytes("\n    ", 5);
+        }
+        parts[count++] = bytes(part, strlen(part));
+    }
+    va_end(values);
+    parts[count++] = bytes("\n", 1);
+    if (writev(STDERR_FILENO, parts, count) < 0)
+        return; /* nobody reads: nothing to do about it */
+}
+
+long long read_digits(const char *text, const char **out_end_or_null)
+{
+    static const long long enough = 10000000000000000;
+    long long value = 0;
+
+    for (; *text >= '0' && *text <= '9'; text++)
+        value = value < enough ? value * 10 + (*text - '0') : value;
+    if (out_end_or_null != NULL)
+        *out_end_or_null = text;
+    return value;
+}
+
+long long now_ms(void)
+{
+    struct timespec now;
+
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (long long)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}

@@ -1,0 +1,204 @@
+/* `etcd-usher move ...`: the next step of a move, or with --dry-run all of them, for the kubectl plugin. It changes nothing. */
+#include "usher/operate/migrate.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "usher/core/operate/migrate_decision.h"
+#include "usher/core/sidecar/quorum.h"
+#include "usher/join/observe.h"
+#include "usher/util/foreign_text.h"
+
+enum { PLAN_STEPS_MAX = 80, SIDE_MAX = 99, LOGIN_POLLS_MAX = 20, LOGIN_POLL_MS = 500, LOGIN_WAIT_MS = 15 * 1000 };
+
+/* "REPLICAS:WHOLE:agent", "REPLICAS:WHOLE:plain" */
+static bool read_side(const char *text, struct move_side *out)
+{
+    char *end;
+
+    out->replicas = strtol(text, &end, 10);
+    if (end == text || *end != ':' || out->replicas < 0 || out->replicas > SIDE_MAX)
+        return false;
+    text = end + 1;
+    out->whole = strtol(text, &end, 10);
+    if (end == text || *end != ':' || out->whole < 0 || out->whole > SIDE_MAX)
+        return false;
+    out->has_agent = strcmp(end, ":agent") == 0;
+    return out->has_agent || strcmp(end, ":plain") == 0;
+}
+
+static bool read_word(const char *word, struct move_facts *out)
+{
+    if (strncmp(word, "source=", 7) == 0)
+        return read_side(word + 7, &out->source);
+    if (strncmp(word, "target=", 7) == 0)
+        return read_side(word + 7, &out->target);
+    if (strncmp(word, "ready=", 6) == 0) {
+        out->kept_pods = word + 6;
+        return true;
+    }
+    if (strcmp(word, "prepared") == 0)
+        return out->is_prepared = true;
+    if (strcmp(word, "clients-moved") == 0)
+        return out->clients_have_moved = true;
+    if (strcmp(word, "back") == 0)
+        return out->we_are_source = true;
+    return false;
+}
+
+static bool read_words(const struct settings *settings, struct move_facts *out, struct usher_error *err)
+{
+    out->source = out->target = (struct move_side){.replicas = -1};
+    for (size_t i = 0; i < settings->word_count; i++)
+        if (!read_word(settings->words[i], out)) {
+            usher_error_set(err, "invalid argument \"%.100s\"; %s", settings->words[i], MOVE_WORDS);
+            err->exit = USHER_EXIT_USAGE;
+            return false;
+        }
+    return true;
+}
+
+/* One of the plan alone has neither ID nor URL yet. */
+static bool names_member(const struct order *order, struct member_id id)
+{
+    const struct member *member = member_list_find(&order->usher.view.list, id);
+
+    return member_id_is_known(id) && (member == NULL || member->peer_urls.count > 0);
+}
+
+static void describe(const struct order *order, const struct move_facts *facts, const struct move_decision *decision, char *out,
+                     size_t bytes)
+{
+    const struct move_counts counts = move_count(facts);
+    char member[ORDER_TEXT_BYTES];
+
+    if (order->settings->is_dry_run && decision->reason == REASON_ORDER_NO_QUORUM && facts->target.replicas == 0 && !facts->we_are_source)
+        snprintf(out, bytes,
+                 "not checked: the old side, which this pod cannot reach (a dry run creates no DNS names). The plan assumes %lld healthy "
+                 "members there",
+                 (long long)facts->source.replicas);
+    else if (order->settings->is_dry_run && decision->step == MOVE_WAIT && decision->reason != REASON_MOVE_JOINING)
+        snprintf(out, bytes, "%s. The rest of the plan assumes that this is resolved", reason_sentence(decision->reason));
+    else if (decision->reason == REASON_ORDER_NO_QUORUM) /* its sentence says that nothing was changed */
+        snprintf(out, bytes, "the cluster has no quorum, or it cannot be reached");
+    else if (decision->step == MOVE_REFUSE || decision->reason == REASON_MOVE_SOURCE_AWAY || decision->reason == REASON_MOVE_NOT_HEALTHY)
+        snprintf(out, bytes, "%s. Next: %s", reason_sentence(decision->reason), reason_remedy(decision->reason));
+    else if (names_member(order, decision->member))
+        snprintf(out, bytes, "%s: %s", reason_sentence(decision->reason), order_describe(order, decision->member, member));
+    else if (decision->reason == REASON_MOVE_JOINING)
+        snprintf(out, bytes, "the new side has %zu of %lld voters; learners catching up: %zu", counts.target_voters,
+                 (long long)facts->target.whole, counts.target_learners);
+    else
+        snprintf(out, bytes, "%s", reason_sentence(decision->reason));
+}
+
+/* The reasons' sentences call the side that is left "old". On the way back that is the one which the user knows as "new". */
+static void swap_side_names(char *text)
+{
+    for (char *side = strstr(text, " side"); side != NULL; side = strstr(side + 1, " side"))
+        if (side - text >= 3 && (strncmp(side - 3, "old", 3) == 0 || strncmp(side - 3, "new", 3) == 0))
+            memcpy(side - 3, side[-3] == 'o' ? "new" : "old", 3);
+}
+
+/* All three are null unless a linearizable read succeeded. */
+static json_t *quorum_json(const struct order *order)
+{
+    const struct member_list *list = &order->usher.view.list;
+    json_int_t voters = (json_int_t)member_list_voter_count(list), needed = (json_int_t)quorum_size((size_t)voters), healthy = 0;
+
+    if (order->usher.view.live != LIVE_REACHABLE)
+        return json_pack("{s:n, s:n, s:n}", "voters", "healthy_voters", "fault_tolerance");
+    for (size_t i = 0; i < list->count; i++)
+        healthy += !list->members[i].is_learner && order->facts.health.is_healthy[i] ? 1 : 0;
+    return json_pack("{s:I, s:I, s:I}", "voters", voters, "healthy_voters", healthy, "fault_tolerance",
+                     healthy > needed ? healthy - needed : 0);
+}
+
+static void print_json(const struct order *order, const struct move_decision *decision, const char *member, const char *text)
+{
+    json_t *step =
+        json_pack("{s:s, s:I, s:s?, s:s, s:o}", "step", move_step_name(decision->step), "number", (json_int_t)decision->number, "member",
+                  member[0] != '-' ? member : NULL, "reason", reason_name(decision->reason), "message", foreign_text(text));
+    char *line = json_object_update_new(step, quorum_json(order)) == 0 ? json_dumps(step, JSON_COMPACT) : NULL;
+
+    if (line != NULL)
+        order->say(order->say_self, line);
+    free(line);
+    json_decref(step);
+}
+
+static void print(const struct order *order, const struct move_facts *facts, const struct move_decision *decision)
+{
+    char text[2 * ORDER_TEXT_BYTES], member[ID_TEXT_BYTES] = "-";
+
+    describe(order, facts, decision, text, sizeof text);
+    if (names_member(order, decision->member))
+        id_to_hex(decision->member.value, member);
+    if (order->settings->output == STATUS_OUTPUT_JSON && facts->we_are_source) /* plugins that read the text do this themselves */
+        swap_side_names(text);
+    if (order->settings->output == STATUS_OUTPUT_JSON)
+        print_json(order, decision, member, text);
+    else
+        order_say(order, "%s %lld %s %s %s", move_step_name(decision->step), (long long)decision->number, member,
+                  reason_name(decision->reason), text);
+}
+
+/* Silence is never death: this pod alone may not reach them. */
+static void find_dead(const struct order *order, struct move_facts *facts)
+{
+    const struct member_list *list = &order->usher.view.list;
+    bool is_silent[MEMBERS_MAX] = {false}, is_dead[MEMBERS_MAX] = {false};
+
+    facts->dead_count = 0;
+    for (size_t i = 0; i < list->count; i++)
+        is_silent[i] = !order->facts.health.is_healthy[i] && set_record_has_id(facts->record, list->members[i].id) == facts->we_are_source;
+    order_find_dead(order, is_silent, is_dead);
+    for (size_t i = 0; i < list->count; i++)
+        if (is_dead[i])
+            facts->dead[facts->dead_count++] = list->members[i].id;
+}
+
+/* Each step is asked of a new process. One that gave up on a slow login would leave the next one to start it again. */
+static void poll_logged_in(struct order *order)
+{
+    const struct deadline by = deadline_in_ms(LOGIN_WAIT_MS);
+
+    order_look(order);
+    for (int i = 0; i < LOGIN_POLLS_MAX && order->usher.view.access == REASON_ACCESS_LOGIN && !deadline_is_over(by); i++) {
+        if (order->world->wait(order->world->self, deadline_in_ms(LOGIN_POLL_MS)))
+            return;
+        order_look(order);
+    }
+}
+
+enum usher_exit move_next(struct order *order, struct usher_error *err)
+{
+    struct move_facts facts = {.seen = &order->facts, .record = &order->usher.record};
+    struct move_decision decision;
+    enum reason previous = REASON_UNKNOWN;
+    bool tells_network = order->settings->word_count == 1 && strcmp(order->settings->words[0], "network") == 0;
+
+    if (!tells_network && !read_words(order->settings, &facts, err))
+        return err->exit;
+    observe_record(&order->usher);
+    poll_logged_in(order);
+    if (tells_network) {
+        (void)order_say_network(order);
+        return USHER_EXIT_DONE;
+    }
+    decision = move_decide(&facts);
+    if (decision.reason == REASON_MOVE_LEAVING || decision.reason == REASON_MOVE_NOT_HEALTHY)
+        find_dead(order, &facts);
+    for (int i = 0; i < PLAN_STEPS_MAX; i++) {
+        decision = move_decide(&facts);
+        if (decision.step == MOVE_WAIT && decision.reason == previous) /* the plan cannot get past this wait */
+            break;
+        previous = decision.reason;
+        print(order, &facts, &decision);
+        if (!order->settings->is_dry_run || !move_pretend(order, &facts, &decision))
+            break;
+    }
+    return USHER_EXIT_DONE;
+}

@@ -1,0 +1,358 @@
+#include "usher/record/record_json.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "usher/record/restore_request_json.h"
+#include "usher/record/taken_snapshot_json.h"
+#include "usher/util/json_fields.h"
+
+static bool bad(struct usher_error *err, const char *key)
+{
+    return usher_error_set(err, "the set record's field \"%s\" has an invalid value", key);
+}
+
+static bool read_text(const json_t *object, const char *key, char *out, size_t out_bytes, struct usher_error *err)
+{
+    return json_is_null(json_object_get(object, key)) || json_read_text(object, key, out, out_bytes) || bad(err, key);
+}
+
+static bool read_slots(json_t *slots, struct set_record *out, struct usher_error *err)
+{
+    const char *name;
+    json_t *value;
+
+    if (slots != NULL && !json_is_object(slots))
+        return bad(err, "slots");
+    json_object_foreach(slots, name, value)
+    {
+        struct record_slot *slot = &out->slots[out->slot_count];
+        if (out->slot_count >= SLOTS_MAX || strlen(name) >= NAME_BYTES || !json_is_string(value) ||
+            !id_from_hex(json_string_value(value), &slot->id.value))
+            return bad(err, "slots");
+        memcpy(slot->name, name, strlen(name) + 1);
+        out->slot_count++;
+    }
+    return true;
+}
+
+static bool read_arrays(const json_t *root, struct set_record *out, struct usher_error *err)
+{
+    const json_t *endpoints = json_object_get(root, "endpoints"), *forgotten = json_object_get(root, "forgotten"), *value;
+    size_t i;
+
+    if ((endpoints != NULL && !json_is_array(endpoints)) || json_array_size(endpoints) > REMEMBERED_MAX)
+        return bad(err, "endpoints");
+    if ((forgotten != NULL && !json_is_array(forgotten)) || json_array_size(forgotten) > FORGOTTEN_MAX)
+        return bad(err, "forgotten");
+    json_array_foreach(endpoints, i, value)
+    {
+        if (!json_is_string(value) || json_string_length(value) >= URL_BYTES)
+            return bad(err, "endpoints");
+        memcpy(out->endpoints[out->endpoint_count++], json_string_value(value), json_string_length(value) + 1);
+    }
+    json_array_foreach(forgotten, i, value)
+    {
+        if (!json_is_string(value) || !id_from_hex(json_string_value(value), &out->forgotten[out->forgotten_count].value))
+            return bad(err, "forgotten");
+        out->forgotten_count++;
+    }
+    return true;
+}
+
+/* In a ConfigMap every value is text: there these keys hold their JSON as text. NULL: the key is absent, or empty. */
+static json_t *part_of(const json_t *root, const char *key)
+{
+    json_t *value = json_object_get(root, key);
+
+    if (!json_is_string(value))
+        return json_incref(value);
+    return json_string_length(value) == 0 ? NULL : json_loads(json_string_value(value), JSON_DECODE_ANY, NULL);
+}
+
+static bool is_absent(const json_t *root, const char *key)
+{
+    const json_t *value = json_object_get(root, key);
+
+    return value == NULL || json_is_null(value) || (json_is_string(value) && json_string_length(value) == 0);
+}
+
+/* Nothing but that is known of a slot which came up empty before it told its member. */
+static void add_empty_slot(struct set_record *record, const char *name)
+{
+    struct record_slot *slot = &record->slots[record->slot_count];
+
+    if (record->slot_count >= SLOTS_MAX || name[0] == '\0' || strlen(name) >= NAME_BYTES)
+        return;
+    *slot = (struct record_slot){.is_empty = true};
+    memcpy(slot->name, name, strlen(name) + 1);
+    record->slot_count++;
+}
+
+bool record_json_mark_slots(const json_t *names, bool is_left, struct set_record *record)
+{
+    bool is_read = true;
+    const json_t *name;
+    size_t i;
+
+    json_array_foreach(names, i, name)
+    {
+        bool is_there = false;
+        is_read &= json_is_string(name);
+        for (size_t k = 0; json_is_string(name) && k < record->slot_count; k++)
+            if (strcmp(record->slots[k].name, json_string_value(name)) == 0)
+                is_there = *(is_left ? &record->slots[k].has_left : &record->slots[k].is_empty) = true;
+        if (json_is_string(name) && !is_there && !is_left)
+            add_empty_slot(record, json_string_value(name));
+    }
+    return is_read;
+}
+
+static bool read_marks(const json_t *root, const char *key, struct set_record *out, bool is_left, struct usher_error *err)
+{
+    json_t *names = part_of(root, key);
+    bool is_read = (is_absent(root, key) || json_is_array(names)) && record_json_mark_slots(names, is_left, out);
+
+    json_decref(names);
+    return is_read || bad(err, key);
+}
+
+/* A mark is about a member. A program that knows no marks may have given its slot to another one since, and left them as they were. */
+static void end_mark(struct record_slot *slot, const json_t *members)
+{
+    const char *text = json_string_value(json_object_get(members, slot->name));
+    struct member_id marked = {0};
+
+    if (text == NULL || (text[0] != '\0' && !id_from_hex(text, &marked.value)) || marked.value != slot->id.value)
+        slot->has_left = slot->is_empty = false;
+}
+
+/* `marked` says which member each marked slot had. Without it the marks are those of 0.1, and stand by their slots' names. */
+static bool read_marked(const json_t *root, struct set_record *out, struct usher_error *err)
+{
+    json_t *members = part_of(root, "marked");
+    size_t kept = 0;
+
+    if (!is_absent(root, "marked") && !json_is_object(members)) {
+        json_decref(members);
+        return bad(err, "marked");
+    }
+    for (size_t i = 0; members != NULL && i < out->slot_count; i++) {
+        struct record_slot *slot = &out->slots[i];
+        end_mark(slot, members);
+        if (!member_id_is_known(slot->id) && !slot->is_empty)
+            continue; /* nothing is known of it any more */
+        out->has_moved_away &= slot->has_left;
+        out->slots[kept++] = *slot;
+    }
+    out->slot_count = members != NULL ? kept : out->slot_count;
+    json_decref(members);
+    return true;
+}
+
+static bool read_replaced(const json_t *root, struct set_record *out, struct usher_error *err)
+{
+    json_t *list = part_of(root, "replaced");
+    bool is_read = is_absent(root, "replaced") || (json_is_array(list) && json_array_size(list) <= FORGOTTEN_MAX);
+    const json_t *value;
+    size_t i;
+
+    json_array_foreach(list, i, value) is_read =
+        is_read && json_is_string(value) && id_from_hex(json_string_value(value), &out->replaced[out->replaced_count++].value);
+    json_decref(list);
+    return is_read || bad(err, "replaced");
+}
+
+static bool read_truth(const json_t *root, const char *key, bool *out, struct usher_error *err)
+{
+    json_t *truth = part_of(root, key);
+    bool is_read = is_absent(root, key) || json_is_boolean(truth);
+
+    *out = json_is_true(truth);
+    json_decref(truth);
+    return is_read || bad(err, key);
+}
+
+static void read_snapshot(const json_t *root, struct set_record *out)
+{
+    json_t *snapshot = part_of(root, "snapshot");
+
+    (void)taken_snapshot_read(snapshot, &out->snapshot);
+    json_decref(snapshot);
+}
+
+/* A request that cannot be read must not pass for none: members that it has stopped would start again. */
+static bool read_restore(const json_t *root, struct set_record *out, struct usher_error *err)
+{
+    json_t *request = part_of(root, "restore");
+    bool is_read = is_absent(root, "restore") || restore_request_read(request, &out->restore);
+
+    json_decref(request);
+    return is_read || bad(err, "restore");
+}
+
+/* While a restore is awaited, programs that know nothing of one find this claim, and wait: an empty record would have them found an empty cluster.
+ * Today's take it for none. */
+static const char restore_claim[] = "restore-awaited";
+
+static bool read_root(json_t *root, struct set_record *out, struct usher_error *err)
+{
+    json_t *claim = json_object_get(root, "claim");
+    const json_t *cluster = json_object_get(root, "cluster-id"), *permit = json_object_get(root, "permit");
+
+    if (claim != NULL && !json_is_object(claim))
+        return bad(err, "claim");
+    if (cluster != NULL && (!json_is_string(cluster) || !id_from_hex(json_string_value(cluster), &out->cluster.value)))
+        return bad(err, "cluster-id");
+    if (permit != NULL && !json_is_string(permit))
+        return bad(err, "permit");
+    if (permit != NULL)
+        permit_list_parse(&out->permits, json_string_value(permit), PERMIT_FROM_RECORD);
+    if (!read_text(claim, "slot", out->claim.slot, sizeof out->claim.slot, err) ||
+        !read_text(claim, "nonce", out->claim.nonce, sizeof out->claim.nonce, err) ||
+        !read_text(claim, "time", out->claim.time, sizeof out->claim.time, err))
+        return false;
+    if (claim != NULL && out->claim.slot[0] == '\0') /* somebody's all the same: taken for none, it would let a second founder in */
+        return bad(err, "claim");
+    if (strcmp(out->claim.nonce, restore_claim) == 0)
+        memset(&out->claim, 0, sizeof out->claim);
+    read_snapshot(root, out);
+    return read_slots(json_object_get(root, "slots"), out, err) && read_arrays(root, out, err) &&
+           read_truth(root, "moved-away", &out->has_moved_away, err) && read_truth(root, "others", &out->has_others, err) &&
+           read_marks(root, "left", out, true, err) && read_marks(root, "empty", out, false, err) && read_marked(root, out, err) &&
+           read_replaced(root, out, err) && read_restore(root, out, err);
+}
+
+bool record_json_read(const char *text, size_t length_bytes, struct set_record *out, struct usher_error *err)
+{
+    struct set_record *record = calloc(1, sizeof *record);
+    json_error_t problem;
+    json_t *root = json_loadb(text, length_bytes, JSON_REJECT_DUPLICATES, &problem);
+    bool is_read = false;
+
+    if (record == NULL)
+        usher_error_set(err, "out of memory");
+    else if (!json_is_object(root))
+        usher_error_set(err, "the set record is not a JSON object: %s", root == NULL ? problem.text : "found another JSON type");
+    else
+        is_read = read_root(root, record, err);
+    if (is_read) {
+        set_record_settle(record);
+        *out = *record;
+    }
+    json_decref(root);
+    free(record);
+    return is_read;
+}
+
+static json_t *hex(uint64_t id)
+{
+    char text[ID_TEXT_BYTES];
+
+    id_to_hex(id, text);
+    return json_string(text);
+}
+
+static json_t *permits_json(const struct permit_list *permits)
+{
+    struct bounded_text text;
+    json_t *value;
+
+    bounded_text_init(&text, PERMITS_MAX * (PERMIT_NAME_BYTES + 16));
+    for (size_t i = 0; i < permits->count; i++)
+        bounded_text_printf(&text, "%s%s=%s", i > 0 ? "," : "", permit_word(permits->permits[i].kind), permits->permits[i].name);
+    value = json_string(bounded_text_c(&text));
+    bounded_text_done(&text);
+    return value;
+}
+
+static bool put_lists(json_t *root, const struct set_record *record)
+{
+    json_t *slots = json_object(), *endpoints = json_array(), *forgotten = json_array(), *replaced = json_array();
+    bool is_put = true;
+
+    for (size_t i = 0; i < record->slot_count; i++)
+        is_put &= !member_id_is_known(record->slots[i].id) ||
+                  json_object_set_new(slots, record->slots[i].name, hex(record->slots[i].id.value)) == 0;
+    for (size_t i = 0; i < record->endpoint_count; i++)
+        is_put &= json_array_append_new(endpoints, json_string(record->endpoints[i])) == 0;
+    for (size_t i = 0; i < record->forgotten_count; i++)
+        is_put &= json_array_append_new(forgotten, hex(record->forgotten[i].value)) == 0;
+    for (size_t i = 0; i < record->replaced_count; i++)
+        is_put &= json_array_append_new(replaced, hex(record->replaced[i].value)) == 0;
+    if (record->replaced_count > 0 || json_object_get(root, "replaced") != NULL)
+        is_put &= json_object_set(root, "replaced", replaced) == 0;
+    json_decref(replaced);
+    is_put &= json_object_set_new(root, "slots", slots) == 0;
+    is_put &= json_object_set_new(root, "endpoints", endpoints) == 0;
+    is_put &= json_object_set_new(root, "forgotten", forgotten) == 0;
+    return is_put;
+}
+
+/* Written even when they say nothing: a ConfigMap would keep the old text of a key that is left out. */
+static bool put_marks(json_t *root, const struct set_record *record)
+{
+    json_t *left = json_array(), *empty = json_array(), *marked = json_object();
+    bool is_put = true;
+
+    for (size_t i = 0; i < record->slot_count; i++) {
+        const struct record_slot *slot = &record->slots[i];
+        is_put &= !slot->has_left || json_array_append_new(left, json_string(slot->name)) == 0;
+        is_put &= !slot->is_empty || json_array_append_new(empty, json_string(slot->name)) == 0;
+        is_put &= !(slot->has_left || slot->is_empty) ||
+                  json_object_set_new(marked, slot->name, member_id_is_known(slot->id) ? hex(slot->id.value) : json_string("")) == 0;
+    }
+    is_put &= json_object_set_new(root, "marked", marked) == 0;
+    is_put &= json_object_set_new(root, "left", left) == 0;
+    is_put &= json_object_set_new(root, "empty", empty) == 0;
+    is_put &= json_object_set_new(root, "moved-away", json_string(record->has_moved_away ? "true" : "false")) == 0;
+    return json_object_set_new(root, "others", json_string(record->has_others ? "true" : "false")) == 0 && is_put;
+}
+
+/* Writes what we know over what stood there; keys that we do not know are kept. False: something could not be put (a name that is not
+ * UTF-8, no memory). A claim that is left out in silence would let a second founder in. */
+static bool put_all(json_t *root, const struct set_record *record)
+{
+    bool is_put = put_lists(root, record) && put_marks(root, record);
+
+    json_object_del(root, "claim");
+    json_object_del(root, "cluster-id");
+    json_object_del(root, "permit");
+    if (record->claim.slot[0] != '\0')
+        is_put &= json_object_set_new(root, "claim",
+                                      json_pack("{s:s, s:s, s:s}", "slot", record->claim.slot, "nonce", record->claim.nonce, "time",
+                                                record->claim.time)) == 0;
+    else if (set_record_awaits_restore(record))
+        is_put &= json_object_set_new(root, "claim", json_pack("{s:s, s:s}", "slot", restore_claim, "nonce", restore_claim)) == 0;
+    if (cluster_id_is_known(record->cluster))
+        is_put &= json_object_set_new(root, "cluster-id", hex(record->cluster.value)) == 0;
+    if (record->snapshot.at_s != 0)
+        is_put &= json_object_set_new(root, "snapshot", taken_snapshot_new(&record->snapshot)) == 0;
+    if (record->restore.state != REQUEST_NONE || record->restore.min_revision > 0)
+        is_put &= json_object_set_new(root, "restore", restore_request_new(&record->restore)) == 0;
+    if (record->permits.count > 0)
+        is_put &= json_object_set_new(root, "permit", permits_json(&record->permits)) == 0;
+    return is_put;
+}
+
+bool record_json_write(const struct set_record *record, const char *old_text, size_t old_length_bytes, struct bounded_text *out_text,
+                       struct usher_error *err)
+{
+    json_t *root = old_length_bytes > 0 ? json_loadb(old_text, old_length_bytes, 0, NULL) : NULL;
+    char *dump = NULL;
+    bool is_added;
+
+    if (!json_is_object(root)) {
+        json_decref(root);
+        root = json_object();
+    }
+    if (root == NULL)
+        return usher_error_set(err, "out of memory");
+    if (put_all(root, record))
+        dump = json_dumps(root, JSON_INDENT(2));
+    json_decref(root);
+    is_added = dump != NULL && bounded_text_add_c(out_text, dump) && bounded_text_add_c(out_text, "\n");
+    free(dump);
+    return is_added || usher_error_set(err, "cannot encode the set record: it is too large, or a name is not valid UTF-8");
+}

@@ -1,0 +1,334 @@
+#include "usher/settings/settings.h"
+
+#include <ctype.h>
+#include <getopt.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "settings_parse.h"
+#include "usher/settings/typo.h"
+#include "usher/util/text_file.h"
+
+/* Which rows of the table a command has, and which words beside its flags. */
+static const struct {
+    int rows;
+    size_t words_max;
+    const char *words; /* for its usage */
+} commands[] = {
+    [SETTINGS_FOR_INIT] = {FOR_INIT, 0, ""},
+    [SETTINGS_FOR_SIDECAR] = {FOR_SIDECAR, 0, ""},
+    [SETTINGS_FOR_LEAVE] = {FOR_CLIENT, 0, ""},
+    [SETTINGS_FOR_STATUS] = {FOR_CLIENT | FOR_STATUS, 0, ""},
+    [SETTINGS_FOR_HANDOVER] = {FOR_ORDER, 1, " [MEMBER]"},
+    [SETTINGS_FOR_RETIRE] = {FOR_ORDER | FOR_RETIRE, ORDER_WORDS_MAX, " [MEMBER...]"},
+    [SETTINGS_FOR_REPLACE] = {FOR_ORDER | FOR_REPLACE, 1, " POD"},
+    [SETTINGS_FOR_SHRINK] = {FOR_ORDER | FOR_SHRINK, 0, ""},
+    [SETTINGS_FOR_MOVE] = {FOR_ORDER | FOR_MOVE, 8, " source=STATE target=STATE [FACT...]"},
+    [SETTINGS_FOR_SNAPSHOT] = {FOR_READER | FOR_SNAPSHOT, 2, " FILE|LOCATION [MEMBER]"},
+    [SETTINGS_FOR_RESCUE] = {FOR_READER | FOR_RESCUE, 0, ""},
+    [SETTINGS_FOR_RESTORE] = {FOR_INIT | FOR_RESTORE, 1, " [FILE|LOCATION|-]"},
+    [SETTINGS_FOR_IMPORT_V2] = {FOR_READER | FOR_IMPORT, 0, ""},
+    [SETTINGS_FOR_ARCHIVES] = {FOR_ARCHIVES, 0, ""},
+    [SETTINGS_FOR_VERIFY] = {FOR_READER | FOR_VERIFY, 0, ""},
+    [SETTINGS_FOR_SECRETS] = {FOR_SECRETS, 0, ""},
+    [SETTINGS_FOR_CHECK_AUTH] = {FOR_READER, 0, ""},
+    [SETTINGS_FOR_PREFLIGHT] = {FOR_INIT | FOR_PREFLIGHT, 0, ""},
+};
+
+bool setting_is_for(enum settings_command command, const struct setting *setting)
+{
+    return (setting->commands & commands[command].rows) != 0;
+}
+
+const char *spelling_at(size_t i) { return i < SETTING_COUNT ? settings_table[i].flag : setting_alias(&settings_table[i - SETTING_COUNT]); }
+
+static const char *find_variable(char *const environment[], const char *name)
+{
+    size_t length = strlen(name);
+
+    for (; *environment != NULL; environment++)
+        if (strncmp(*environment, name, length) == 0 && (*environment)[length] == '=')
+            return *environment + length + 1;
+    return NULL;
+}
+
+void variable_of(const char *program, const char *flag, char out[64])
+{
+    snprintf(out, 64, "%s_%s", program, flag);
+    for (char *at = out; *at != '\0'; at++)
+        *at = *at == '-' ? '_' : (char)toupper((unsigned char)*at);
+}
+
+/* The environment's word for a setting and where it stands; NULL when it says nothing. An empty variable says nothing. */
+static const char *from_environment(const struct setting *setting, char *const environment[], char out_source[64])
+{
+    const char *value;
+
+    variable_of("USHER", setting->flag, out_source);
+    value = find_variable(environment, out_source);
+    for (size_t i = 0; i < 2 && (value == NULL || value[0] == '\0') && setting->variables[i] != NULL; i++) {
+        snprintf(out_source, 64, "%s", setting->variables[i]);
+        value = find_variable(environment, out_source);
+    }
+    return value != NULL && value[0] != '\0' ? value : NULL;
+}
+
+enum { SHOWN_BYTES = 100 }; /* of a value in a message */
+
+static bool is_secret(const struct setting *setting) { return strcmp(setting->flag, "user") == 0; }
+
+/* What an editor or a reader of the file left in it, where that may be the cause; NULL otherwise. */
+static const char *what_does_not_belong(const char *value)
+{
+    size_t length = strlen(value);
+
+    if (length > 0 && value[length - 1] == '\r')
+        return "the value has a Windows line ending: convert its file with `sed -i 's/\\r$//' FILE`";
+    if (strncmp(value, "\xef\xbb\xbf", 3) == 0)
+        return "the value starts with a byte-order mark: save its file without one";
+    if (length > 1 && (value[0] == '"' || value[0] == '\'') && value[length - 1] == value[0])
+        return "the quotes are part of the value: remove them";
+    return isspace((unsigned char)value[0]) || (length > 0 && isspace((unsigned char)value[length - 1]))
+               ? "the value has leading or trailing whitespace"
+               : NULL;
+}
+
+static void apply(const struct setting *setting, struct settings *settings, const char *source, const char *value,
+                  struct usher_error *problems)
+{
+    struct usher_error allowed = {0};
+    const char *cause;
+
+    if (setting->parse(settings, value, &allowed))
+        return;
+    cause = what_does_not_belong(value);
+    settings_problem(problems, "%s: invalid value \"%.*s%s\": expected %s%s%s", source, is_secret(setting) ? 0 : SHOWN_BYTES, value,
+                     is_secret(setting) || strlen(value) > SHOWN_BYTES ? "..." : "", allowed.text, cause != NULL ? "; " : "",
+                     cause != NULL ? cause : "");
+}
+
+/* getopt finds no completion if a flag of another command has the same beginning. */
+static const char *only_completion(enum settings_command command, const char *name)
+{
+    const char *found = NULL;
+    size_t count = 0;
+
+    for (size_t i = 0; i < SETTING_COUNT; i++)
+        if (setting_is_for(command, &settings_table[i]) && strncmp(settings_table[i].flag, name, strlen(name)) == 0) {
+            found = settings_table[i].flag;
+            count++;
+        }
+    return count == 1 ? found : NULL;
+}
+
+/* A flag of this command that is one slip away from `word`, that has this name in etcd, or that alone begins so. NULL = none. */
+static const char *meant_flag(enum settings_command command, const char *word)
+{
+    char name[64], variable[64];
+
+    snprintf(name, sizeof name, "%.*s", (int)strcspn(word, "="), word);
+    variable_of("ETCD", name, variable);
+    for (size_t i = 0; i < SETTING_COUNT; i++) {
+        const struct setting *setting = &settings_table[i];
+        if (setting_is_for(command, setting) &&
+            (typo_is_of(name, strlen(name), setting->flag) ||
+             (setting_alias(setting) != NULL && typo_is_of(name, strlen(name), setting_alias(setting))) ||
+             (setting->variables[1] != NULL && strcmp(setting->variables[1], variable) == 0) ||
+             (setting->variables[0] != NULL && strcmp(setting->variables[0], variable) == 0)))
+            return setting->flag;
+    }
+    return only_completion(command, name);
+}
+
+bool settings_is_typo(const char *variable, char out_meant[64])
+{
+    size_t length = strcspn(variable, "=");
+    bool is_near = false;
+
+    for (size_t i = 0; i < SPELLING_COUNT && strncmp(variable, "USHER_", 6) == 0; i++) {
+        char name[64];
+        if (spelling_at(i) == NULL)
+            continue;
+        variable_of("USHER", spelling_at(i), name);
+        if (strlen(name) == length && strncmp(variable, name, length) == 0)
+            return false;
+        if (!is_near && typo_is_of(variable, length, name))
+            is_near = snprintf(out_meant, 64, "%s", name) > 0;
+    }
+    return is_near;
+}
+
+/* A flag that getopt did not take, or took for a longer one. What stands behind '=' may be a secret: it is not repeated. */
+static void unknown_flag(enum settings_command command, const char *word, const char *longer, struct usher_error *problems)
+{
+    int length = (int)strcspn(word, "=");
+    const char *meant = longer != NULL || word[1] != '-' ? longer : meant_flag(command, word + 2);
+
+    if (meant != NULL)
+        settings_problem(problems, "%.*s: no such flag; did you mean --%s?", length, word, meant);
+    else if (word[1] != '-')
+        settings_problem(problems, "%.*s: no such flag; flags begin with two dashes (see --help)", length, word);
+    else
+        settings_problem(problems, "%.*s: no such flag (see --help)", length, word);
+}
+
+/* `word` is where the flag stands; optarg and optind as getopt left them. */
+static void take_flag(enum settings_command command, size_t spelling, const char *word, const char **out_value,
+                      struct usher_error *problems)
+{
+    const struct setting *setting = &settings_table[spelling % SETTING_COUNT];
+    const char *flag = spelling_at(spelling);
+    bool has_equals = strchr(word, '=') != NULL;
+
+    if (strcspn(word + 2, "=") != strlen(flag)) { /* what is short for one flag today is short for two tomorrow */
+        unknown_flag(command, word, setting->flag, problems);
+    } else if (!setting_is_for(command, setting)) {
+        settings_problem(problems, "--%s: not a flag of this command (see --help)", flag);
+    } else if (!has_equals && optarg != NULL && strncmp(optarg, "--", 2) == 0) {
+        settings_problem(problems, "--%s needs a value", flag);
+        optind--; /* it is the next flag */
+    } else {
+        *out_value = optarg != NULL ? optarg : "true";
+    }
+}
+
+static void take_word(enum settings_command command, const char *word, struct settings *settings, struct usher_error *problems)
+{
+    if (commands[command].words_max == 0)
+        settings_problem(problems, "unexpected argument \"%.*s\": this command takes only flags%s", SHOWN_BYTES, word,
+                         strstr(word, "://") != NULL ? "; separate URLs with commas" : "");
+    else if (settings->word_count >= commands[command].words_max)
+        settings_problem(problems, "unexpected argument \"%.*s\": this command takes%s", SHOWN_BYTES, word, commands[command].words);
+    else
+        settings->words[settings->word_count++] = word;
+}
+
+/* Flags as given; the last of several counts, as is usual. */
+static void read_flags(enum settings_command command, int argc, char *const argv[], const char *values[SPELLING_COUNT],
+                       struct settings *settings, struct usher_error *problems)
+{
+    struct option options[SPELLING_COUNT + 1] = {0}, *option = options;
+    int index = 0, found, at, reported = 0;
+
+    for (size_t i = 0; i < SPELLING_COUNT; i++) {
+        bool is_switch = settings_table[i % SETTING_COUNT].value_name == NULL;
+        if (spelling_at(i) != NULL)
+            *option++ = (struct option){spelling_at(i), is_switch ? optional_argument : required_argument, NULL, (int)i + 256};
+    }
+    optind = 0; /* start anew: settings may be read more than once in a process */
+    opterr = 0;
+    while (at = optind > 0 ? optind : 1, (found = getopt_long(argc, argv, "-:", options, &index)) != -1) {
+        if (found == 1) { /* no flag */
+            take_word(command, optarg, settings, problems);
+        } else if (found == ':') {
+            settings_problem(problems, "%s needs a value", argv[at]);
+        } else if (found != '?') {
+            take_flag(command, (size_t)(found - 256), argv[at], &values[found - 256], problems);
+        } else if (at != reported) { /* -abc comes three times */
+            unknown_flag(command, argv[at], NULL, problems);
+            reported = at;
+        }
+    }
+    for (; optind < argc; optind++) /* behind "--" */
+        take_word(command, argv[optind], settings, problems);
+}
+
+static void fill_defaults_of_this_machine(struct settings *settings, char *const environment[], struct usher_error *problems)
+{
+    const char *account = find_variable(environment, "USHER_SERVICE_ACCOUNT_DIR");
+    const char *password = find_variable(environment, "ETCDCTL_PASSWORD");
+    char path[PATH_BYTES + 16];
+    struct bounded_text text;
+
+    snprintf(settings->service_account_dir, PATH_BYTES, "%s",
+             account != NULL && account[0] != '\0' ? account : "/var/run/secrets/kubernetes.io/serviceaccount");
+    settings->in_kubernetes = find_variable(environment, "KUBERNETES_SERVICE_HOST") != NULL;
+    if (settings->join.name[0] == '\0' && gethostname(settings->join.name, sizeof settings->join.name - 1) != 0)
+        settings->join.name[0] = '\0';
+    snprintf(settings->join.slot_name, NAME_BYTES, "%s", settings->pod_name[0] != '\0' ? settings->pod_name : settings->join.name);
+    if (password != NULL && strlen(password) >= sizeof settings->tls.password)
+        settings_problem(problems, "ETCDCTL_PASSWORD: invalid value \"...\": expected at most %d bytes", NAME_BYTES - 1);
+    else if (password != NULL)
+        snprintf(settings->tls.password, sizeof settings->tls.password, "%s", password);
+    if (settings->pod_namespace[0] == '\0') {
+        snprintf(path, sizeof path, "%s/namespace", settings->service_account_dir);
+        bounded_text_init(&text, NAME_BYTES - 1);
+        if (text_file_read(path, NAME_BYTES - 1, &text, NULL) == TEXT_FILE_READ)
+            snprintf(settings->pod_namespace, NAME_BYTES, "%s", bounded_text_c(&text));
+        bounded_text_done(&text);
+    }
+    if (settings->local_endpoint[0] == '\0')
+        snprintf(settings->local_endpoint, URL_BYTES, "%s://127.0.0.1:2379",
+                 settings->client_urls.count > 0 && strncmp(settings->client_urls.url[0], "https://", 8) == 0 ? "https" : "http");
+    settings->join.has_set_record = settings->set_record[0] != '\0';
+    if (settings->join.lost_data == DATA_POLICY_UNKNOWN)
+        settings->join.lost_data = settings->join.has_set_record ? DATA_POLICY_ACT : DATA_POLICY_REFUSE;
+    if (settings->leave == LEAVE_UNKNOWN)
+        settings->leave = settings->in_kubernetes ? LEAVE_PROVEN : LEAVE_ASKED;
+}
+
+/* The value of a row and its source; NULL if it is not set. A flag overrides the variables, however either is spelled. Two flags, or two
+ * variables, that spell the same setting must agree. */
+static const char *find_value(size_t row, const char *const values[SPELLING_COUNT], char *const environment[], char out_source[64],
+                              struct usher_error *problems)
+{
+    const struct setting *setting = &settings_table[row];
+    const char *alias = setting_alias(setting), *value = values[row], *alias_value = values[SETTING_COUNT + row];
+    char alias_source[64] = "";
+
+    if (value != NULL || alias_value != NULL) {
+        snprintf(out_source, 64, "--%s", setting->flag);
+        snprintf(alias_source, sizeof alias_source, "--%s", alias != NULL ? alias : "");
+    } else {
+        value = from_environment(setting, environment, out_source);
+        if (alias != NULL)
+            alias_value = from_environment(&(struct setting){.flag = alias}, environment, alias_source);
+    }
+    if (value != NULL && alias_value != NULL && strcmp(value, alias_value) != 0)
+        settings_problem(problems, "%s=%.*s conflicts with its alias %s=%.*s: set only one of them", out_source, SHOWN_BYTES, value,
+                         alias_source, SHOWN_BYTES, alias_value);
+    if (value != NULL || alias_value == NULL)
+        return value;
+    memcpy(out_source, alias_source, sizeof alias_source);
+    return alias_value;
+}
+
+static bool is(size_t i, const char *flag) { return strcmp(settings_table[i].flag, flag) == 0; }
+
+bool settings_read(enum settings_command command, int argc, char *const argv[], char *const environment[], struct settings *settings,
+                   struct usher_error *err)
+{
+    const char *values[SPELLING_COUNT] = {NULL};
+    struct usher_error problems = {0};
+    struct settings_given given = {0};
+
+    settings->leaves_by_grace = true;
+    settings->argument_count = argc;
+    settings->arguments = argv;
+    read_flags(command, argc, argv, values, settings, &problems);
+    for (size_t i = 0; i < SETTING_COUNT; i++) {
+        char source[64];
+        const char *value;
+        if (!setting_is_for(command, &settings_table[i]))
+            continue;
+        value = find_value(i, values, environment, source, &problems);
+        settings->leaves_by_grace &= value == NULL || !is(i, "leave-timeout");
+        if (value == NULL)
+            value = settings_table[i].fallback;
+        if (value != NULL)
+            apply(&settings_table[i], settings, source, value, &problems);
+        given.peer_url |= value != NULL && is(i, "peer-url");
+        given.snapshot_every |= value != NULL && is(i, "snapshot-every");
+        given.endpoints |= value != NULL && (is(i, "endpoints") || is(i, "remote-endpoints"));
+    }
+    given.etcd_listen_urls =
+        find_variable(environment, "ETCD_LISTEN_CLIENT_URLS") != NULL && find_variable(environment, "ETCD_LISTEN_PEER_URLS") != NULL;
+    /* Only retention reads the record. No other use of `snapshot` may depend on the Kubernetes API. */
+    if (command == SETTINGS_FOR_SNAPSHOT && (settings->snapshot_keep == 0 || settings->only_checks || settings->from_volume))
+        settings->set_record[0] = '\0';
+    fill_defaults_of_this_machine(settings, environment, &problems);
+    settings_check(command, settings, &given, &problems);
+    if (problems.text[0] != '\0' && err != NULL)
+        *err = problems;
+    return problems.text[0] == '\0';
+}

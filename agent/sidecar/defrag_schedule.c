@@ -1,0 +1,136 @@
+/* Room on disk (--shrink-at): the one beside the leader has the databases made small, at a quiet hour where that is worth it, and at once where one is full. */
+#include <stdio.h>
+#include <time.h>
+
+#include "no_space.h"
+
+#include "usher/core/sidecar/defrag_schedule_decision.h"
+#include "usher/join/observe.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
+
+enum { LOOK_AGAIN_MS = 60 * 1000, LIMIT_MS = 2 * 60 * 60 * 1000, ASK_MS = 1000 };
+
+struct memory {
+    int64_t leads_since_ms; /* 0 = it does not */
+    int64_t began_at_ms;    /* the last one; 0 = there was none */
+    int64_t again_at_ms;
+    bool is_shrinking;
+    struct no_space_memory no_space;
+};
+
+static int minute_of_day(void)
+{
+    time_t now = time(NULL);
+    struct tm utc;
+
+    return gmtime_r(&now, &utc) == NULL ? -1 : utc.tm_hour * 60 + utc.tm_min;
+}
+
+static void follow(struct memory *memory, const struct turn *turn)
+{
+    const struct world *world = turn->usher->world;
+    struct usher_error err = {0};
+    char text[sizeof err.text + 128];
+    enum tri is_done = world->ask_shrink(world->self, &err);
+
+    if (is_done == TRI_UNKNOWN)
+        return;
+    memory->is_shrinking = false;
+    if (is_done == TRI_YES) {
+        log_info("defragmentation finished");
+        return;
+    }
+    snprintf(text, sizeof text, "defragmentation failed: %.1500s", err.text);
+    log_warn("%s", text);
+    usher_event(turn->usher, true, "ShrinkFailed", text);
+}
+
+static void begin(struct memory *memory, const struct turn *turn, int64_t now_ms)
+{
+    const struct world *world = turn->usher->world;
+    struct usher_error err = {0};
+
+    memory->began_at_ms = now_ms;
+    memory->is_shrinking = world->begin_shrink(world->self, deadline_in_ms(LIMIT_MS), &err);
+    if (memory->is_shrinking)
+        log_info("defragmenting all members, one at a time");
+    else
+        log_warn("defragmentation failed to start: %s", err.text);
+}
+
+static int64_t read_quota(const struct usher *usher)
+{
+    const char *address = usher->settings->local_endpoint;
+    struct started_how how = {0};
+
+    if (usher->world->ask_flags != NULL)
+        usher->world->ask_flags(usher->world->self, &address, 1, deadline_in_ms(ASK_MS), &how);
+    return how.quota_bytes;
+}
+
+/* Of all members, right now. */
+static struct leave_facts look(const struct turn *turn)
+{
+    struct usher *usher = turn->usher;
+    struct leave_facts cluster = {.view = &usher->view, .record = &usher->record, .ours = turn->id, .cluster = turn->cluster};
+
+    turn_look_at_all(turn);
+    cluster.leader = turn->own.leader;
+    quorum_health_from_view(&usher->view, &cluster.health);
+    return cluster;
+}
+
+static bool wants_at_its_hour(struct memory *memory, const struct turn *turn, const struct room_facts *known, int64_t now_ms)
+{
+    struct room_facts facts = *known;
+    struct leave_facts cluster;
+
+    if (now_ms < memory->again_at_ms || !room_is_hour(known))
+        return false;
+    memory->again_at_ms = now_ms + LOOK_AGAIN_MS;
+    cluster = look(turn);
+    facts.cluster = &cluster;
+    facts.snapshot_is_read = a_snapshot_is_read(turn->usher);
+    facts.quota_bytes = read_quota(turn->usher);
+    return room_wants_shrink(&facts);
+}
+
+static bool wants_at_once(struct memory *memory, const struct turn *turn, const struct room_facts *facts, int64_t now_ms)
+{
+    struct leave_facts cluster;
+
+    if (!no_space_is_due(&memory->no_space, turn, facts->led_ms >= 0, now_ms))
+        return false;
+    cluster = look(turn);
+    return no_space_care(&memory->no_space, turn, &cluster, facts->led_ms, facts->since_last_ms);
+}
+
+static void take_turn(void *own, const struct turn *turn)
+{
+    struct memory *memory = own;
+    const struct usher *usher = turn->usher;
+    const struct settings *settings = usher->settings;
+    int64_t now_ms = usher->world->now_ms(usher->world->self);
+    bool leads = turn->own.has_quorum && turn_is_listed(turn) && member_id_equals(turn->own.leader, turn->id);
+    struct room_facts facts = {.span = settings->shrink_at, .minute = minute_of_day()};
+
+    if (settings->shrink_at.from == settings->shrink_at.until || usher->world->begin_shrink == NULL)
+        return;
+    if (memory->is_shrinking)
+        follow(memory, turn);
+    memory->leads_since_ms = !leads ? 0 : memory->leads_since_ms == 0 ? now_ms : memory->leads_since_ms;
+    facts.led_ms = leads ? now_ms - memory->leads_since_ms : -1;
+    facts.since_last_ms = memory->began_at_ms == 0 ? -1 : now_ms - memory->began_at_ms;
+    if (!memory->is_shrinking && (wants_at_once(memory, turn, &facts, now_ms) || wants_at_its_hour(memory, turn, &facts, now_ms)))
+        begin(memory, turn, now_ms);
+}
+
+static void report(const void *own, struct report *out)
+{
+    const struct memory *memory = own;
+    out->database_is_full = memory->no_space.text;
+}
+
+const struct duty duty_room = {take_turn, report, sizeof(struct memory)};

@@ -1,0 +1,282 @@
+/* What a turn sees: our own etcd first, others when we need them. */
+#include <stdio.h>
+#include <string.h>
+
+#include "usher/core/cluster/known_bad.h"
+#include "usher/disk/data_health.h"
+#include "usher/disk/wal_header.h"
+#include "usher/join/observe.h"
+#include "usher/sidecar/sidecar.h"
+#include "usher/util/log.h"
+#include "usher/util/text_parts.h"
+
+enum { TURN_LOOK_MS = 2000, FAR_AWAY_MS = 1000, SEEDS_RETRY_MS = 5000, WRONG_ADDRESS_MS = 30 * 1000 };
+
+/* A learner's own etcd answers no list, and --endpoints may name nobody who still lives: the record's client URLs then lead to the others. */
+static void read_record_once(struct sidecar *sidecar)
+{
+    struct usher *usher = &sidecar->usher;
+    int64_t now_ms = usher->world->now_ms(usher->world->self);
+
+    if ((usher->record.state != RECORD_UNKNOWN && usher->record.state != RECORD_UNREADABLE) || now_ms < sidecar->look.seeds_again_at_ms)
+        return;
+    sidecar->look.seeds_again_at_ms = now_ms + SEEDS_RETRY_MS;
+    observe_record(usher);
+    if (usher->record.state == RECORD_UNREADABLE)
+        sidecar->turn.record_again_at_ms = sidecar->look.seeds_again_at_ms; /* an API that hangs costs a second in five, not two */
+}
+
+static void tell_version(struct sidecar *sidecar, const char *version)
+{
+    if (sidecar->look.version_was_told || version[0] == '\0')
+        return;
+    sidecar->look.version_was_told = true;
+    if (known_bad_etcd(version) != NULL)
+        log_warn("the local etcd is version %s: %s", version, known_bad_etcd(version));
+    if (known_caution_etcd(version) != NULL)
+        log_info("the local etcd is version %s: %s", version, known_caution_etcd(version));
+}
+
+/* One that is cut off from its peers holds the connection and says nothing: its port is open all the same. */
+static enum tri port_accepts(const struct endpoint_view *own)
+{
+    switch (own->state) {
+    case ENDPOINT_SERVING:
+    case ENDPOINT_LEARNER:
+    case ENDPOINT_NO_QUORUM:
+    case ENDPOINT_REFUSES:
+        return TRI_YES;
+    case ENDPOINT_UNREACHABLE:
+        return TRI_NO;
+    case ENDPOINT_UNKNOWN:
+        break;
+    }
+    return own->reach == REACH_ACCEPTS ? TRI_YES : TRI_UNKNOWN;
+}
+
+static void judge_own(struct sidecar *sidecar)
+{
+    const struct endpoint_view *own = &sidecar->usher.view.endpoints[0];
+
+    sidecar->turn.own = (struct own_etcd){0};
+    if (sidecar->usher.view.endpoint_count == 0)
+        return;
+    sidecar->turn.own = (struct own_etcd){
+        .answered = member_id_is_known(own->member) && cluster_id_is_known(own->cluster),
+        .has_quorum = own->state == ENDPOINT_SERVING || own->has_quorum,
+        .port_accepts = port_accepts(own),
+        .is_learner = own->is_learner,
+        .leader = own->leader,
+        .raft_term = own->raft_term,
+    };
+    tell_version(sidecar, own->version);
+}
+
+/* What it does not say now stands as it was told. */
+static void take_alarm(struct sidecar *sidecar)
+{
+    const struct endpoint_view *own = &sidecar->usher.view.endpoints[0];
+    char hex[ID_TEXT_BYTES];
+
+    if (!sidecar->turn.own.answered)
+        return;
+    if (own->is_corrupt && !sidecar->turn.is_corrupt) {
+        id_to_hex(own->corrupt_member.value, hex);
+        log_line(LOG_LEVEL_ERROR, reason_name(REASON_UNREADY_CORRUPT), "%s" TEXT_SEEN "raised for member %s" TEXT_NEXT "%s",
+                 reason_sentence(REASON_UNREADY_CORRUPT), hex, reason_remedy(REASON_UNREADY_CORRUPT));
+    }
+    sidecar->turn.is_corrupt = own->is_corrupt;
+    sidecar->turn.corrupt_member = own->corrupt_member;
+}
+
+/* A refused credential is not a lost quorum. Two turns running: a token that is renewed, or a certificate in the middle of its exchange, is none. */
+static void take_access(struct sidecar *sidecar)
+{
+    const struct usher *usher = &sidecar->usher;
+    enum reason seen = usher->view.access, before = sidecar->turn.access;
+    char text[PROBLEM_BYTES + 512];
+
+    sidecar->turn.access = seen == sidecar->look.access_seen ? seen : before;
+    sidecar->look.access_seen = seen;
+    if (sidecar->turn.access == before)
+        return;
+    if (sidecar->turn.access == REASON_UNKNOWN) {
+        log_line(LOG_LEVEL_INFO, reason_name(before), "resolved: etcd accepts the agent's requests again");
+        return;
+    }
+    snprintf(text, sizeof text, "%s" TEXT_SEEN "%s" TEXT_NEXT "%s", reason_sentence(seen),
+             usher->view.endpoints[0].problem[0] != '\0' ? usher->view.endpoints[0].problem : "reported by another member",
+             reason_remedy(seen));
+    usher_warn(usher, seen, "AccessRefused", text);
+}
+
+static bool answers_as_us(const struct sidecar *sidecar)
+{
+    const struct endpoint_view *own = &sidecar->usher.view.endpoints[0];
+    return sidecar->turn.own.answered && member_id_equals(own->member, sidecar->turn.id) &&
+           cluster_id_equals(own->cluster, sidecar->turn.cluster);
+}
+
+static void set_identity(struct sidecar *sidecar, struct cluster_id cluster, struct member_id id)
+{
+    sidecar->turn.cluster = cluster;
+    sidecar->turn.id = id;
+}
+
+/* Who we are is what our WAL says, and before there is one what the join record says; never what answers at --local-endpoint: a wrong
+ * address there must not make us ready in another member's name, or take that member out when we leave. */
+static void read_identity(struct sidecar *sidecar)
+{
+    struct usher *usher = &sidecar->usher;
+    const struct wal_facts *wal = &usher->facts.wal;
+    bool was_disowned = sidecar->look.is_disowned;
+
+    usher->facts.etcd_lives_here = TRI_UNKNOWN;
+    sidecar->look.is_disowned = false;
+    if (sidecar->turn.standing.start_is_settled && answers_as_us(sidecar))
+        return;
+    wal_header_read(usher->settings->data_dir, usher->settings->wal_dir, &usher->facts.wal, &usher->wal_problem);
+    usher->facts.etcd_lives_here = wal_etcd_holds_lock(usher->settings->data_dir);
+    if (wal->state == WAL_IDS)
+        set_identity(sidecar, wal->cluster, wal->member);
+    else if (wal->state == WAL_NONE || wal->state == WAL_REMAINS)
+        set_identity(sidecar, usher->notes.join_record.cluster, usher->notes.join_record.member);
+    else if (!cluster_id_is_known(sidecar->turn.cluster)) /* what cannot be read changes nothing, and its cluster stands beside it */
+        sidecar->turn.cluster = usher->notes.cluster;
+    if (!sidecar->turn.own.answered || answers_as_us(sidecar))
+        return;
+    sidecar->look.is_disowned = true;
+    sidecar->turn.own = (struct own_etcd){0};
+    if (was_disowned)
+        return;
+    if (wal->state == WAL_UNREADABLE || wal->state == WAL_TORN)
+        log_warn("cannot identify the etcd at --local-endpoint, because the data directory cannot be read; this member is reported as not "
+                 "ready" TEXT_SEEN "%.2000s" TEXT_NEXT "%s",
+                 usher->wal_problem.text,
+                 wal->is_denied ? "run etcd-usher as the user that owns etcd's data" : "check --data-dir and --wal-dir");
+    else
+        log_warn("the etcd at --local-endpoint is a different member, so this member is reported as not ready" TEXT_SEEN
+                 "the member at %s does not match the data in %s" TEXT_NEXT
+                 "set --local-endpoint to this member's client URL, and --data-dir to its data directory",
+                 usher->settings->local_endpoint, usher->settings->data_dir);
+}
+
+/* etcd runs, and its client port is not where we knock: without a word about it nobody would find out why this member never gets ready. */
+static void report_wrong_address(struct sidecar *sidecar)
+{
+    const struct usher *usher = &sidecar->usher;
+    int64_t since_ms = sidecar->turn.etcd_expected_since_ms;
+
+    if (usher->facts.etcd_lives_here != TRI_YES || sidecar->turn.own.port_accepts != TRI_NO || since_ms < 0 ||
+        sidecar->look.address_was_told || usher->world->now_ms(usher->world->self) - since_ms < WRONG_ADDRESS_MS)
+        return;
+    sidecar->look.address_was_told = true;
+    log_warn("etcd is running, but nothing listens at --local-endpoint" TEXT_SEEN "an etcd process uses %s, and %s is unreachable" TEXT_NEXT
+             "set --local-endpoint to this etcd's client URL",
+             usher->settings->data_dir, usher->settings->local_endpoint);
+}
+
+/* A quorum read tells of the moment in which it was asked. The port was open until the look ended, be it that our etcd answered or that it held the
+ * connection all the time: a look in which others keep silent makes that no older. */
+static void note_times(struct sidecar *sidecar, int64_t began_ms)
+{
+    if (sidecar->turn.own.port_accepts == TRI_YES)
+        sidecar->turn.port_accepted_at_ms = sidecar->usher.world->now_ms(sidecar->usher.world->self);
+    if (sidecar->turn.own.has_quorum)
+        sidecar->turn.quorum_read_at_ms = began_ms;
+}
+
+/* J4: who does not list us runs on older data, and that is no removal. */
+static bool comes_from_the_past(struct sidecar *sidecar)
+{
+    const struct cluster_view *view = &sidecar->usher.view;
+    uint64_t ours = view->endpoints[0].raft_applied_index;
+    struct database_facts database;
+
+    if (!sidecar->turn.own.answered) {
+        data_read_past(sidecar->usher.settings->data_dir, &database);
+        ours = database.applied_index;
+    }
+    if (!cluster_view_is_older(view, ours)) {
+        sidecar->look.turns_in_the_past = 0;
+        return false;
+    }
+    /* Two turns running: who answers tells how far it is before its barrier read, and may not have heard of our own removal yet. */
+    if (++sidecar->look.turns_in_the_past == 2)
+        log_line(LOG_LEVEL_ERROR, reason_name(REASON_CLUSTER_IS_OLDER), "%s" TEXT_NEXT "%s", reason_sentence(REASON_CLUSTER_IS_OLDER),
+                 reason_remedy(REASON_CLUSTER_IS_OLDER));
+    return true;
+}
+
+static void judge_membership(struct sidecar *sidecar, int64_t began_ms)
+{
+    const struct cluster_view *view = &sidecar->usher.view;
+    const struct member *ours;
+
+    if (!member_id_is_known(sidecar->turn.id))
+        sidecar->turn.membership = MEMBERSHIP_UNKNOWN;
+    if (view->live != LIVE_REACHABLE || !cluster_id_equals(view->cluster, sidecar->turn.cluster) || !member_id_is_known(sidecar->turn.id))
+        return;
+    ours = member_list_find(&view->list, sidecar->turn.id);
+    if (ours == NULL && comes_from_the_past(sidecar)) {
+        sidecar->turn.membership = MEMBERSHIP_UNKNOWN;
+        return;
+    }
+    sidecar->turn.list_read_at_ms = began_ms;
+    sidecar->turn.membership = ours == NULL ? MEMBERSHIP_NONE : ours->is_learner ? MEMBERSHIP_LEARNER : MEMBERSHIP_VOTER;
+    if (member_list_voter_count(&view->list) >= 3)
+        sidecar->turn.three_voters_at_ms = began_ms;
+    sidecar->turn.is_last_voter = sidecar->turn.membership == MEMBERSHIP_VOTER && member_list_voter_count(&view->list) == 1;
+}
+
+static bool a_duty_looks_wide(const struct sidecar *sidecar)
+{
+    for (size_t i = 0; i < DUTIES_MAX; i++)
+        if (sidecar->looks_wide[i])
+            return true;
+    return false;
+}
+
+static void read_notes(struct usher *usher)
+{
+    if (usher->notes_state == USHER_FILE_UNKNOWN)
+        usher->notes_state = usher_file_read(usher->settings->data_dir, &usher->notes, &usher->notes_problem);
+}
+
+void sidecar_remember(struct sidecar *sidecar)
+{
+    read_notes(&sidecar->usher);
+    read_identity(sidecar);
+}
+
+void sidecar_look(struct sidecar *sidecar)
+{
+    struct usher *usher = &sidecar->usher;
+    const struct world *world = usher->world;
+    struct look_request request = {
+        .first_barrier_is_enough = true, .includes_own = true, .wanted = sidecar->turn.cluster, .wanted_is_ours = true};
+    bool somebody_asks = sidecar->turn.asked != LEAVE_NOT_ASKED;
+    bool own_is_enough = sidecar->look.own_is_enough || (sidecar->turn.membership == MEMBERSHIP_VOTER && sidecar->turn.own.has_quorum &&
+                                                         sidecar->turn.standing.start_is_settled);
+    int64_t began_ms = world->now_ms(world->self);
+
+    sidecar->look.own_is_enough = false;
+    read_notes(usher);
+    observe_add_address(&request, usher->settings->local_endpoint, true);
+    if (somebody_asks || sidecar->look.is_patient)
+        request.others_get_ms = FAR_AWAY_MS; /* somebody else has to take our leave, and the leadership: be it in another region */
+    if (somebody_asks || sidecar->look.is_patient || a_duty_looks_wide(sidecar) || !own_is_enough) {
+        read_record_once(sidecar);
+        observe_add_known_addresses(usher, &request);
+    }
+    if (!observe_look(usher, &request, deadline_in_ms(TURN_LOOK_MS), NULL))
+        return;
+    judge_own(sidecar);
+    read_identity(sidecar);
+    take_alarm(sidecar);
+    take_access(sidecar);
+    report_wrong_address(sidecar);
+    usher_watch_learner(usher, sidecar->turn.id);
+    note_times(sidecar, began_ms);
+    judge_membership(sidecar, began_ms);
+}

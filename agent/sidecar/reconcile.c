@@ -1,0 +1,329 @@
+/* What the sidecar keeps true: the plan, the notes beside the data, the set record; and what it does when somebody removed our member. */
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "usher/core/cluster/record_restore.h"
+#include "usher/core/join/trial_protocol.h"
+#include "usher/core/sidecar/member_owner.h"
+#include "usher/core/sidecar/record_verdict.h"
+#include "usher/disk/data_dir.h"
+#include "usher/join/apply.h"
+#include "usher/join/apply_parts.h"
+#include "usher/join/observe.h"
+#include "usher/join/plan.h"
+#include "usher/sidecar/task.h"
+#include "usher/util/log.h"
+#include "usher/util/text_file.h"
+#include "usher/util/text_parts.h"
+
+enum { RECORD_AGAIN_MS = 5000, RECORD_RECHECK_MS = 4 * 60 * 1000 };
+enum { LAUNCH_BYTES = 64 * 1024 };
+/* A removal whose outcome is unknown may be on its way for as long as etcd's own request lives (5 s, and an election or two). */
+enum { REMOVAL_LATE_MS = 15 * 1000 };
+
+struct memory {
+    uint64_t list_digest;                 /* of the list that notes and record were last brought up to */
+    int64_t listed_since_ms;              /* when our member was first seen listed after an abandoned removal; 0 = never */
+    struct cluster_id given_up;           /* of our data, as the record said when it was last read */
+    struct cluster_id restore_is_over_in; /* a sidecar outlives a restore, and sees one cluster after another */
+    bool archives_are_thin;
+};
+
+/* Did init start this etcd on its data while nobody could tell whether the list still holds it (J1), and has nobody seen it there since? The plan in
+ * `launch` says why etcd was started; the first look that lists us writes another reason there (settle_start). It stands in the plan directory, so
+ * that a sidecar that was started again knows it, too. */
+static bool started_unseen(const struct usher *usher)
+{
+    char path[PATH_BYTES + 32], line[64];
+    struct bounded_text text;
+    bool is_unseen;
+
+    snprintf(path, sizeof path, "%s/launch", usher->settings->plan_dir);
+    snprintf(line, sizeof line, "\nreason=%s\n", reason_name(REASON_START_UNSEEN));
+    bounded_text_init(&text, LAUNCH_BYTES);
+    is_unseen = text_file_read(path, LAUNCH_BYTES, &text, NULL) == TEXT_FILE_READ && strstr(bounded_text_c(&text), line) != NULL;
+    bounded_text_done(&text);
+    return is_unseen;
+}
+
+/* A barrier read does not hold our ids: this data is dead, whatever happens next. Who was removed while this pod ran is not pushed back in;
+ * the launcher holds etcd back. Who was removed before this pod's etcd was ever seen in the list joins anew, as at any start. */
+static void turn_to_removed(const struct turn *turn)
+{
+    struct usher *usher = turn->usher;
+    bool by_us = turn->standing.has_left || turn->standing.removal_was_asked;
+    bool was_before = !by_us && started_unseen(usher); /* the plan says so until it is changed */
+    enum reason reason = by_us ? REASON_LEFT : was_before ? REASON_REMOVED_BEFORE : REASON_POD_WAS_REMOVED;
+    const char *remedy = strcmp(reason_remedy(reason), "nothing") == 0 ? "" : reason_remedy(reason);
+    struct usher_error err = {0};
+    char text[1024];
+
+    usher->notes.left.cluster = turn->cluster;
+    usher->notes.left.member = turn->id;
+    if (!apply_notes(usher, &err)) {
+        log_error("cannot mark the removed member's data as stale: %s", err.text);
+        return;
+    }
+    snprintf(text, sizeof text, "%s%s%s", reason_sentence(reason), remedy[0] == '\0' ? "" : TEXT_NEXT, remedy);
+    if (!apply_hold(usher, PLAN_REMOVED, reason, text, &err) || (!was_before && !plan_remember_removed(usher->settings, &err))) {
+        log_error("cannot update the start plan to keep the removed member's etcd stopped: %s", err.text);
+        return;
+    }
+    turn_change(turn, by_us ? STANDING_LEFT : was_before ? STANDING_REMOVED_BEFORE : STANDING_REMOVED);
+    turn_say(turn, by_us ? "left" : "removed", reason, text);
+}
+
+/* We asked to be removed, nobody knew whether etcd took it, and who wanted it was told that we stay. A list that goes on holding us shows that it was
+ * not taken: who removes us later is somebody else, and --rejoin holds. */
+static void settle_removal(struct memory *memory, const struct turn *turn, bool list_is_fresh)
+{
+    const struct world *world = turn->usher->world;
+    int64_t now_ms = world->now_ms(world->self);
+
+    if (!turn->standing.removal_was_asked || turn->asked != LEAVE_NOT_ASKED || turn->membership == MEMBERSHIP_NONE)
+        memory->listed_since_ms = 0;
+    else if (list_is_fresh && memory->listed_since_ms == 0)
+        memory->listed_since_ms = now_ms;
+    else if (list_is_fresh && now_ms - memory->listed_since_ms >= REMOVAL_LATE_MS)
+        turn_change(turn, STANDING_REMOVAL_OVER);
+}
+
+/* etcd runs on a WAL: the plan says `existing` from now on, and a founding's nonce is used. */
+static void settle_start(const struct turn *turn)
+{
+    struct usher *usher = turn->usher;
+    struct join_decision decision = {.action = JOIN_START, .reason = REASON_START_LISTED, .target = turn->id, .cluster = turn->cluster};
+    bool marks_nonce = usher->notes.nonce[0] != '\0' && !usher->notes.nonce_was_used;
+    struct usher_error err = {0};
+
+    if (usher->facts.wal.state != WAL_IDS || usher->notes_state == USHER_FILE_UNREADABLE)
+        return;
+    usher->notes.nonce_was_used |= marks_nonce;
+    usher->message[0] = '\0';
+    if ((marks_nonce && !apply_notes(usher, &err)) || !apply_plan(usher, &decision, &err)) {
+        log_warn("cannot update the start plan, will retry: %s", err.text);
+        return;
+    }
+    turn_change(turn, STANDING_START_SETTLED);
+    turn_keep_record_at(turn, 0);
+}
+
+static uint64_t digest_urls(uint64_t digest, const struct url_list *urls)
+{
+    for (size_t i = 0; i < urls->count; i++)
+        for (const char *at = urls->url[i]; *at != '\0'; at++)
+            digest = (digest ^ (uint64_t)(unsigned char)*at) * 1099511628211ULL;
+    return digest;
+}
+
+static uint64_t digest_of(const struct member_list *list)
+{
+    uint64_t digest = 14695981039346656037ULL;
+
+    for (size_t i = 0; i < list->count; i++) {
+        const struct member *member = &list->members[i];
+        digest = (digest ^ member->id.value ^ (member->is_learner ? 1 : 0)) * 1099511628211ULL;
+        digest = digest_urls(digest_urls(digest, &member->client_urls), &member->peer_urls);
+    }
+    return digest;
+}
+
+/* usher.json: who can be asked after a restart, who votes, and that we did. */
+static bool keep_notes(const struct turn *turn)
+{
+    struct usher *usher = turn->usher;
+    struct usher_file *notes = &usher->notes;
+    struct usher_error err = {0};
+
+    apply_note_members(usher, turn->id);
+    /* Of a founder only once its cluster is recorded: until then it is not ready, not even after a restart. */
+    notes->was_voter = turn->membership == MEMBERSHIP_VOTER && (notes->was_voter || notes->nonce[0] == '\0' || turn->standing.is_recorded);
+    if (apply_notes(usher, &err))
+        return true;
+    log_warn("cannot update usher.json, will retry: %s", err.text);
+    return false;
+}
+
+static bool is_fresh_founder(const struct turn *turn)
+{
+    return founding_is_unconfirmed(turn->usher->notes.nonce, turn->usher->notes.was_voter);
+}
+
+/* Another cluster stands where ours should: whoever founded last holds its etcd back from now on. A member of old goes on; its next start asks
+ * a person (G4). */
+static void refuse_founding(const struct turn *turn)
+{
+    struct usher_error err = {0};
+    char message[1024];
+
+    snprintf(message, sizeof message, "%s" TEXT_NEXT "%s", reason_sentence(REASON_OTHER_CLUSTER_RECORDED),
+             reason_remedy(REASON_OTHER_CLUSTER_RECORDED));
+    if (!apply_hold(turn->usher, PLAN_REFUSED, REASON_OTHER_CLUSTER_RECORDED, message, &err))
+        log_error("cannot update the start plan to keep etcd stopped: %s", err.text);
+    else
+        turn_change(turn, STANDING_START_OPEN);
+}
+
+/* The set gave our cluster up for a snapshot while nobody could read the record to us: this etcd ends, be it that it has found a quorum of others who came
+ * late, and its data makes way at the next start. */
+static bool end_replaced(struct memory *memory, const struct turn *turn)
+{
+    struct usher *usher = turn->usher;
+    struct usher_error err = {0};
+
+    if (usher->record.state >= RECORD_EMPTY)
+        memory->given_up = set_record_replaced(&usher->record, turn->cluster) ? turn->cluster : (struct cluster_id){0};
+    if (!cluster_id_equals(memory->given_up, turn->cluster))
+        return false;
+    if (turn->plan == PLAN_START &&
+        !apply_hold(usher, PLAN_REFUSED, REASON_ARCHIVE_REPLACED, reason_sentence(REASON_ARCHIVE_REPLACED), &err))
+        log_error("cannot update the start plan to keep etcd stopped: %s", err.text);
+    turn_change(turn, STANDING_START_OPEN);
+    if (turn->plan == PLAN_START || turn->own.port_accepts != TRI_NO) /* once etcd is held back, the join decision says what happens */
+        turn_say(turn, "refuse", REASON_ARCHIVE_REPLACED, "");
+    return true;
+}
+
+static void say_other_cluster(const struct turn *turn)
+{
+    char recorded[ID_TEXT_BYTES], ours[ID_TEXT_BYTES], text[512];
+
+    id_to_hex(turn->usher->record.cluster.value, recorded);
+    id_to_hex(turn->cluster.value, ours);
+    snprintf(text, sizeof text, "%s" TEXT_SEEN "the set record has cluster %s, this member has cluster %s" TEXT_NEXT "%s",
+             reason_sentence(REASON_OTHER_CLUSTER_RECORDED), recorded, ours, reason_remedy(REASON_OTHER_CLUSTER_RECORDED));
+    turn_say(turn, "refuse", REASON_OTHER_CLUSTER_RECORDED, text);
+}
+
+/* Call this right after the record was read. An older copy may lack a member of our own set that has joined since. */
+static void note_other_sites(const struct turn *turn)
+{
+    struct usher *usher = turn->usher;
+    const struct stateful_set_facts set = stateful_set_named(usher->settings->join.slot_name);
+    const struct seat_book book = {.record = &usher->record, .set = &set, .peer_urls = &usher->settings->join.peer_urls};
+
+    for (size_t i = 0; usher->record.state == RECORD_CLUSTER && i < usher->view.list.count; i++) {
+        const struct member *member = &usher->view.list.members[i];
+        usher->has_seen_other_site |= !member->is_learner && !member_id_equals(member->id, turn->id) && !seat_is_ours(&book, member);
+    }
+}
+
+static void read_and_write_record(struct memory *memory, const struct turn *turn, int64_t now_ms)
+{
+    struct usher *usher = turn->usher;
+    enum record_verdict verdict;
+    struct usher_error err = {0};
+
+    turn_keep_record_at(turn, now_ms + RECORD_AGAIN_MS);
+    turn_rest_record_until(turn, now_ms + RECORD_AGAIN_MS);
+    observe_record(usher);
+    verdict = record_judge(&usher->record, turn->cluster);
+    if (!record_still_names_another(turn->standing.other_cluster_is_recorded, verdict))
+        turn_change(turn, STANDING_OTHER_GONE);
+    if (verdict == RECORD_NAMES_ANOTHER) {
+        turn_change(turn, STANDING_OTHER_RECORDED);
+        say_other_cluster(turn);
+        if (founding_must_stop(verdict, is_fresh_founder(turn)))
+            refuse_founding(turn);
+        return;
+    }
+    if (!apply_record_adopt(usher, turn->cluster, turn->id, &usher->view.list, deadline_never(), &err)) {
+        log_warn("cannot write the set record, will retry: %s", err.text);
+        return;
+    }
+    turn_change(turn, STANDING_RECORDED);
+    note_other_sites(turn);
+    if (is_fresh_founder(turn))
+        memory->list_digest = 0; /* the notes may say so, too */
+    /* Until the list changes; every few minutes in any case: a record that somebody emptied would let a new pod found again, or the next outage. */
+    turn_keep_record_at(turn, now_ms + RECORD_RECHECK_MS + (int64_t)(usher->world->random(usher->world->self) % RECORD_RECHECK_MS) / 4);
+}
+
+/* Whoever asks us to leave waits for an answer: the record does not, and gives way to one who asks in the middle of it. The exception is a
+ * restored cluster, which only its bootstrap member may record. */
+static void keep_record(struct memory *memory, const struct turn *turn)
+{
+    const struct world *world = turn->usher->world;
+    int64_t now_ms = world->now_ms(world->self);
+
+    if (turn->usher->record_store.read == NULL || now_ms < turn->record_again_at_ms ||
+        (turn->leaving_since_ms >= 0 &&
+         !(is_fresh_founder(turn) && !turn->standing.is_recorded && set_record_is_restoring(&turn->usher->record))))
+        return;
+    if (world->api_gives_way != NULL)
+        world->api_gives_way(world->self, true);
+    read_and_write_record(memory, turn, now_ms);
+    if (world->api_gives_way != NULL)
+        world->api_gives_way(world->self, false);
+}
+
+static void keep_archives(struct memory *memory, const struct turn *turn)
+{
+    struct usher_error err = {0};
+
+    if (turn->membership != MEMBERSHIP_VOTER) /* it may have joined anew in this life, and moved data aside */
+        memory->archives_are_thin = false;
+    if (memory->archives_are_thin || turn->membership != MEMBERSHIP_VOTER)
+        return;
+    memory->archives_are_thin = true;
+    if (!data_dir_thin_archives(turn->usher->settings->data_dir, turn->usher->settings->wal_dir, turn->usher->settings->keep_archives,
+                                &err))
+        log_warn("cannot delete old archives: %s", err.text);
+}
+
+/* Our member serves: nobody needs the snapshot any more that it may have come from. What a person sent goes once it was restored, not before. */
+static void discard_restore(struct memory *memory, const struct turn *turn)
+{
+    const struct settings *settings = turn->usher->settings;
+    char fetched[PATH_BYTES + 32], sent[PATH_BYTES + 32];
+    struct usher_error err = {0};
+
+    if (cluster_id_equals(memory->restore_is_over_in, turn->cluster) || turn->membership != MEMBERSHIP_VOTER)
+        return;
+    memory->restore_is_over_in = turn->cluster;
+    snprintf(fetched, sizeof fetched, "%s/" RESTORE_SNAPSHOT, settings->data_dir);
+    snprintf(sent, sizeof sent, "%s/" RESTORE_SENT, settings->data_dir);
+    if ((access(fetched, F_OK) == 0 && !text_file_remove(sent, &err)) ||
+        !data_dir_discard_restore(settings->data_dir, settings->wal_dir, &err))
+        log_warn("cannot delete the temporary files of the restore: %s", err.text);
+}
+
+static void take_turn(void *own, const struct turn *turn)
+{
+    struct memory *memory = own;
+    struct usher *usher = turn->usher;
+    bool is_fresh =
+        usher->view.live == LIVE_REACHABLE && cluster_id_equals(usher->view.cluster, turn->cluster) && member_id_is_known(turn->id);
+    const struct seat_facts seat = {
+        .list_is_fresh = is_fresh,
+        .is_listed = turn->membership != MEMBERSHIP_NONE,
+        .etcd_answers = turn->own.answered,
+        .plan_says_start = turn->plan == PLAN_START,
+        .has_ids = usher->facts.wal.state == WAL_IDS,
+        .removal_was_asked = turn->standing.removal_was_asked,
+        .is_settled = turn->standing.was_removed || turn->standing.has_left,
+    };
+    bool is_given_up;
+    uint64_t digest;
+
+    if (seat_is_lost(&seat))
+        turn_to_removed(turn);
+    settle_removal(memory, turn, is_fresh);
+    is_given_up = end_replaced(memory, turn);
+    if (!turn_is_listed(turn) || set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING ||
+        set_record_has_superseded(&usher->record, usher->settings->join.slot_name, usher->notes.nonce, turn->cluster))
+        return;
+    if (!turn->standing.start_is_settled && !is_given_up && !(turn->standing.other_cluster_is_recorded && is_fresh_founder(turn)))
+        settle_start(turn);
+    digest = digest_of(&usher->view.list);
+    if (digest != memory->list_digest && keep_notes(turn)) {
+        memory->list_digest = digest;
+        turn_keep_record_at(turn, 0);
+    }
+    keep_record(memory, turn);
+    keep_archives(memory, turn);
+    discard_restore(memory, turn);
+}
+
+const struct duty duty_keep = {take_turn, NULL, sizeof(struct memory)};

@@ -1,0 +1,134 @@
+#include "usher/store/location.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "usher/util/text_parts.h"
+
+#define FORMS "s3://BUCKET/PREFIX or file:DIR; append /NAME.db for a single snapshot"
+
+static bool begins(const char *text, const char *with) { return strncasecmp(text, with, strlen(with)) == 0; }
+
+/* "s3.eu-central-1.amazonaws.com/x" as a file's name would be a surprise, "backup/x" is none. */
+bool store_place_is_meant(const char *text)
+{
+    text += strspn(text, " \t\r\n\"'");
+    return begins(text, "s3:") || begins(text, "file:") || begins(text, "http://") || begins(text, "https://");
+}
+
+static bool refuse(const char *text, const char *cause, struct usher_error *err)
+{
+    usher_error_set(err, "\"%.200s\" is not a valid backup location" TEXT_SEEN "%s" TEXT_NEXT "use %s", text, cause, FORMS);
+    if (err != NULL)
+        err->exit = USHER_EXIT_USAGE;
+    return false;
+}
+
+/* What libcurl, a server or a file system would take for something else. NULL = nothing. */
+static const char *what_is_odd(const char *path)
+{
+    size_t length;
+
+    for (const char *at = path; *at != '\0'; at++)
+        if ((unsigned char)*at < ' ' || *at == '\x7f')
+            return "it contains a control character, such as a line break";
+    if (strstr(path, "//") != NULL)
+        return "it contains two consecutive slashes";
+    for (const char *at = path; *at != '\0'; at += length + (at[length] == '/' ? 1 : 0)) {
+        length = strcspn(at, "/");
+        if ((length == 1 && at[0] == '.') || (length == 2 && at[0] == '.' && at[1] == '.'))
+            return "\".\" and \"..\" are not allowed in the path";
+    }
+    return NULL;
+}
+
+static bool names_one(const char *path)
+{
+    size_t length = strlen(path);
+    return length > 3 && strcmp(path + length - 3, ".db") == 0;
+}
+
+/* `path` without a slash behind it. */
+static bool take_path(const char *text, const char *path, struct store_place *out, struct usher_error *err)
+{
+    size_t length = strlen(path);
+    const char *odd;
+
+    if (length >= sizeof out->path)
+        return refuse(text, "it is too long", err);
+    odd = what_is_odd(path);
+    if (odd != NULL)
+        return refuse(text, odd, err);
+    memcpy(out->path, path, length + 1);
+    if (length > 1 && path[length - 1] == '/') {
+        out->path[length - 1] = '\0';
+        if (names_one(out->path))
+            return refuse(text, "a name that ends in .db is a single snapshot, and must not have a trailing slash", err);
+        if (path[length - 2] == ' ')
+            return refuse(text, "it has a space before the trailing slash", err);
+    }
+    out->is_one = names_one(out->path);
+    return true;
+}
+
+static bool parse_s3(const char *text, struct store_place *out, struct usher_error *err)
+{
+    static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_";
+    const char *bucket = text + strlen("s3://"), *path;
+    size_t length;
+
+    if (!begins(text, "s3://"))
+        return refuse(text, "\"s3:\" must be followed by two slashes", err);
+    length = strcspn(bucket, "/");
+    path = bucket + length + (bucket[length] == '/' ? 1 : 0);
+    if (length == 0)
+        return refuse(text, "the bucket name is missing", err);
+    if (strspn(bucket, letters) < length || length >= sizeof out->bucket || bucket[0] == '.')
+        return refuse(text, "a bucket name consists of letters, digits, dots and hyphens; the server's address belongs in --s3-endpoint",
+                      err);
+    memcpy(out->bucket, bucket, length);
+    out->kind = STORE_S3;
+    return path[0] == '/' ? refuse(text, "the bucket name is followed by two slashes", err) : take_path(text, path, out, err);
+}
+
+static bool parse_file(const char *text, struct store_place *out, struct usher_error *err)
+{
+    const char *path = text + strlen("file:");
+
+    if (strncmp(path, "///", 3) == 0) /* as a URL */
+        path += 2;
+    if (path[0] != '/' || path[1] == '/')
+        return refuse(text, "\"file:\" must be followed by an absolute path that starts with a single slash", err);
+    out->kind = STORE_FILE;
+    return take_path(text, path, out, err);
+}
+
+bool store_place_parse(const char *text, struct store_place *out, struct usher_error *err)
+{
+    struct store_place place = {0};
+    size_t length = strlen(text);
+
+    if (length == 0)
+        return refuse(text, "it is empty", err);
+    if (strchr(" \t\r\n", text[0]) != NULL || strchr(" \t\r\n", text[length - 1]) != NULL)
+        return refuse(text, "it starts or ends with a space or a line break", err);
+    if (text[0] == '"' || text[0] == '\'')
+        return refuse(text, "it includes literal quotes", err);
+    if (begins(text, "http"))
+        return refuse(text, "this is a server's address, which belongs in --s3-endpoint and is not needed for AWS", err);
+    if (!begins(text, "s3:") && !begins(text, "file:"))
+        return refuse(text, "it begins with neither \"s3://\" nor \"file:\"", err);
+    if (!(begins(text, "s3:") ? parse_s3(text, &place, err) : parse_file(text, &place, err)))
+        return false;
+    *out = place;
+    return true;
+}
+
+void store_place_write(const struct store_place *place, char out_text[STORE_TEXT_BYTES])
+{
+    if (place->kind == STORE_S3)
+        snprintf(out_text, STORE_TEXT_BYTES, "s3://%s%s%s", place->bucket, place->path[0] != '\0' ? "/" : "", place->path);
+    else
+        snprintf(out_text, STORE_TEXT_BYTES, "file:%s", place->path);
+}

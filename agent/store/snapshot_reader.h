@@ -1,0 +1,38 @@
+/* The read path of every snapshot: unpacks it, verifies its checksum and its database's structure, and optionally saves it as a standard
+ * etcd snapshot (the database followed by its SHA-256). The file appears only if everything was verified. */
+#ifndef USHER_STORE_SNAPSHOT_READER_H
+#define USHER_STORE_SNAPSHOT_READER_H
+
+#include "bare_database.h"
+#include "unpack.h"
+#include "usher/disk/bolt_stream.h"
+#include "usher/disk/snapshot_checksum.h"
+#include "usher/util/atomic_file.h"
+
+struct arrival {
+    const char *name;      /* for messages; borrowed */
+    bool needs_checksum;   /* set by the caller if the source cannot be a bare database */
+    uint64_t source_bytes; /* received so far, before unpacking */
+    struct store_result result;
+    struct unpack *unpack;
+    struct bolt_stream *structure;
+    struct bare_database bare;
+    struct trailing_sum sum;
+    struct whole_file file;
+    uint64_t reserved_bytes; /* may be written before the free space is checked again */
+};
+
+/* `path` NULL = only verify. `name`, `limits` and `path` are borrowed. Call arrival_done() whatever the result.
+ * After any failure, result.reason says why. */
+USHER_MUST_CHECK bool arrival_begin(struct arrival *arrival, const char *name, const struct store_limits *limits, const char *path,
+                                    struct usher_error *err);
+/* Fails early if a source of this size cannot fit on the volume. */
+USHER_MUST_CHECK bool arrival_expect(struct arrival *arrival, uint64_t source_bytes, struct usher_error *err);
+USHER_MUST_CHECK bool arrival_add(struct arrival *arrival, const void *piece, size_t bytes, struct usher_error *err);
+/* Ends the input, verifies it, and fills in the result. */
+USHER_MUST_CHECK bool arrival_verify(struct arrival *arrival, struct usher_error *err);
+/* Gives the verified file its name. */
+USHER_MUST_CHECK bool arrival_keep(struct arrival *arrival, struct usher_error *err);
+void arrival_done(struct arrival *arrival);
+
+#endif

@@ -1,0 +1,191 @@
+#include "usher/util/atomic_file.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "usher/util/text_file.h"
+#include "usher/util/text_parts.h"
+
+/* Written to the disk in between: gigabytes at the end, in one go, would hold up the fsync of an etcd beside us. */
+enum { SYNC_EVERY_BYTES = 32 * 1024 * 1024 };
+
+/* A link is none, whatever it leads to: its own name would be replaced, /dev/stdout's in a container that runs as root. */
+static bool is_replaceable(const char *path, struct usher_error *err)
+{
+    struct stat entry;
+
+    if (lstat(path, &entry) != 0)
+        return errno == ENOENT || usher_error_errno(err, errno, "cannot write %s", path);
+    return S_ISREG(entry.st_mode) || usher_error_set(err, "%s is not a regular file", path);
+}
+
+/* --- where it needs a name --------------------------------------------------------------------------------------------------------------- */
+/* Its writer holds its lock until it ends, however it ends, on a share as here: whose lock is free is nobody's any more. Where nobody can lock, all stay. */
+static void remove_what_was_killed(int directory)
+{
+    int here = openat(directory, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *entries = here >= 0 ? fdopendir(here) : NULL;
+    const struct dirent *entry;
+
+    while (entries != NULL && (entry = readdir(entries)) != NULL) {
+        int fd;
+        if (strncmp(entry->d_name, WHOLE_FILE_PART, strlen(WHOLE_FILE_PART)) != 0)
+            continue;
+        fd = openat(directory, entry->d_name, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+        if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0)
+            (void)unlinkat(directory, entry->d_name, 0);
+        if (fd >= 0)
+            close(fd);
+    }
+    if (entries != NULL)
+        closedir(entries);
+    else if (here >= 0)
+        close(here);
+}
+
+/* False: somebody took it for one that was killed, before it had its lock. */
+static bool is_ours(int fd)
+{
+    struct stat entry;
+
+    if (flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+        return false;
+    return fstat(fd, &entry) == 0 && entry.st_nlink > 0;
+}
+
+static int make_part(struct whole_file *file)
+{
+    const char *slash = strrchr(file->path, '/');
+    int length = slash != NULL ? (int)(slash - file->path) + 1 : 0;
+
+    remove_what_was_killed(file->directory);
+    for (int tries = 0; tries < 10; tries++) {
+        int fd;
+        if (snprintf(file->temporary, sizeof file->temporary, "%.*s" WHOLE_FILE_PART "XXXXXX", length, file->path) >=
+            (int)sizeof file->temporary) {
+            errno = ENAMETOOLONG;
+            return -1;
+        }
+        fd = mkostemp(file->temporary, O_CLOEXEC);
+        if (fd < 0 || is_ours(fd))
+            return fd;
+        close(fd);
+    }
+    errno = EAGAIN;
+    return -1;
+}
+
+/* --- from its beginning to its end ------------------------------------------------------------------------------------------------------- */
+bool whole_file_begin(struct whole_file *file, const char *path, struct usher_error *err)
+{
+    *file = (struct whole_file){.fd = -1, .directory = -1, .path = path};
+    if (!is_replaceable(path, err))
+        return false;
+    signal(SIGXFSZ, SIG_IGN);
+    file->directory = text_file_open_directory_of(path);
+    if (file->directory < 0)
+        return usher_error_errno(err, errno, "cannot write %s", path);
+    if (access("/proc/self/fd", X_OK) == 0) /* whole_file_keep() gives it its name from there */
+        file->fd = openat(file->directory, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+    if (file->fd < 0)
+        file->fd = make_part(file);
+    if (file->fd >= 0)
+        return true;
+    file->temporary[0] = '\0'; /* not made, and so not to be taken away */
+    return usher_error_errno(err, errno, "cannot write %s", path);
+}
+
+bool whole_file_has_room(const struct whole_file *file, uint64_t bytes, struct usher_error *err)
+{
+    struct statvfs disk;
+    uint64_t free_bytes;
+
+    if (fstatvfs(file->fd, &disk) != 0)
+        return true; /* then writing tells */
+    free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
+    return free_bytes >= bytes + WHOLE_FILE_SPARE_BYTES ||
+           usher_error_set(err,
+                           "not enough free space for %s" TEXT_SEEN
+                           "%llu MB are free, and %llu MB more are needed, including a reserve of %d MB for etcd" TEXT_NEXT
+                           "free up space on that file system, or choose another location",
+                           file->path, (unsigned long long)(free_bytes >> 20),
+                           (unsigned long long)((bytes + WHOLE_FILE_SPARE_BYTES - free_bytes) >> 20) + 1, WHOLE_FILE_SPARE_BYTES >> 20);
+}
+
+bool whole_file_add(struct whole_file *file, const void *data, size_t bytes, struct usher_error *err)
+{
+    if (!text_file_write_all(file->fd, data, bytes))
+        return usher_error_errno(err, errno, "cannot write %s", file->path);
+    file->unsynced_bytes += bytes;
+    if (file->unsynced_bytes < SYNC_EVERY_BYTES)
+        return true;
+    file->unsynced_bytes = 0;
+    return fdatasync(file->fd) == 0 || usher_error_errno(err, errno, "cannot write %s", file->path);
+}
+
+static bool give_name(struct whole_file *file)
+{
+    char nameless[64];
+    unsigned chance = 0;
+    int length;
+
+    if (file->temporary[0] != '\0')
+        return true;
+    snprintf(nameless, sizeof nameless, "/proc/self/fd/%d", file->fd);
+    if (getrandom(&chance, sizeof chance, 0) != (ssize_t)sizeof chance)
+        return false;
+    length = snprintf(file->temporary, sizeof file->temporary, "%s.%08x", file->path, chance);
+    if (length < (int)sizeof file->temporary && linkat(AT_FDCWD, nameless, AT_FDCWD, file->temporary, AT_SYMLINK_FOLLOW) == 0)
+        return true;
+    file->temporary[0] = '\0';
+    return false;
+}
+
+bool whole_file_keep(struct whole_file *file, struct usher_error *err)
+{
+    if (fsync(file->fd) != 0 || !give_name(file) || rename(file->temporary, file->path) != 0)
+        return usher_error_errno(err, errno, "cannot write %s", file->path);
+    file->temporary[0] = '\0';
+    return fsync(file->directory) == 0 || usher_error_errno(err, errno, "cannot sync the directory of %s to disk", file->path);
+}
+
+/* Without a name it gets its own at once. With one: NFS knows no rename that replaces nothing, and takes a second name; whole_file_drop() takes the first away. */
+static bool take_free_name(const struct whole_file *file)
+{
+    char nameless[64];
+
+    if (file->temporary[0] == '\0') {
+        snprintf(nameless, sizeof nameless, "/proc/self/fd/%d", file->fd);
+        return linkat(AT_FDCWD, nameless, AT_FDCWD, file->path, AT_SYMLINK_FOLLOW) == 0;
+    }
+    return renameat2(AT_FDCWD, file->temporary, AT_FDCWD, file->path, RENAME_NOREPLACE) == 0 ||
+           (errno != EEXIST && link(file->temporary, file->path) == 0);
+}
+
+bool whole_file_keep_new(struct whole_file *file, struct usher_error *err)
+{
+    if (fsync(file->fd) != 0 || !take_free_name(file))
+        return usher_error_errno(err, errno, "cannot write %s", file->path);
+    return fsync(file->directory) == 0 || usher_error_errno(err, errno, "cannot sync the directory of %s to disk", file->path);
+}
+
+void whole_file_drop(struct whole_file *file)
+{
+    if (file->temporary[0] != '\0')
+        unlink(file->temporary);
+    if (file->fd >= 0)
+        close(file->fd);
+    if (file->directory >= 0)
+        close(file->directory);
+    file->fd = file->directory = -1;
+}

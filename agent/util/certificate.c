@@ -1,0 +1,112 @@
+#include "usher/util/certificate.h"
+
+#include <openssl/pem.h>
+#include <openssl/x509v3.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "usher/util/text_file.h"
+
+enum { CERTIFICATES_BYTES = 512 * 1024 };
+
+static bool read_time(const ASN1_TIME *time, int64_t *out_s)
+{
+    struct tm when = {0};
+
+    if (time == NULL || ASN1_TIME_to_tm(time, &when) != 1)
+        return false;
+    *out_s = (int64_t)timegm(&when);
+    return true;
+}
+
+bool certificate_times_read(const X509 *certificate, struct certificate_times *out)
+{
+    struct certificate_times times;
+    bool is_read = certificate != NULL && read_time(X509_get0_notBefore(certificate), &times.from_s) &&
+                   read_time(X509_get0_notAfter(certificate), &times.until_s);
+
+    if (is_read)
+        *out = times;
+    return is_read;
+}
+
+void certificate_write_time(int64_t time_s, char out[32])
+{
+    time_t seconds = (time_t)time_s;
+    struct tm when = {0};
+
+    gmtime_r(&seconds, &when);
+    strftime(out, 32, "%Y-%m-%d %H:%M UTC", &when);
+}
+
+bool certificate_is_in_time(const struct certificate_times *times, const char *whose, char out[CERTIFICATE_DATES_BYTES])
+{
+    int64_t now_s = (int64_t)time(NULL);
+    bool has_begun = times->from_s <= now_s;
+    char date[32], now[32];
+
+    if (has_begun && now_s < times->until_s)
+        return true;
+    certificate_write_time(has_begun ? times->until_s : times->from_s, date);
+    certificate_write_time(now_s, now);
+    snprintf(out, CERTIFICATE_DATES_BYTES, "%.90s %s %s (it is now %s)", whose, has_begun ? "expired on" : "is not valid before", date,
+             now);
+    return false;
+}
+
+/* As Go does, which etcd is written in: the alternative names alone count, never the common name. */
+static enum tri holds(X509 *certificate, const char *host)
+{
+    int as_address = X509_check_ip_asc(certificate, host, 0);
+
+    if (as_address == -2) /* no address */
+        return X509_check_host(certificate, host, 0, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, NULL) == 1 ? TRI_YES : TRI_NO;
+    return as_address == 1 ? TRI_YES : TRI_NO;
+}
+
+/* Go asks for this use by its name; one without any list of uses is good for all. */
+static enum tri serves(X509 *certificate)
+{
+    return (X509_get_extended_key_usage(certificate) & (XKU_SSL_SERVER | XKU_ANYEKU)) != 0 ? TRI_YES : TRI_NO;
+}
+
+static void judge(X509 *certificate, const char *host, struct certificate_facts *out)
+{
+    struct certificate_times times;
+    int64_t now_s = (int64_t)time(NULL);
+
+    if (!certificate_times_read(certificate, &times)) {
+        snprintf(out->problem, sizeof out->problem, "invalid validity dates");
+        return;
+    }
+    out->state = CERTIFICATE_READ;
+    out->times = times;
+    out->left_s = times.from_s > now_s ? 0 : times.until_s - now_s;
+    out->serves = serves(certificate);
+    if (host[0] != '\0')
+        out->holds_host = holds(certificate, host);
+}
+
+void certificate_read(const char *path, const char *host, struct certificate_facts *out)
+{
+    struct bounded_text text;
+    struct usher_error err = {.text = "no such file"};
+    BIO *memory;
+    X509 *certificate;
+
+    *out = (struct certificate_facts){.state = CERTIFICATE_UNREADABLE};
+    bounded_text_init(&text, CERTIFICATES_BYTES);
+    if (text_file_read(path, CERTIFICATES_BYTES, &text, &err) == TEXT_FILE_READ) {
+        memory = BIO_new_mem_buf(bounded_text_c(&text), (int)text.length_bytes);
+        certificate = memory != NULL ? PEM_read_bio_X509(memory, NULL, NULL, NULL) : NULL;
+        if (certificate != NULL)
+            judge(certificate, host, out);
+        else
+            snprintf(out->problem, sizeof out->problem, "no PEM certificate found");
+        X509_free(certificate);
+        BIO_free(memory);
+    } else {
+        snprintf(out->problem, sizeof out->problem, "%.200s", err.text);
+    }
+    bounded_text_done(&text);
+}

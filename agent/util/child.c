@@ -1,0 +1,157 @@
+#include "usher/util/child.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+enum { KINDNESS = 10, NOT_STARTED = 127, DESCRIPTORS_MAX = 65536 };
+
+/* --- between fork() and exec(): only what is safe there, since other threads may have held locks ------------------------------------------ */
+/* The libraries' sockets do not all close themselves. */
+static void close_others(void)
+{
+    if (close_range(STDERR_FILENO + 1, ~0U, 0) == 0)
+        return;
+    for (int fd = STDERR_FILENO + 1; fd < DESCRIPTORS_MAX; fd++) /* before Linux 5.9 */
+        close(fd);
+}
+
+static _Noreturn void become(const char *path, char *const words[], char *const environment[], const int ends[3], pid_t parent)
+{
+    sigset_t none;
+    int input_fd = ends[0] >= 0 ? ends[0] : open("/dev/null", O_RDONLY);
+
+    sigemptyset(&none);
+    if (input_fd < 0 || dup2(input_fd, STDIN_FILENO) < 0 || dup2(ends[1], STDOUT_FILENO) < 0 || dup2(ends[2], STDERR_FILENO) < 0 ||
+        prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent || sigprocmask(SIG_SETMASK, &none, NULL) != 0)
+        _exit(NOT_STARTED);
+    close_others();
+    (void)setpriority(PRIO_PROCESS, 0, KINDNESS); /* etcd goes first */
+    execvpe(path, words, environment);
+    _exit(NOT_STARTED);
+}
+
+/* --- ours ---------------------------------------------------------------------------------------------------------------------------------- */
+static void close_pipe(int ends[2])
+{
+    for (size_t i = 0; i < 2; i++)
+        if (ends[i] >= 0)
+            close(ends[i]);
+}
+
+bool child_start_on(struct child *child, const char *path, char *const words[], char *const environment[], const struct child_files *files,
+                    struct deadline deadline, struct usher_error *err)
+{
+    int output[2] = {-1, -1}, errors[2] = {-1, -1};
+    pid_t parent = getpid(), pid = -1;
+
+    signal(SIGCHLD, SIG_DFL); /* whoever started us may ignore it, and then nobody learns how a process ended */
+    if (pipe2(output, O_CLOEXEC) == 0 && pipe2(errors, O_CLOEXEC) == 0 && fcntl(output[0], F_SETFL, O_NONBLOCK) == 0 &&
+        fcntl(errors[0], F_SETFL, O_NONBLOCK) == 0)
+        pid = fork();
+    if (pid == 0)
+        become(path, words, environment, (const int[]){files->input_fd, files->output_fd >= 0 ? files->output_fd : output[1], errors[1]},
+               parent);
+    if (pid < 0) {
+        usher_error_errno(err, errno, "cannot start a process");
+        close_pipe(output);
+        close_pipe(errors);
+        return false;
+    }
+    close(output[1]);
+    close(errors[1]);
+    memset(child, 0, sizeof *child);
+    child->pid = pid;
+    child->output_fd = output[0];
+    child->errors_fd = errors[0];
+    child->deadline = deadline;
+    return true;
+}
+
+bool child_start(struct child *child, const char *path, char *const words[], char *const environment[], struct deadline deadline,
+                 struct usher_error *err)
+{
+    return child_start_on(child, path, words, environment, &(struct child_files){-1, -1}, deadline, err);
+}
+
+/* The last words matter: what is old makes room. */
+static void forget_half(struct child *child)
+{
+    size_t half = sizeof child->errors / 2;
+
+    memmove(child->errors, child->errors + half, child->errors_bytes - half);
+    child->errors_bytes -= half;
+}
+
+static void listen_to(struct child *child)
+{
+    char piece[1024];
+    ssize_t bytes;
+
+    while ((bytes = read(child->output_fd, piece, sizeof piece)) > 0) {
+        size_t room = sizeof child->output - 1 - child->output_bytes, taken = (size_t)bytes < room ? (size_t)bytes : room;
+        memcpy(child->output + child->output_bytes, piece, taken);
+        child->output_bytes += taken;
+    }
+    while ((bytes = read(child->errors_fd, piece, sizeof piece)) > 0) {
+        if (child->errors_bytes + (size_t)bytes >= sizeof child->errors)
+            forget_half(child);
+        memcpy(child->errors + child->errors_bytes, piece, (size_t)bytes);
+        child->errors_bytes += (size_t)bytes;
+    }
+    child->output[child->output_bytes] = child->errors[child->errors_bytes] = '\0';
+}
+
+void child_tell_to_end(struct child *child)
+{
+    if (child->pid == 0 || child->was_told)
+        return;
+    child->was_told = true;
+    child->deadline = deadline_in_ms(CHILD_ENDS_MS);
+    (void)kill(child->pid, SIGTERM);
+}
+
+/* Of this one process alone: whoever else has children waits for theirs. */
+bool child_has_ended(struct child *child)
+{
+    pid_t ended;
+
+    if (child->pid == 0)
+        return true;
+    listen_to(child);
+    if (deadline_is_over(child->deadline)) {
+        if (child->was_told)
+            (void)kill(child->pid, SIGKILL);
+        child_tell_to_end(child);
+    }
+    ended = waitpid(child->pid, &child->status, WNOHANG);
+    if (ended == 0 || (ended < 0 && errno == EINTR))
+        return false;
+    if (ended < 0) /* somebody ignores SIGCHLD for us all: how it ended nobody can tell */
+        child->status = -1;
+    listen_to(child);
+    close(child->output_fd);
+    close(child->errors_fd);
+    child->pid = 0;
+    return true;
+}
+
+bool child_did_well(const struct child *child)
+{
+    return child->pid == 0 && child->status != -1 && WIFEXITED(child->status) && WEXITSTATUS(child->status) == 0;
+}
+
+void child_done(struct child *child)
+{
+    const struct timespec pause = {.tv_nsec = 10 * 1000 * 1000};
+
+    child_tell_to_end(child);
+    while (!child_has_ended(child))
+        (void)nanosleep(&pause, NULL);
+}

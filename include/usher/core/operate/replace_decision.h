@@ -1,0 +1,24 @@
+/* May the member of a pod be removed, so that the pod joins again as a new member (docs/design.md, Replacing a member)?
+ *
+ * ORDER_DONE is the proof that the pod has no member, on which the caller may delete the pod and its volume. Pure. */
+#ifndef USHER_CORE_REPLACE_DECISION_H
+#define USHER_CORE_REPLACE_DECISION_H
+
+#include "usher/core/operate/admin_decision.h"
+#include "usher/core/sidecar/leave_decision.h"
+
+struct replace_facts {
+    const struct leave_facts *cluster; /* view, health, leader, record, set, peer_urls and preferences; none may be NULL */
+    const char *pod;
+    bool may_rejoin;
+    bool holds_lock;            /* the maintenance lock, taken before `cluster` was polled */
+    struct member_id confirmed; /* the only member that may be removed; unknown = none may */
+};
+
+/* The listed member that the set record gives to the pod. NULL if there is none, or no linearizable read. */
+const struct member *replace_member_of(const struct leave_facts *cluster, const char *pod);
+
+/* DONE, WAIT, REFUSE, LOCK, MOVE_LEADER or REMOVE. The target of a refusal is the member that it is about. */
+struct order_decision replace_decide(const struct replace_facts *facts);
+
+#endif

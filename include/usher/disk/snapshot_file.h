@@ -1,0 +1,21 @@
+/* Snapshot files on the data volume, while a restore is checked and carried out. */
+#ifndef USHER_DISK_SNAPSHOT_FILE_H
+#define USHER_DISK_SNAPSHOT_FILE_H
+
+#include "usher/core/join/join_facts.h"
+#include "usher/settings/settings.h"
+
+enum { STAGED_PATH_BYTES = PATH_BYTES + 64 };
+
+/* Reads what the restore decisions need. It trusts the file: its checksum and structure are verified when it is written. *out is zeroed if
+ * the file cannot be opened. */
+void snapshot_file_read(const char *path, struct snapshot_file *out);
+
+/* Where the snapshot of the request `id` is staged. Unlike RESTORE_SNAPSHOT, this file survives a restart of the agent. */
+void snapshot_file_staged_path(const char *data_dir, const char *id, char out[STAGED_PATH_BYTES]);
+/* Makes the staged file available to the launcher as RESTORE_SNAPSHOT, without copying it. Idempotent. */
+USHER_MUST_CHECK bool snapshot_file_offer(const char *data_dir, const char *id, struct usher_error *err);
+/* Deletes every staged file except that of the request `keep_id` ("" = all). Best effort. */
+void snapshot_file_discard_staged(const char *data_dir, const char *keep_id);
+
+#endif

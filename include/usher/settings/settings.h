@@ -1,0 +1,171 @@
+/* Settings: ONE table in settings.c holds flag, environment names, parser, default and unit (docs/design.md, Settings). Flag > environment >
+ * default; the flag --peer-url is also USHER_PEER_URL; etcd's and etcdctl's own variables serve as they are. All bad
+ * settings are reported at once, each with source, value and what is allowed. */
+#ifndef USHER_SETTINGS_SETTINGS_H
+#define USHER_SETTINGS_SETTINGS_H
+
+#include <stdint.h>
+#include <stdio.h>
+
+#include "usher/core/join/join_facts.h"
+#include "usher/core/sidecar/defrag_schedule_decision.h"
+#include "usher/core/sidecar/janitor_decision.h"
+#include "usher/core/sidecar/leave_decision.h"
+#include "usher/util/error.h"
+#include "usher/util/log.h"
+
+enum { SETTING_TEXT_BYTES = 1024, PATH_BYTES = 1024, ENDPOINT_TEXTS_MAX = 32, ORDER_WORDS_MAX = 32 };
+
+/* `etcd-usher status`. */
+enum status_output { STATUS_OUTPUT_UNKNOWN = 0, /* a table on a terminal, else JSON */ STATUS_OUTPUT_TABLE, STATUS_OUTPUT_JSON };
+
+struct tls_settings {
+    char cacert[PATH_BYTES], cert[PATH_BYTES], key[PATH_BYTES], server_name[NAME_BYTES];
+    char user[NAME_BYTES], password_file[PATH_BYTES]; /* ETCDCTL_USER "name:password" and ETCDCTL_PASSWORD land in `password` */
+    char password[NAME_BYTES];
+};
+
+/* Where a request names the bucket. UNKNOWN is "auto": in the host name at AWS, in the path at any other endpoint. */
+enum s3_addressing { S3_ADDRESSING_UNKNOWN = 0, S3_ADDRESSING_PATH, S3_ADDRESSING_VIRTUAL };
+/* The server-side encryption to request. UNKNOWN leaves it to the bucket. */
+enum s3_encryption { S3_ENCRYPTION_UNKNOWN = 0, S3_ENCRYPTION_AES256, S3_ENCRYPTION_KMS };
+/* Where temporary credentials come from if there are no static ones. UNKNOWN is "auto": WEB or CONTAINER, if their variables are set. */
+enum s3_identity_kind { S3_IDENTITY_UNKNOWN = 0, S3_IDENTITY_WEB, S3_IDENTITY_CONTAINER, S3_IDENTITY_EC2, S3_IDENTITY_GKE };
+
+/* Of a server for s3://BUCKET/PREFIX, as written and not looked at; "" = not given. The secrets stand in no setting (include/usher/store/store.h). */
+struct s3_settings {
+    char endpoint[PATH_BYTES], region[PATH_BYTES], cacert[PATH_BYTES], credentials_file[PATH_BYTES];
+    char kms_key_id[PATH_BYTES];
+    enum s3_addressing addressing;
+    enum s3_encryption encryption;
+    enum s3_identity_kind identity;
+};
+
+/* Of `etcd-usher restore`. */
+struct restore_settings {
+    bool is_confirmed, allows_older, is_again, joins, cancels; /* --yes, --allow-older, --again, --join, --cancel */
+    char expected[NAME_BYTES];                                 /* --expect-plan; "" = any */
+};
+
+/* Of `etcd-usher secrets`: names of objects in the pod's namespace; "" = not wanted. */
+struct secrets_settings {
+    char inventory[NAME_BYTES], password_secret[NAME_BYTES], ca_secret[NAME_BYTES], server_secret[NAME_BYTES], peer_secret[NAME_BYTES];
+    char hosts[4 * SETTING_TEXT_BYTES]; /* as written */
+};
+
+struct settings {
+    struct join_settings join;   /* name, slot name, peer URLs, policies */
+    struct url_list client_urls; /* --client-url */
+    char data_dir[PATH_BYTES];   /* /var/lib/etcd */
+    char wal_dir[PATH_BYTES];    /* "" = <data_dir>/member/wal */
+    size_t endpoint_count;
+    char endpoints[ENDPOINT_TEXTS_MAX][URL_BYTES]; /* as written: URL, dns:NAME:PORT, srv:DOMAIN */
+    char local_endpoint[URL_BYTES];
+    char etcd_version[VERSION_BYTES]; /* of the etcd that is to be started; "" = not told */
+    struct tls_settings tls, remote_tls;
+    size_t remote_endpoint_count; /* --remote-endpoints: addresses that use the --remote-* credentials */
+    char remote_endpoints[ENDPOINT_TEXTS_MAX][URL_BYTES];
+    char plan_dir[PATH_BYTES];      /* /run/etcd-usher */
+    char set_record[PATH_BYTES];    /* "", "file:PATH" or "configmap:NAME" */
+    char restore_from[PATH_BYTES];  /* the snapshot that a cluster is founded from; "" = from nothing */
+    unsigned restore_bump;          /* by how much its revisions go up; 0 = they stay */
+    char cluster_token[NAME_BYTES]; /* ETCD_INITIAL_CLUSTER_TOKEN / --initial-cluster-token, default etcd-cluster */
+    enum leave_policy leave;        /* proven in Kubernetes, else asked */
+    int64_t leave_timeout_ms;       /* 25 s */
+    bool leaves_by_grace;           /* it was not given: the pod's grace period counts where it is known */
+    unsigned keep_archives;         /* 1 */
+    unsigned promote_samples;       /* 2 */
+    bool promotes_orphans;          /* own */
+    int64_t orphan_after_ms;        /* 30 s */
+    int64_t ghost_after_ms;         /* 5 m */
+    int64_t janitor_after_ms;       /* 0 = off */
+    unsigned min_voters;            /* 3 */
+    char listen[URL_BYTES];         /* ":2383" */
+    int64_t timeout_ms;             /* --timeout, 0 = for ever */
+    bool render_config;             /* init --render-config */
+    bool with_init;                 /* sidecar --with-init */
+    bool wants_to_lead;             /* --leader-side=ours */
+    size_t leader_preference_count;
+    char leader_preferences[LEADER_PREFERENCES_MAX][NAME_BYTES]; /* member names or hex IDs, best first */
+    char pod_name[NAME_BYTES], pod_namespace[NAME_BYTES], pod_uid[NAME_BYTES];
+    bool in_kubernetes;                   /* KUBERNETES_SERVICE_HOST is set */
+    char service_account_dir[PATH_BYTES]; /* USHER_SERVICE_ACCOUNT_DIR, else the usual mount */
+    enum log_format log_format;
+    enum log_level log_level;
+    enum status_output output;
+    bool watches; /* status --watch */
+    bool is_dry_run;
+    bool other_side;    /* retire --other-side */
+    bool drops_history; /* shrink --keep: all revisions but the last so many */
+    uint64_t keep_revisions;
+    bool deletes_replaced;                            /* archives --delete-replaced */
+    char delete_archive[NAME_BYTES];                  /* archives --delete; "" = none */
+    bool from_volume;                                 /* snapshot --from-volume */
+    bool only_checks;                                 /* snapshot --check */
+    bool only_lists;                                  /* snapshot --list */
+    char prefix[PATH_BYTES], dest_prefix[PATH_BYTES]; /* import-v2: keys below the one get the other in its place */
+    bool has_dest_prefix;                             /* "" is one, too */
+    char transformer[PATH_BYTES];                     /* import-v2: a program; "" = none */
+    bool writers_moved;                               /* import-v2 --writers-moved */
+    size_t gone_count;
+    char gone[MEMBERS_MAX][NAME_BYTES]; /* rescue --gone: names or hex IDs */
+    unsigned snapshot_keep;             /* 0 = all */
+    int64_t snapshot_every_ms;          /* 0 = off */
+    struct day_span shrink_at;          /* both 0 = off */
+    char snapshot_to[PATH_BYTES];       /* where such a snapshot goes, as written */
+    struct s3_settings s3;
+    struct restore_settings restore;
+    struct secrets_settings secrets;
+    bool enables_auth;                       /* --enable-auth */
+    size_t word_count;                       /* of an order: what stands without a flag (members, a file); borrowed from argv */
+    struct url_list reach_urls;              /* preflight --reach */
+    int64_t listen_for_ms;                   /* preflight --listen-for */
+    char etcd_flags[4 * SETTING_TEXT_BYTES]; /* preflight --etcd-flags */
+    char ignored_checks[SETTING_TEXT_BYTES]; /* preflight --ignore-checks */
+    const char *words[ORDER_WORDS_MAX];
+    int argument_count; /* all that was given, for settings_environment(); borrowed */
+    char *const *arguments;
+};
+
+enum settings_command {
+    SETTINGS_FOR_UNKNOWN = 0,
+    SETTINGS_FOR_INIT,
+    SETTINGS_FOR_SIDECAR,
+    SETTINGS_FOR_LEAVE,
+    SETTINGS_FOR_STATUS,
+    SETTINGS_FOR_HANDOVER,
+    SETTINGS_FOR_RETIRE,
+    SETTINGS_FOR_SHRINK,
+    SETTINGS_FOR_MOVE,
+    SETTINGS_FOR_SNAPSHOT,
+    SETTINGS_FOR_VERIFY,
+    SETTINGS_FOR_ARCHIVES,
+    SETTINGS_FOR_RESCUE,
+    SETTINGS_FOR_RESTORE,
+    SETTINGS_FOR_PREFLIGHT,
+    SETTINGS_FOR_IMPORT_V2,
+    SETTINGS_FOR_REPLACE,
+    SETTINGS_FOR_SECRETS,
+    SETTINGS_FOR_CHECK_AUTH,
+};
+
+/* Fills *out from argv (after the subcommand's name) and environ; it comes zeroed, from calloc: most of its room is never written. `environment`
+ * is a NULL-terminated KEY=VALUE array. False: *out is of no use; err lists ALL bad settings, one a line, exit = USHER_EXIT_USAGE. --help and
+ * --version are the caller's. */
+USHER_MUST_CHECK bool settings_read(enum settings_command command, int argc, char *const argv[], char *const environment[],
+                                    struct settings *out, struct usher_error *err);
+/* `environment` with each flag that was given as its variable, so that another command of ours takes the same settings, and no secret stands in its words. Ends with NULL;
+ * free() frees all of it; NULL = no memory. Borrows from `environment`. */
+char **settings_environment(const struct settings *settings, char *const environment[]);
+/* "USHER_BOOSTRAP=never" is no setting, and one slip away from USHER_BOOTSTRAP. */
+bool settings_is_typo(const char *variable, char out_meant[64]);
+
+enum { HELP_COLUMNS = 100 };
+/* The flags of a command for --help: first those in `own` (names separated by spaces), then the others in groups. */
+void settings_print_flags(FILE *to, enum settings_command command, const char *own);
+/* Wraps `text` at HELP_COLUMNS. The cursor is at column `indent`, and further lines start there. */
+void help_print_wrapped(FILE *to, const char *text, size_t indent);
+
+USHER_MUST_CHECK bool duration_parse(const char *text, int64_t *out_ms, struct usher_error *err); /* 250ms, 5s, 2m, 1h; 0 alone */
+
+#endif

@@ -1,0 +1,34 @@
+/* A minimal certificate authority for one etcd cluster: P-256 keys and X.509 certificates, as PEM text. */
+#ifndef USHER_UTIL_PKI_H
+#define USHER_UTIL_PKI_H
+
+#include "usher/util/error.h"
+
+enum { PKI_PEM_BYTES = 32 * 1024, PKI_CA_DAYS = 3650, PKI_LEAF_DAYS = 365, PKI_RENEW_DAYS = 120 };
+
+/* Holds a private key: cleanse it after use. */
+struct pki_pair {
+    char certificate[PKI_PEM_BYTES], key[PKI_PEM_BYTES];
+};
+
+struct pki_request {
+    const char *common_name; /* NULL = none. etcd takes the common name of a client certificate as a user name */
+    const char *hosts;       /* DNS names and IP addresses, separated by commas */
+};
+
+/* Creates a self-signed CA that is valid for PKI_CA_DAYS. */
+USHER_MUST_CHECK bool pki_create_ca(const char *common_name, struct pki_pair *out, struct usher_error *err);
+
+/* Issues a server and client certificate with a new key, valid for PKI_LEAF_DAYS. Fails if the CA is unusable or has expired, or if a host
+ * is neither a DNS name nor an IP address. */
+USHER_MUST_CHECK bool pki_issue(const struct pki_pair *ca, const struct pki_request *request, struct pki_pair *out,
+                                struct usher_error *err);
+
+/* Why `leaf` has to be issued again, as static text; NULL if it has its key, was signed by `ca`, has all hosts of the request, and is
+ * valid for more than PKI_RENEW_DAYS. */
+const char *pki_renewal_cause(const struct pki_pair *leaf, const struct pki_pair *ca, const struct pki_request *request);
+
+/* Is the first certificate of `certificate` among those of `bundle`? */
+bool pki_bundle_contains(const char *bundle, const char *certificate);
+
+#endif
