@@ -49,7 +49,8 @@ static enum usher_exit run(struct parts *parts, const struct order_kind *kind, s
     if (!wake_new(&wake, err))
         return result;
     if (real_world_init(&parts->real, &parts->settings, wake, err)) {
-        order_init(&parts->order, &parts->settings, &parts->real.world, parts->real.store.read != NULL ? &parts->real.store : NULL);
+        order_init(&parts->order, &parts->settings, &parts->real.world,
+                   parts->real.store.read != NULL ? &parts->real.store : NULL);
         parts->order.say = say;
         parts->order.say_self = &parts->real.world;
         parts->order.ask = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) ? ask : NULL;
@@ -60,7 +61,8 @@ static enum usher_exit run(struct parts *parts, const struct order_kind *kind, s
     return result;
 }
 
-static enum usher_exit command(const char *name, enum settings_command which, const struct order_kind *kind, int argc, char *argv[])
+static enum usher_exit command(const char *name, enum settings_command which, const struct order_kind *kind, int argc,
+                               char *argv[])
 {
     struct parts *parts = calloc(1, sizeof *parts);
     struct usher_error err = {.text = "out of memory"};
@@ -82,7 +84,10 @@ static enum usher_exit command(const char *name, enum settings_command which, co
     return result;
 }
 
-enum usher_exit command_handover(int argc, char *argv[]) { return command("handover", SETTINGS_FOR_HANDOVER, &order_handover, argc, argv); }
+enum usher_exit command_handover(int argc, char *argv[])
+{
+    return command("handover", SETTINGS_FOR_HANDOVER, &order_handover, argc, argv);
+}
 
 /* The kubectl plugins call `retire`, and hide the line that starts with this phrase. */
 enum usher_exit command_retire(int argc, char *argv[])
@@ -94,15 +99,33 @@ enum usher_exit command_retire(int argc, char *argv[])
     return command("retire", SETTINGS_FOR_RETIRE, &kind, argc, argv);
 }
 
-enum usher_exit command_replace(int argc, char *argv[]) { return command("replace", SETTINGS_FOR_REPLACE, &order_replace, argc, argv); }
-enum usher_exit command_shrink(int argc, char *argv[]) { return command("shrink", SETTINGS_FOR_SHRINK, &order_shrink, argc, argv); }
+enum usher_exit command_replace(int argc, char *argv[])
+{
+    return command("replace", SETTINGS_FOR_REPLACE, &order_replace, argc, argv);
+}
+enum usher_exit command_shrink(int argc, char *argv[])
+{
+    return command("shrink", SETTINGS_FOR_SHRINK, &order_shrink, argc, argv);
+}
 
 enum usher_exit command_move(int argc, char *argv[]) { return command("move", SETTINGS_FOR_MOVE, NULL, argc, argv); }
-enum usher_exit command_snapshot(int argc, char *argv[]) { return command("snapshot", SETTINGS_FOR_SNAPSHOT, &order_snapshot, argc, argv); }
-enum usher_exit command_rescue(int argc, char *argv[]) { return command("rescue", SETTINGS_FOR_RESCUE, &order_rescue, argc, argv); }
-enum usher_exit command_restore(int argc, char *argv[]) { return command("restore", SETTINGS_FOR_RESTORE, &order_restore, argc, argv); }
+enum usher_exit command_snapshot(int argc, char *argv[])
+{
+    return command("snapshot", SETTINGS_FOR_SNAPSHOT, &order_snapshot, argc, argv);
+}
+enum usher_exit command_rescue(int argc, char *argv[])
+{
+    return command("rescue", SETTINGS_FOR_RESCUE, &order_rescue, argc, argv);
+}
+enum usher_exit command_restore(int argc, char *argv[])
+{
+    return command("restore", SETTINGS_FOR_RESTORE, &order_restore, argc, argv);
+}
 enum usher_exit command_import_v2(int argc, char *argv[])
 {
     return command("import-v2", SETTINGS_FOR_IMPORT_V2, &order_import_v2, argc, argv);
 }
-enum usher_exit command_verify(int argc, char *argv[]) { return command("verify", SETTINGS_FOR_VERIFY, &order_verify, argc, argv); }
+enum usher_exit command_verify(int argc, char *argv[])
+{
+    return command("verify", SETTINGS_FOR_VERIFY, &order_verify, argc, argv);
+}

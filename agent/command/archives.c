@@ -22,7 +22,8 @@ static bool has_text(const json_t *object, const char *key, const char *expected
     return text != NULL && strcmp(text, expected) == 0;
 }
 
-/* The sidecar's readiness means: a voter, with a linearizable read just answered, in a cluster that no restore has replaced. */
+/* The sidecar's readiness means: a voter, with a linearizable read just answered, in a cluster that no restore has
+ * replaced. */
 static bool check_status(const struct settings *settings, const json_t *status, struct usher_error *err)
 {
     const char *sentence = json_string_value(json_object_get(status, "ready_sentence"));
@@ -34,7 +35,8 @@ static bool check_status(const struct settings *settings, const json_t *status, 
     wal_header_read(settings->data_dir, settings->wal_dir, &wal, NULL);
     id_to_hex(wal.member.value, member);
     return (wal.state == WAL_IDS && has_text(status, "member_id", member)) ||
-           usher_error_set(err, "the sidecar at %s does not serve the member in %s", settings->plan_dir, settings->data_dir);
+           usher_error_set(err, "the sidecar at %s does not serve the member in %s", settings->plan_dir,
+                           settings->data_dir);
 }
 
 static bool is_serving_voter(const struct settings *settings, struct usher_error *err)
@@ -44,7 +46,8 @@ static bool is_serving_voter(const struct settings *settings, struct usher_error
     bool is_serving;
 
     bounded_text_init(&text, CONTROL_ANSWER_BYTES);
-    is_serving = control_ask(settings->plan_dir, CONTROL_STATUS, deadline_in_ms(STATUS_LIMIT_MS), NULL, NULL, &verdict, &text, err);
+    is_serving = control_ask(settings->plan_dir, CONTROL_STATUS, deadline_in_ms(STATUS_LIMIT_MS), NULL, NULL, &verdict,
+                             &text, err);
     if (is_serving) {
         json_t *status = json_loads(bounded_text_c(&text), 0, NULL);
         is_serving = check_status(settings, status, err);
@@ -54,7 +57,10 @@ static bool is_serving_voter(const struct settings *settings, struct usher_error
     return is_serving;
 }
 
-static bool is_deleting(const struct settings *settings) { return settings->deletes_replaced || settings->delete_archive[0] != '\0'; }
+static bool is_deleting(const struct settings *settings)
+{
+    return settings->deletes_replaced || settings->delete_archive[0] != '\0';
+}
 
 /* Reduces the list to the archives that the flags select. */
 static void select_archives(const struct settings *settings, struct archive_list *list)
@@ -69,7 +75,8 @@ static void select_archives(const struct settings *settings, struct archive_list
     list->count = count;
 }
 
-/* Afterwards the list holds the archives that were deleted, or that a dry run would delete. `err` has the details of a refusal or failure. */
+/* Afterwards the list holds the archives that were deleted, or that a dry run would delete. `err` has the details of a
+ * refusal or failure. */
 static enum reason delete_archives(const struct settings *settings, struct archive_list *list, struct usher_error *err)
 {
     select_archives(settings, list);
@@ -92,7 +99,8 @@ static enum reason delete_archives(const struct settings *settings, struct archi
     return REASON_ARCHIVES_DELETED;
 }
 
-static bool print_json(const struct settings *settings, const struct archive_list *list, enum reason reason, const char *message)
+static bool print_json(const struct settings *settings, const struct archive_list *list, enum reason reason,
+                       const char *message)
 {
     struct archive_usage usage = archive_list_usage(list);
     json_t *rows = json_array(), *root;
@@ -100,14 +108,15 @@ static bool print_json(const struct settings *settings, const struct archive_lis
 
     for (size_t i = 0; i < list->count; i++) {
         const struct archive *archive = &list->archives[i];
-        json_t *row =
-            json_pack("{s:o, s:s?, s:o, s:I}", "name", foreign_text(archive->name), "time", archive->time[0] != '\0' ? archive->time : NULL,
-                      "why", archive->why[0] != '\0' ? foreign_text(archive->why) : json_null(), "bytes", (json_int_t)archive->bytes);
+        json_t *row = json_pack("{s:o, s:s?, s:o, s:I}", "name", foreign_text(archive->name), "time",
+                                archive->time[0] != '\0' ? archive->time : NULL, "why",
+                                archive->why[0] != '\0' ? foreign_text(archive->why) : json_null(), "bytes",
+                                (json_int_t)archive->bytes);
         is_complete &= json_array_append_new(rows, row) == 0;
     }
-    root = json_pack("{s:s, s:o, s:b, s:o, s:I, s:I}", "reason", reason_name(reason), "message", foreign_text(message), "dry_run",
-                     settings->is_dry_run, "archives", rows, "bytes", (json_int_t)usage.bytes, "replaced_bytes",
-                     (json_int_t)usage.replaced_bytes);
+    root = json_pack("{s:s, s:o, s:b, s:o, s:I, s:I}", "reason", reason_name(reason), "message", foreign_text(message),
+                     "dry_run", settings->is_dry_run, "archives", rows, "bytes", (json_int_t)usage.bytes,
+                     "replaced_bytes", (json_int_t)usage.replaced_bytes);
     is_complete = is_complete && root != NULL && json_dumpf(root, stdout, JSON_COMPACT) == 0 && putchar('\n') != EOF;
     json_decref(root);
     return is_complete;
@@ -119,8 +128,8 @@ static void print_rows(const struct archive_list *list)
         printf("%-20s  %-10s  %11s  %s\n", "TIME", "WHY", "SIZE", "NAME");
     for (size_t i = 0; i < list->count; i++) {
         const struct archive *archive = &list->archives[i];
-        printf("%-20s  %-10s  %8.1f MB  %s\n", archive->time[0] != '\0' ? archive->time : "-", archive->why[0] != '\0' ? archive->why : "-",
-               MB(archive->bytes), archive->name);
+        printf("%-20s  %-10s  %8.1f MB  %s\n", archive->time[0] != '\0' ? archive->time : "-",
+               archive->why[0] != '\0' ? archive->why : "-", MB(archive->bytes), archive->name);
     }
 }
 
@@ -130,11 +139,11 @@ static void summarize(const struct settings *settings, const struct archive_list
     const char *plural = list->count == 1 ? "" : "s";
 
     if (is_deleting(settings))
-        snprintf(out, out_bytes, "%s %zu archive%s (%.1f MB)", settings->is_dry_run ? "dry run: would delete" : "deleted", list->count,
-                 plural, MB(usage.bytes));
+        snprintf(out, out_bytes, "%s %zu archive%s (%.1f MB)",
+                 settings->is_dry_run ? "dry run: would delete" : "deleted", list->count, plural, MB(usage.bytes));
     else if (usage.replaced_count > 0)
-        snprintf(out, out_bytes, "%zu archive%s (%.1f MB); `etcd-usher archives --delete-replaced` frees %.1f MB", list->count, plural,
-                 MB(usage.bytes), MB(usage.replaced_bytes));
+        snprintf(out, out_bytes, "%zu archive%s (%.1f MB); `etcd-usher archives --delete-replaced` frees %.1f MB",
+                 list->count, plural, MB(usage.bytes), MB(usage.replaced_bytes));
     else
         snprintf(out, out_bytes, "%zu archive%s (%.1f MB)", list->count, plural, MB(usage.bytes));
 }
@@ -154,7 +163,8 @@ static enum usher_exit run(const struct settings *settings)
         summarize(settings, &list, message, sizeof message);
     } else {
         result = reason == REASON_ARCHIVES_FAILED ? USHER_EXIT_FAILED : USHER_EXIT_REFUSED;
-        snprintf(message, sizeof message, "%s" TEXT_SEEN "%s" TEXT_NEXT "%s", reason_sentence(reason), err.text, reason_remedy(reason));
+        snprintf(message, sizeof message, "%s" TEXT_SEEN "%s" TEXT_NEXT "%s", reason_sentence(reason), err.text,
+                 reason_remedy(reason));
         text_parts_print(stderr, "etcd-usher archives: ", message, "");
     }
     if (settings->output != STATUS_OUTPUT_JSON) {

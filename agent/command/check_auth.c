@@ -18,11 +18,13 @@ static enum usher_exit check(struct etcd_client *client, const char *address, st
         return USHER_EXIT_DONE;
     }
     if (is_enabled == TRI_NO) {
-        usher_error_set(err, "%s" TEXT_SEEN "%s accepted a read without credentials" TEXT_NEXT "%s", reason_sentence(REASON_AUTH_DISABLED),
-                        address, reason_remedy(REASON_AUTH_DISABLED));
+        usher_error_set(err, "%s" TEXT_SEEN "%s accepted a read without credentials" TEXT_NEXT "%s",
+                        reason_sentence(REASON_AUTH_DISABLED), address, reason_remedy(REASON_AUTH_DISABLED));
         return USHER_EXIT_REFUSED;
     }
-    usher_error_set(err, "not checked: %s neither accepted nor refused a read" TEXT_NEXT "run `etcd-usher status` to check that member",
+    usher_error_set(err,
+                    "not checked: %s neither accepted nor refused a read" TEXT_NEXT
+                    "run `etcd-usher status` to check that member",
                     address);
     return USHER_EXIT_FAILED;
 }

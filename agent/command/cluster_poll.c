@@ -31,7 +31,10 @@ struct rounds {
     struct etcd_links links[MEMBERS_MAX];
 };
 
-static void *tag_of(size_t index, enum question question) { return (void *)(uintptr_t)(index + MEMBERS_MAX * question); }
+static void *tag_of(size_t index, enum question question)
+{
+    return (void *)(uintptr_t)(index + MEMBERS_MAX * question);
+}
 
 static void ask_etcd(struct rounds *rounds, struct http_batch *batch, size_t index, enum question question)
 {
@@ -102,7 +105,8 @@ static void take_etcd(struct rounds *rounds, struct http_batch *batch, size_t in
         take_silence(row, reply);
         return;
     }
-    if (!etcd_wire_read_own_metrics(reply->body, reply->body_bytes, &status, &sees_leader) || !member_id_equals(status.member, row->id))
+    if (!etcd_wire_read_own_metrics(reply->body, reply->body_bytes, &status, &sees_leader) ||
+        !member_id_equals(status.member, row->id))
         return;
     rounds->has_links[index] = etcd_wire_read_links(reply->body, reply->body_bytes, &rounds->links[index]);
     take_status(rounds, index, &status, sees_leader);
@@ -192,11 +196,14 @@ static void ask(struct rounds *rounds, struct http_batch *batch, size_t index)
     rounds->answered[index] = rounds->has_links[index] = false;
     ask_etcd(rounds, batch, index, ASK_METRICS);
     /* One that joins has no client URL yet: its peer URL leads to the same pod. */
-    if (!is_own && etcd_agent_url(row->client_url[0] != '\0' ? row->client_url : row->peer_url, rounds->seen.listen_port, url))
-        http_batch_add(batch, &(struct http_request){.url = url, .max_body_bytes = SIDECAR_BODY_BYTES, .tag = tag_of(index, ASK_SIDECAR)});
+    if (!is_own &&
+        etcd_agent_url(row->client_url[0] != '\0' ? row->client_url : row->peer_url, rounds->seen.listen_port, url))
+        http_batch_add(batch, &(struct http_request){
+                                  .url = url, .max_body_bytes = SIDECAR_BODY_BYTES, .tag = tag_of(index, ASK_SIDECAR)});
 }
 
-/* The gauge can leak, and then shows a member that ended as connected for ever (core/sidecar/peer_connectivity.h): up counts when that etcd lives. */
+/* The gauge can leak, and then shows a member that ended as connected for ever (core/sidecar/peer_connectivity.h): up
+ * counts when that etcd lives. */
 static enum tri reaches(const struct rounds *rounds, size_t from, size_t to)
 {
     const struct etcd_links *links = &rounds->links[from];
@@ -275,7 +282,8 @@ static bool start_thread(struct rounds *rounds, struct usher_error *err)
     return number == 0 || usher_error_errno(err, number, "cannot start the thread that polls the members");
 }
 
-bool rounds_start(const struct settings *settings, struct snapshot_board *board, struct rounds **out_rounds, struct usher_error *err)
+bool rounds_start(const struct settings *settings, struct snapshot_board *board, struct rounds **out_rounds,
+                  struct usher_error *err)
 {
     struct rounds *rounds = calloc(1, sizeof *rounds);
 

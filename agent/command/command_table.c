@@ -1,17 +1,21 @@
-/* The names and the --help of every command; main.c has their functions. The texts of the flags are in agent/settings/settings_help.c. */
+/* The names and the --help of every command; main.c has their functions. The texts of the flags are in
+ * agent/settings/settings_help.c. */
 #include <string.h>
 
 #include "usher/command/help.h"
 
 static const char inspect[] = "inspection commands", manage[] = "membership and maintenance commands",
-                  backup[] = "backup and recovery commands", internal[] = "commands for pods, systemd units and `kubectl usher`";
+                  backup[] = "backup and recovery commands",
+                  internal[] = "commands for pods, systemd units and `kubectl usher`";
 
 const struct command command_table[] = {
     {.name = "status",
      .group = inspect,
      .summary = "show the members, the leader and the fault tolerance",
-     .description = "Show each member's role, version, database size and health, and how many voters can fail without a loss of quorum. "
-                    "The command asks the local sidecar, so run it in the agent's container or on the member's machine.",
+     .description =
+         "Show each member's role, version, database size and health, and how many voters can fail without a loss of "
+         "quorum. "
+         "The command asks the local sidecar, so run it in the agent's container or on the member's machine.",
      .usage = "[FLAGS]",
      .examples = "# Print a table, even without a terminal\n"
                  "etcd-usher status --output=table\n"
@@ -22,8 +26,10 @@ const struct command command_table[] = {
     {.name = "preflight",
      .group = inspect,
      .summary = "check whether this pod can join, or a migration can start",
-     .description = "Check everything that would prevent this pod from joining the cluster, or a migration to its site: quorum, versions,"
-                    " DNS, network, certificates, disk space and etcd's flags. Takes the settings of `init`, and changes nothing. Exits "
+     .description = "Check everything that would prevent this pod from joining the cluster, or a migration to its "
+                    "site: quorum, versions,"
+                    " DNS, network, certificates, disk space and etcd's flags. Takes the settings of `init`, and "
+                    "changes nothing. Exits "
                     "with 3 if a check fails.",
      .usage = "[FLAGS]",
      .examples = "# Check a join to an existing cluster\n"
@@ -36,7 +42,8 @@ const struct command command_table[] = {
     {.name = "verify",
      .group = inspect,
      .summary = "check that all voters have the same data",
-     .description = "Compare the key-value hash, member list, cluster ID and alarms of all voters. Each voter in turn reads all its keys,"
+     .description = "Compare the key-value hash, member list, cluster ID and alarms of all voters. Each voter in turn "
+                    "reads all its keys,"
                     " and applies no writes meanwhile. Exits with 3 if they differ.",
      .usage = "[FLAGS]",
      .examples = "# In the agent's container\n"
@@ -48,7 +55,8 @@ const struct command command_table[] = {
     {.name = "check-auth",
      .group = inspect,
      .summary = "check that etcd rejects clients without credentials",
-     .description = "Send a read without credentials to each endpoint, or to the local etcd if no endpoints are set. Exits with 3 if an "
+     .description = "Send a read without credentials to each endpoint, or to the local etcd if no endpoints are set. "
+                    "Exits with 3 if an "
                     "endpoint accepts it.",
      .usage = "[FLAGS]",
      .examples = "etcd-usher check-auth --endpoints=https://etcd-0.etcd:2379 --cacert=ca.crt",
@@ -57,8 +65,10 @@ const struct command command_table[] = {
     {.name = "explain",
      .group = inspect,
      .summary = "explain a reason from a log line, event or metric",
-     .description = "Print what a reason means and what to do about it. REASON is its name or number. Given FILE, the facts.json of a "
-                    "pod's plan directory (- for standard input), print the join decision that follows from those facts.",
+     .description =
+         "Print what a reason means and what to do about it. REASON is its name or number. Given FILE, the facts.json "
+         "of a "
+         "pod's plan directory (- for standard input), print the join decision that follows from those facts.",
      .usage = "REASON\n"
               "FILE\n"
               "--reasons",
@@ -76,7 +86,8 @@ const struct command command_table[] = {
      .alias = "handover",
      .group = manage,
      .summary = "transfer the leadership to another member",
-     .description = "Transfer the leadership to MEMBER, given by name, ID, URL or host. Without MEMBER, choose a healthy, caught-up voter"
+     .description = "Transfer the leadership to MEMBER, given by name, ID, URL or host. Without MEMBER, choose a "
+                    "healthy, caught-up voter"
                     " other than this pod's member.",
      .usage = "[FLAGS] [MEMBER]",
      .examples = "etcd-usher transfer-leader etcd-1\n"
@@ -87,7 +98,8 @@ const struct command command_table[] = {
     {.name = "leave",
      .group = manage,
      .summary = "remove this pod's member from the cluster",
-     .description = "Ask the local sidecar to remove this pod's member from the cluster, and wait for the result. If the member is the "
+     .description = "Ask the local sidecar to remove this pod's member from the cluster, and wait for the result. If "
+                    "the member is the "
                     "leader, it transfers the leadership first.",
      .usage = "[FLAGS]",
      .examples = "etcd-usher leave\n"
@@ -98,8 +110,10 @@ const struct command command_table[] = {
      .alias = "retire",
      .group = manage,
      .summary = "remove members that are dead or have no agent",
-     .description = "Remove members that are dead, or that run without an agent, one at a time. Give each MEMBER by name, ID, URL or "
-                    "host. The remaining voters must form a healthy quorum. For a running member that has an agent, run `etcd-usher "
+     .description = "Remove members that are dead, or that run without an agent, one at a time. Give each MEMBER by "
+                    "name, ID, URL or "
+                    "host. The remaining voters must form a healthy quorum. For a running member that has an agent, "
+                    "run `etcd-usher "
                     "leave` in its pod instead.",
      .usage = "[FLAGS] MEMBER...\n"
               "[FLAGS] --other-side",
@@ -114,8 +128,10 @@ const struct command command_table[] = {
      .alias = "shrink",
      .group = manage,
      .summary = "defragment the members one at a time, optionally after a compaction",
-     .description = "Defragment the members one at a time, the leader last, to return free database pages to the file system. A member "
-                    "serves no requests while it is defragmented, and needs disk space for a second copy of its data. Learners and "
+     .description = "Defragment the members one at a time, the leader last, to return free database pages to the file "
+                    "system. A member "
+                    "serves no requests while it is defragmented, and needs disk space for a second copy of its data. "
+                    "Learners and "
                     "members with little to reclaim are skipped.",
      .usage = "[FLAGS]",
      .examples = "# Show which members would be defragmented\n"
@@ -127,7 +143,8 @@ const struct command command_table[] = {
     {.name = "import-v2",
      .group = manage,
      .summary = "copy the keys of etcd's v2 API to v3 while clients write",
-     .description = "Copy the keys of the v2 API to the v3 API, and keep copying changes until a run with --writers-moved finishes the "
+     .description = "Copy the keys of the v2 API to the v3 API, and keep copying changes until a run with "
+                    "--writers-moved finishes the "
                     "import. Keys that other clients wrote in v3 are never overwritten.",
      .usage = "[FLAGS]",
      .examples = "# Check for conflicts, then copy and follow changes\n"
@@ -140,8 +157,10 @@ const struct command command_table[] = {
     {.name = "snapshot",
      .group = backup,
      .summary = "save, list or verify snapshots",
-     .description = "Save a verified snapshot, in the format of `etcdctl snapshot save`, to FILE (- for standard output) or to a backup "
-                    "LOCATION: s3://BUCKET/PREFIX or file:DIR. It is read from MEMBER, or else from a caught-up voter, preferably a "
+     .description = "Save a verified snapshot, in the format of `etcdctl snapshot save`, to FILE (- for standard "
+                    "output) or to a backup "
+                    "LOCATION: s3://BUCKET/PREFIX or file:DIR. It is read from MEMBER, or else from a caught-up voter, "
+                    "preferably a "
                     "follower.",
      .usage = "[FLAGS] FILE|LOCATION [MEMBER]\n"
               "[FLAGS] --list LOCATION\n"
@@ -157,9 +176,12 @@ const struct command command_table[] = {
     {.name = "restore",
      .group = backup,
      .summary = "replace the cluster's data with a snapshot or the newest volume",
-     .description = "Stop all members of this StatefulSet, and bootstrap a new cluster from a snapshot or from this pod's volume. Writes "
-                    "that the source does not contain are missing from the new cluster; the old data is archived on each volume. Without "
-                    "a source, follow a restore that is in progress. Run it with the agent's settings: it needs the set record.",
+     .description =
+         "Stop all members of this StatefulSet, and bootstrap a new cluster from a snapshot or from this pod's volume. "
+         "Writes "
+         "that the source does not contain are missing from the new cluster; the old data is archived on each volume. "
+         "Without "
+         "a source, follow a restore that is in progress. Run it with the agent's settings: it needs the set record.",
      .usage = "[FLAGS] [FILE|LOCATION|-]",
      .examples = "# Run the checks, then restore the newest snapshot in a bucket\n"
                  "etcd-usher restore s3://backups/prod --dry-run\n"
@@ -171,7 +193,8 @@ const struct command command_table[] = {
     {.name = "rescue",
      .group = backup,
      .summary = "find the volume with the newest data after a permanent loss of quorum",
-     .description = "Ask the agents what each volume contains, and name the one with the newest data. Changes nothing. To recover from "
+     .description = "Ask the agents what each volume contains, and name the one with the newest data. Changes nothing. "
+                    "To recover from "
                     "that volume, run `etcd-usher restore --from-volume` in its pod.",
      .usage = "[FLAGS]",
      .examples = "etcd-usher rescue\n"
@@ -182,7 +205,8 @@ const struct command command_table[] = {
     {.name = "archives",
      .group = backup,
      .summary = "list or delete the archived data on this volume",
-     .description = "List or delete the archives on this volume. An archive is member data that the agent moved aside, such as after a "
+     .description = "List or delete the archives on this volume. An archive is member data that the agent moved aside, "
+                    "such as after a "
                     "removal or a restore. It may contain writes that no snapshot has.",
      .usage = "[FLAGS]",
      .examples = "etcd-usher archives\n"
@@ -193,7 +217,8 @@ const struct command command_table[] = {
     {.name = "init",
      .group = internal,
      .summary = "decide how etcd starts, add the member and write the start plan",
-     .description = "Run before etcd. Decide whether this member restarts with its data, joins the cluster or bootstraps a new one. Add "
+     .description = "Run before etcd. Decide whether this member restarts with its data, joins the cluster or "
+                    "bootstraps a new one. Add "
                     "the member if necessary, and write the start plan that the launcher, etcd-usher-exec, waits for.",
      .usage = "[FLAGS]",
      .examples = "# Join an existing cluster\n"
@@ -203,7 +228,8 @@ const struct command command_table[] = {
     {.name = "sidecar",
      .group = internal,
      .summary = "serve probes and metrics, and promote and remove this pod's member",
-     .description = "Run beside etcd. Serve probes, status and metrics, promote this pod's learner, and remove the member when it leaves."
+     .description = "Run beside etcd. Serve probes, status and metrics, promote this pod's learner, and remove the "
+                    "member when it leaves."
                     " If configured, also take scheduled snapshots and defragment.",
      .usage = "[FLAGS]",
      .examples = "# With the member's settings in the environment\n"
@@ -215,14 +241,16 @@ const struct command command_table[] = {
     {.name = "install",
      .group = internal,
      .summary = "copy the launcher into a shared directory",
-     .description = "Copy the launcher, etcd-usher-exec, from the directory of this program into DIR, a directory that etcd's container "
+     .description = "Copy the launcher, etcd-usher-exec, from the directory of this program into DIR, a directory that "
+                    "etcd's container "
                     "also mounts.",
      .usage = "DIR",
      .examples = "etcd-usher install /usher"},
     {.name = "secrets",
      .group = internal,
      .summary = "create the password and certificate Secrets, and renew the certificates",
-     .description = "Create the Secrets for etcd's root password, CA and certificates, and renew certificates that expire soon. The chart"
+     .description = "Create the Secrets for etcd's root password, CA and certificates, and renew certificates that "
+                    "expire soon. The chart"
                     " runs it as a Job and a CronJob.",
      .usage = "[FLAGS]",
      .examples = "etcd-usher secrets --inventory=etcd-secrets --password-secret=etcd-root",
@@ -232,9 +260,12 @@ const struct command command_table[] = {
      .alias = "move",
      .group = internal,
      .summary = "print the next step of a migration between two StatefulSets",
-     .description = "Print the next step of a migration, for `kubectl usher migrate`, which carries it out. Changes nothing. STATE is "
-                    "REPLICAS:SIZE:KIND: the StatefulSet's current replicas, its full number of members, and agent, or plain if its pods "
-                    "have no agent. FACT is prepared, clients-moved, back, or ready=POD/ADDRESS,... for the source's pods. With the "
+     .description = "Print the next step of a migration, for `kubectl usher migrate`, which carries it out. Changes "
+                    "nothing. STATE is "
+                    "REPLICAS:SIZE:KIND: the StatefulSet's current replicas, its full number of members, and agent, or "
+                    "plain if its pods "
+                    "have no agent. FACT is prepared, clients-moved, back, or ready=POD/ADDRESS,... for the source's "
+                    "pods. With the "
                     "argument network, print which members cannot reach each other.",
      .usage = "[FLAGS] source=STATE target=STATE [FACT...]\n"
               "[FLAGS] network",
@@ -245,7 +276,8 @@ const struct command command_table[] = {
     {.name = "replace",
      .group = internal,
      .summary = "remove a pod's member, so that the recreated pod joins as a new member",
-     .description = "Remove the member of POD, a pod of this StatefulSet, if the cluster can tolerate that. `kubectl usher replace` runs "
+     .description = "Remove the member of POD, a pod of this StatefulSet, if the cluster can tolerate that. `kubectl "
+                    "usher replace` runs "
                     "this command and then deletes the pod, which joins again as a new member.",
      .usage = "[FLAGS] POD",
      .examples = "etcd-usher replace etcd-1 --dry-run",
@@ -254,7 +286,8 @@ const struct command command_table[] = {
     {.name = "question",
      .group = internal,
      .summary = "print the permit that this pod is waiting for, as JSON",
-     .description = "Print the permit (a one-time approval) that this pod is waiting for, as one line of JSON. `kubectl usher approve` "
+     .description = "Print the permit (a one-time approval) that this pod is waiting for, as one line of JSON. "
+                    "`kubectl usher approve` "
                     "runs this command.",
      .usage = "[FLAGS]",
      .examples = "etcd-usher question",
@@ -263,7 +296,8 @@ const struct command command_table[] = {
     {.name = "receive",
      .group = internal,
      .summary = "save a snapshot from standard input on this pod's volume",
-     .description = "Read a snapshot from standard input, verify it, and save it as FILE. By default it is saved in the data directory "
+     .description = "Read a snapshot from standard input, verify it, and save it as FILE. By default it is saved in "
+                    "the data directory "
                     "(USHER_DATA_DIR), where a restore finds it.",
      .usage = "[FLAGS] [FILE] <SNAPSHOT",
      .examples = "etcd-usher receive <backup.db",
@@ -271,7 +305,8 @@ const struct command command_table[] = {
     {.name = "errand",
      .group = internal,
      .summary = "wait for a signal, to keep a helper pod running",
-     .description = "Wait for SIGTERM, SIGINT or SIGHUP. This keeps a helper pod running, so that `kubectl usher` can run other commands "
+     .description = "Wait for SIGTERM, SIGINT or SIGHUP. This keeps a helper pod running, so that `kubectl usher` can "
+                    "run other commands "
                     "in it.",
      .usage = "",
      .examples = "etcd-usher errand"},
@@ -281,7 +316,8 @@ const size_t command_count = sizeof command_table / sizeof command_table[0];
 const struct command *command_find(const char *name)
 {
     for (size_t i = 0; i < command_count; i++)
-        if (strcmp(name, command_table[i].name) == 0 || (command_table[i].alias != NULL && strcmp(name, command_table[i].alias) == 0))
+        if (strcmp(name, command_table[i].name) == 0 ||
+            (command_table[i].alias != NULL && strcmp(name, command_table[i].alias) == 0))
             return &command_table[i];
     return NULL;
 }

@@ -24,8 +24,8 @@ static void warn_of_typos(void)
 
     for (char *const *variable = environ; *variable != NULL; variable++)
         if (settings_is_typo(*variable, meant))
-            log_warn("%.*s is set, but etcd-usher has no such setting" TEXT_NEXT "did you mean %s?", (int)strcspn(*variable, "="),
-                     *variable, meant);
+            log_warn("%.*s is set, but etcd-usher has no such setting" TEXT_NEXT "did you mean %s?",
+                     (int)strcspn(*variable, "="), *variable, meant);
 }
 
 bool command_settings(enum settings_command command, const char *name, int argc, char *argv[], struct settings *out,

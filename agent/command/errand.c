@@ -1,4 +1,5 @@
-/* `etcd-usher errand`: does nothing until it is told to end. The side of a move that has no member yet has no pod in which orders could be given. */
+/* `etcd-usher errand`: does nothing until it is told to end. The side of a move that has no member yet has no pod in
+ * which orders could be given. */
 #include <signal.h>
 
 #include "usher/command/commands.h"

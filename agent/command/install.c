@@ -47,10 +47,11 @@ static bool install(const char *directory, struct usher_error *err)
     bounded_text_done(&text);
     if (!is_done || access(to, X_OK) == 0 || errno != EACCES)
         return is_done;
-    return usher_error_set(err,
-                           "%s cannot be executed: %s is mounted noexec, possibly inherited from the node's /var/lib/kubelet. Use "
-                           "`emptyDir: {medium: Memory}` for this volume, which is a separate mount",
-                           to, directory);
+    return usher_error_set(
+        err,
+        "%s cannot be executed: %s is mounted noexec, possibly inherited from the node's /var/lib/kubelet. Use "
+        "`emptyDir: {medium: Memory}` for this volume, which is a separate mount",
+        to, directory);
 }
 
 enum usher_exit command_install(int argc, char *argv[])

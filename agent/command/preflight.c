@@ -44,7 +44,8 @@ static enum usher_exit run(struct parts *parts, struct usher_error *err)
     if (!wake_new(&wake, err))
         return result;
     if (real_world_init(&parts->real, &parts->settings, wake, err)) {
-        preflight_init(&parts->preflight, &parts->settings, &parts->real.world, parts->real.store.read != NULL ? &parts->real.store : NULL);
+        preflight_init(&parts->preflight, &parts->settings, &parts->real.world,
+                       parts->real.store.read != NULL ? &parts->real.store : NULL);
         parts->preflight.order.say = say;
         result = preflight_run(&parts->preflight, err);
         if ((result == USHER_EXIT_DONE || result == USHER_EXIT_REFUSED) && !print(parts, err))
@@ -61,7 +62,8 @@ enum usher_exit command_preflight(int argc, char *argv[])
     struct usher_error err = {.text = "out of memory"};
     enum usher_exit result = USHER_EXIT_FAILED;
 
-    if (parts != NULL && !command_settings(SETTINGS_FOR_PREFLIGHT, "preflight", argc, argv, &parts->settings, &result)) {
+    if (parts != NULL &&
+        !command_settings(SETTINGS_FOR_PREFLIGHT, "preflight", argc, argv, &parts->settings, &result)) {
         free(parts);
         return result;
     }

@@ -29,7 +29,8 @@ static bool is_stopping_for_restore(const struct sidecar *sidecar)
 /* One that was ready in this life stays so while etcd refuses us alone: it serves its clients. */
 static enum reason held_for(const struct sidecar *sidecar)
 {
-    if (set_record_replaced(&sidecar->usher.record, sidecar->turn.cluster)) /* until it ends, clients would write what is moved aside */
+    if (set_record_replaced(&sidecar->usher.record,
+                            sidecar->turn.cluster)) /* until it ends, clients would write what is moved aside */
         return REASON_ARCHIVE_REPLACED;
     if (is_stopping_for_restore(sidecar))
         return REASON_RESTORE_STOPPING;
@@ -37,13 +38,15 @@ static enum reason held_for(const struct sidecar *sidecar)
         return sidecar->report.urls_lead_nowhere;
     if (sidecar->report.may_have_inherited_alarms && sidecar->turn.access == REASON_UNKNOWN)
         return REASON_ALARMS_INHERITED;
-    return sidecar->report.is_reached && !sidecar->report.may_have_inherited_alarms ? REASON_UNKNOWN : sidecar->turn.access;
+    return sidecar->report.is_reached && !sidecar->report.may_have_inherited_alarms ? REASON_UNKNOWN
+                                                                                    : sidecar->turn.access;
 }
 
 /* Said of this machine before anything is said of the others: a person who sits here looks at etcd's own log first. */
 static bool is_down(const struct sidecar *sidecar)
 {
-    return sidecar->turn.plan == PLAN_START && sidecar->turn.own.port_accepts == TRI_NO && sidecar->usher.facts.etcd_lives_here != TRI_YES;
+    return sidecar->turn.plan == PLAN_START && sidecar->turn.own.port_accepts == TRI_NO &&
+           sidecar->usher.facts.etcd_lives_here != TRI_YES;
 }
 
 static void fill_health(const struct sidecar *sidecar, struct health_facts *out)
@@ -54,9 +57,9 @@ static void fill_health(const struct sidecar *sidecar, struct health_facts *out)
     out->quorum_read_at_ms = sidecar->turn.quorum_read_at_ms;
     out->port_accepted_at_ms = sidecar->turn.port_accepted_at_ms;
     out->etcd_expected_since_ms = sidecar->turn.etcd_expected_since_ms;
-    out->runs_though_held =
-        (sidecar->turn.plan == PLAN_REFUSED || sidecar->turn.plan == PLAN_REMOVED || is_stopping_for_restore(sidecar)) &&
-        sidecar->turn.own.port_accepts == TRI_YES;
+    out->runs_though_held = (sidecar->turn.plan == PLAN_REFUSED || sidecar->turn.plan == PLAN_REMOVED ||
+                             is_stopping_for_restore(sidecar)) &&
+                            sidecar->turn.own.port_accepts == TRI_YES;
     out->is_reached = sidecar->report.is_reached;
     out->held_for = held_for(sidecar);
     out->no_quorum_for = sidecar->turn.access != REASON_UNKNOWN ? sidecar->turn.access
@@ -65,7 +68,8 @@ static void fill_health(const struct sidecar *sidecar, struct health_facts *out)
                                                                 : REASON_UNKNOWN;
     out->is_corrupt = sidecar->turn.is_corrupt;
     out->is_voter = sidecar->turn.membership == MEMBERSHIP_VOTER && !sidecar->turn.own.is_learner;
-    out->is_learner = sidecar->turn.membership == MEMBERSHIP_LEARNER || (sidecar->turn.own.answered && sidecar->turn.own.is_learner);
+    out->is_learner =
+        sidecar->turn.membership == MEMBERSHIP_LEARNER || (sidecar->turn.own.answered && sidecar->turn.own.is_learner);
     out->was_removed = sidecar->turn.standing.was_removed;
     out->has_left = sidecar->turn.standing.has_left;
     out->founder_is_recorded = sidecar->turn.standing.is_recorded || !is_unconfirmed;
@@ -124,7 +128,8 @@ static void fill_schedule(const struct sidecar *sidecar, struct snapshot *out)
     if (schedule->failure[0] != '\0')
         snapshot_add_warning(out, "%s", schedule->failure);
     else if (schedule->is_late)
-        snapshot_add_warning(out, "%s" TEXT_NEXT "%s", reason_sentence(REASON_SCHEDULE_LATE), reason_remedy(REASON_SCHEDULE_LATE));
+        snapshot_add_warning(out, "%s" TEXT_NEXT "%s", reason_sentence(REASON_SCHEDULE_LATE),
+                             reason_remedy(REASON_SCHEDULE_LATE));
 }
 
 /* False if `text` is NULL or empty. */
@@ -226,7 +231,8 @@ void publish_fill(const struct sidecar *sidecar, struct snapshot *out)
     out->auth_is_enabled = sidecar->report.auth_is_enabled;
     (void)add_warning(out, sidecar->report.auth_warning);
     if (sidecar->turn.access != REASON_UNKNOWN)
-        snapshot_add_warning(out, "%s. Next: %s", reason_sentence(sidecar->turn.access), reason_remedy(sidecar->turn.access));
+        snapshot_add_warning(out, "%s. Next: %s", reason_sentence(sidecar->turn.access),
+                             reason_remedy(sidecar->turn.access));
     out->certificate_until_s = sidecar->report.certificate_until_s;
     if (sidecar->report.certificate_ends != NULL && sidecar->report.certificate_ends[0] != '\0')
         snapshot_add_warning(out, "%s", sidecar->report.certificate_ends);
@@ -237,7 +243,8 @@ void publish_fill(const struct sidecar *sidecar, struct snapshot *out)
     if (sidecar->report.last_data != NULL)
         out->last_data = *sidecar->report.last_data;
     if (sidecar->report.may_found_again)
-        snapshot_add_warning(out, "%s. Next: %s", reason_sentence(REASON_MAY_FOUND_AGAIN), reason_remedy(REASON_MAY_FOUND_AGAIN));
+        snapshot_add_warning(out, "%s. Next: %s", reason_sentence(REASON_MAY_FOUND_AGAIN),
+                             reason_remedy(REASON_MAY_FOUND_AGAIN));
     if (sidecar->turn.standing.other_cluster_is_recorded)
         snapshot_add_warning(out, "%s", reason_sentence(REASON_OTHER_CLUSTER_RECORDED));
     fill_counters(&usher->counters, &out->counters);

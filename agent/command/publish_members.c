@@ -1,5 +1,5 @@
-/* The members as the snapshot shows them. A settled voter asks its own etcd alone in a turn; what the others said when some care asked them last
- * stays beside the list, with its age. Without a quorum the last list stays, too. */
+/* The members as the snapshot shows them. A settled voter asks its own etcd alone in a turn; what the others said when
+ * some care asked them last stays beside the list, with its age. Without a quorum the last list stays, too. */
 #include <stdio.h>
 #include <string.h>
 
@@ -15,7 +15,8 @@ static const struct snapshot_member *find(const struct snapshot_member *members,
     return NULL;
 }
 
-static void take_list(const struct sidecar *sidecar, const struct snapshot_member *before, size_t before_count, struct snapshot *out)
+static void take_list(const struct sidecar *sidecar, const struct snapshot_member *before, size_t before_count,
+                      struct snapshot *out)
 {
     const struct member_list *list = &sidecar->usher.view.list;
 
@@ -28,10 +29,13 @@ static void take_list(const struct sidecar *sidecar, const struct snapshot_membe
         const struct member *member = &list->members[i];
         const struct snapshot_member *known = find(before, before_count, member->id);
         struct snapshot_member *row = &out->members[out->member_count++];
-        *row = known != NULL ? *known : (struct snapshot_member){.id = member->id, .db_size_bytes = -1, .heard_at_ms = -1};
+        *row =
+            known != NULL ? *known : (struct snapshot_member){.id = member->id, .db_size_bytes = -1, .heard_at_ms = -1};
         memcpy(row->name, member->name, sizeof row->name);
-        snprintf(row->client_url, sizeof row->client_url, "%s", member->client_urls.count > 0 ? member->client_urls.url[0] : "");
-        snprintf(row->peer_url, sizeof row->peer_url, "%s", member->peer_urls.count > 0 ? member->peer_urls.url[0] : "");
+        snprintf(row->client_url, sizeof row->client_url, "%s",
+                 member->client_urls.count > 0 ? member->client_urls.url[0] : "");
+        snprintf(row->peer_url, sizeof row->peer_url, "%s",
+                 member->peer_urls.count > 0 ? member->peer_urls.url[0] : "");
         row->is_learner = member->is_learner;
         row->is_started = member_is_started(member);
     }
@@ -88,7 +92,8 @@ static void take_answer(const struct sidecar *sidecar, struct snapshot_member *r
     }
 }
 
-void publish_members(const struct sidecar *sidecar, const struct snapshot_member *before, size_t before_count, struct snapshot *out)
+void publish_members(const struct sidecar *sidecar, const struct snapshot_member *before, size_t before_count,
+                     struct snapshot *out)
 {
     const struct usher *usher = &sidecar->usher;
     int64_t now_ms = usher->world->now_ms(usher->world->self);
@@ -96,7 +101,8 @@ void publish_members(const struct sidecar *sidecar, const struct snapshot_member
     take_list(sidecar, before, before_count, out);
     for (size_t i = 0; i < out->member_count; i++) {
         struct snapshot_member *row = &out->members[i];
-        const struct record_slot *slot = usher->record.state == RECORD_CLUSTER ? set_record_find(&usher->record, row->id) : NULL;
+        const struct record_slot *slot =
+            usher->record.state == RECORD_CLUSTER ? set_record_find(&usher->record, row->id) : NULL;
         row->is_leader = member_id_equals(row->id, sidecar->turn.own.leader);
         if (slot != NULL)
             memcpy(row->slot, slot->name, sizeof row->slot);
@@ -106,11 +112,13 @@ void publish_members(const struct sidecar *sidecar, const struct snapshot_member
     }
 }
 
-void publish_note_status(struct snapshot *out, const char *address, const struct etcd_status *status_or_null, int64_t now_ms)
+void publish_note_status(struct snapshot *out, const char *address, const struct etcd_status *status_or_null,
+                         int64_t now_ms)
 {
     for (size_t i = 0; i < out->member_count; i++) {
         struct snapshot_member *row = &out->members[i];
-        if (status_or_null == NULL ? !url_equals(row->client_url, address) : !member_id_equals(row->id, status_or_null->member))
+        if (status_or_null == NULL ? !url_equals(row->client_url, address)
+                                   : !member_id_equals(row->id, status_or_null->member))
             continue;
         row->heard_at_ms = now_ms;
         row->is_healthy = status_or_null != NULL && member_id_is_known(status_or_null->leader) ? TRI_YES : TRI_NO;

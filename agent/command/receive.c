@@ -1,5 +1,5 @@
-/* `etcd-usher receive [FILE] <SNAPSHOT`: saves a snapshot on a pod's volume, where a restore finds it. `kubectl exec` can lose the end of a
- * large file and still exit with 0, so FILE appears only after the snapshot was verified. */
+/* `etcd-usher receive [FILE] <SNAPSHOT`: saves a snapshot on a pod's volume, where a restore finds it. `kubectl exec`
+ * can lose the end of a large file and still exit with 0, so FILE appears only after the snapshot was verified. */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -60,7 +60,8 @@ static enum usher_exit receive(const struct arguments *arguments)
 
     snprintf(usual, sizeof usual, "%.1000s/" RESTORE_SENT, data_dir);
     snprintf(place, sizeof place, "file:%s", path);
-    is_done = store_receive(STDIN_FILENO, "standard input", &limits, path, arguments->path == NULL ? data_dir : NULL, &result, &err);
+    is_done = store_receive(STDIN_FILENO, "standard input", &limits, path, arguments->path == NULL ? data_dir : NULL,
+                            &result, &err);
     if (arguments->wants_json && !is_done)
         store_print_failure(stdout, place, result.reason, err.text);
     else if (arguments->wants_json)

@@ -12,7 +12,8 @@ static enum usher_exit run(const struct settings *settings)
     bool is_done;
 
     command_harden();
-    is_done = kube_client_init(&client, settings, -1, &err) && generated_secrets_ensure(&client, &settings->secrets, &err);
+    is_done =
+        kube_client_init(&client, settings, -1, &err) && generated_secrets_ensure(&client, &settings->secrets, &err);
     kube_client_done(&client);
     return command_end("secrets",
                        is_done                          ? USHER_EXIT_DONE

@@ -49,7 +49,8 @@ static void done(void *self, enum usher_exit exit, enum reason reason, const cha
     leave_request_done(parts->leave, exit, reason, text, is_final);
 }
 
-/* Certificates, snapshots and long replies leave holes between what is in use. glibc keeps them, a little more with each year of a pod's life. */
+/* Certificates, snapshots and long replies leave holes between what is in use. glibc keeps them, a little more with
+ * each year of a pod's life. */
 static void tidy_memory(struct parts *parts)
 {
     if (monotonic_ms() - parts->tidied_at_ms < TIDY_EVERY_MS)
@@ -68,8 +69,8 @@ static void publish(void *self, const struct sidecar *sidecar)
     publish_fill(sidecar, snapshot);
     for (size_t i = 0; i < snapshot->member_count; i++) {
         bool is_own = member_id_equals(snapshot->members[i].id, snapshot->member);
-        snapshot->members[i].is_asked_by_grpc =
-            http_client_speaks_grpc(parts->real.client.http, is_own ? parts->settings.local_endpoint : snapshot->members[i].client_url);
+        snapshot->members[i].is_asked_by_grpc = http_client_speaks_grpc(
+            parts->real.client.http, is_own ? parts->settings.local_endpoint : snapshot->members[i].client_url);
     }
     snapshot_board_publish(parts->board, &parts->snapshot);
     tidy_memory(parts);
@@ -102,11 +103,14 @@ static bool start(struct parts *parts, struct usher_error *err)
         .plan_dir = settings->plan_dir,
         .version = USHER_VERSION,
         /* Where the pod's grace period is the limit, the loop's own verdict and the kubelet end the wait. */
-        .leave_limit_ms = (settings->leaves_by_grace && settings->in_kubernetes ? HOUR_MS : settings->leave_timeout_ms) + LEAVE_SLACK_MS,
+        .leave_limit_ms =
+            (settings->leaves_by_grace && settings->in_kubernetes ? HOUR_MS : settings->leave_timeout_ms) +
+            LEAVE_SLACK_MS,
     };
 
-    if (!plan_check_etcd_config(settings, environ, err) || !plan_dir_prepare(settings, err) || !wake_new(&parts->wake, err) ||
-        !leave_request_new(parts->wake, &parts->leave, err) || !snapshot_board_new(&parts->board, err))
+    if (!plan_check_etcd_config(settings, environ, err) || !plan_dir_prepare(settings, err) ||
+        !wake_new(&parts->wake, err) || !leave_request_new(parts->wake, &parts->leave, err) ||
+        !snapshot_board_new(&parts->board, err))
         return false;
     serve.board = parts->board;
     serve.leave = parts->leave;
@@ -121,8 +125,8 @@ static bool start(struct parts *parts, struct usher_error *err)
     if (settings->with_init && wal_etcd_holds_lock(settings->data_dir) != TRI_YES &&
         !(plan_discard(settings, err) && data_dir_discard_restore(settings->data_dir, settings->wal_dir, err)))
         return false;
-    if (!sidecar_init(&parts->sidecar, settings, &parts->real.world, parts->real.store.read != NULL ? &parts->real.store : NULL, &door,
-                      err))
+    if (!sidecar_init(&parts->sidecar, settings, &parts->real.world,
+                      parts->real.store.read != NULL ? &parts->real.store : NULL, &door, err))
         return false;
     parts->sidecar.publish = publish;
     parts->sidecar.take_poke = take_poke;

@@ -1,4 +1,5 @@
-/* `etcd-usher status`: what the sidecar knows. For people a table; for scripts, and wherever no terminal reads it, the JSON as it comes. */
+/* `etcd-usher status`: what the sidecar knows. For people a table; for scripts, and wherever no terminal reads it, the
+ * JSON as it comes. */
 #include <langinfo.h>
 #include <locale.h>
 #include <signal.h>
@@ -15,7 +16,13 @@
 #include "usher/serve/control.h"
 #include "usher/serve/status_table.h"
 
-enum { STATUS_LIMIT_MS = 5000, ROUND_WAIT_MS = 1800, ASK_AGAIN_MS = 30, WATCH_EVERY_MS = 1000, TABLE_BYTES = 256 * 1024 };
+enum {
+    STATUS_LIMIT_MS = 5000,
+    ROUND_WAIT_MS = 1800,
+    ASK_AGAIN_MS = 30,
+    WATCH_EVERY_MS = 1000,
+    TABLE_BYTES = 256 * 1024
+};
 enum { LATELY_MS = ROUND_EVERY_MS + ROUND_WAIT_MS };
 
 struct screen {
@@ -29,8 +36,10 @@ static void read_screen(struct screen *out)
     struct winsize size = {0};
     bool is_terminal = isatty(STDOUT_FILENO) == 1;
 
-    *out = (struct screen){.terminal = {.columns = TABLE_COLUMNS, .is_utf8 = strcasecmp(nl_langinfo(CODESET), "UTF-8") == 0}};
-    out->terminal.has_colour = is_terminal && (no_colour == NULL || no_colour[0] == '\0') && (term == NULL || strcmp(term, "dumb") != 0);
+    *out = (struct screen){
+        .terminal = {.columns = TABLE_COLUMNS, .is_utf8 = strcasecmp(nl_langinfo(CODESET), "UTF-8") == 0}};
+    out->terminal.has_colour =
+        is_terminal && (no_colour == NULL || no_colour[0] == '\0') && (term == NULL || strcmp(term, "dumb") != 0);
     if (is_terminal && ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0) {
         out->terminal.columns = size.ws_col;
         out->rows = size.ws_row;
@@ -64,7 +73,8 @@ static bool knows_others(const char *text)
 }
 
 /* It begins to ask them when somebody looks: the first look waits for that. */
-static bool ask_sidecar(const char *plan_dir, struct control_verdict *out_verdict, struct bounded_text *out, struct usher_error *err)
+static bool ask_sidecar(const char *plan_dir, struct control_verdict *out_verdict, struct bounded_text *out,
+                        struct usher_error *err)
 {
     const struct timespec pause = {.tv_nsec = ASK_AGAIN_MS * 1000000L};
     struct deadline until = deadline_in_ms(ROUND_WAIT_MS);
@@ -80,7 +90,8 @@ static bool ask_sidecar(const char *plan_dir, struct control_verdict *out_verdic
 }
 
 /* The answer as it is to be shown: JSON, or the table. */
-static enum usher_exit ask(const struct settings *settings, const struct screen *screen, struct bounded_text *out, struct usher_error *err)
+static enum usher_exit ask(const struct settings *settings, const struct screen *screen, struct bounded_text *out,
+                           struct usher_error *err)
 {
     struct control_verdict verdict = {.exit = USHER_EXIT_FAILED};
     struct bounded_text text;
@@ -100,8 +111,9 @@ static enum usher_exit ask(const struct settings *settings, const struct screen 
     return result;
 }
 
-/* From the upper left corner over what stands there: each line is cleared behind its end, then what is below. No more lines than the terminal has, so
- * that nothing is pushed into its memory. No mode of the terminal is changed: a pod that ends in the middle leaves it as it was. */
+/* From the upper left corner over what stands there: each line is cleared behind its end, then what is below. No more
+ * lines than the terminal has, so that nothing is pushed into its memory. No mode of the terminal is changed: a pod
+ * that ends in the middle leaves it as it was. */
 static void paint(const char *text, const struct screen *screen, bool is_first)
 {
     struct bounded_text frame;
@@ -109,7 +121,8 @@ static void paint(const char *text, const struct screen *screen, bool is_first)
 
     bounded_text_init(&frame, 2 * TABLE_BYTES);
     (void)bounded_text_add_c(&frame, is_first ? "\033[H\033[2J" : "\033[H");
-    for (const char *end; (end = strchr(text, '\n')) != NULL && (screen->rows == 0 || row < screen->rows); text = end + 1, row++) {
+    for (const char *end; (end = strchr(text, '\n')) != NULL && (screen->rows == 0 || row < screen->rows);
+         text = end + 1, row++) {
         (void)bounded_text_add(&frame, text, (size_t)(end - text));
         (void)bounded_text_add_c(&frame, "\033[K\n");
     }

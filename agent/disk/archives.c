@@ -31,7 +31,8 @@ static void find_halves(const char *data_dir, const char *wal_dir, const char *n
 /* The WAL half goes first, because only the data half is listed. */
 static bool delete_halves(const struct halves *halves, struct usher_error *err)
 {
-    return (halves->wal[0] == '\0' || data_dir_remove_tree(halves->wal, err)) && data_dir_remove_tree(halves->data, err);
+    return (halves->wal[0] == '\0' || data_dir_remove_tree(halves->wal, err)) &&
+           data_dir_remove_tree(halves->data, err);
 }
 
 static void parse_name(const char *name, struct archive *out)
@@ -60,20 +61,23 @@ static bool add_disk_usage(char *path, uint64_t *bytes, struct usher_error *err)
     while (error == 0 && (entry = fts_read(walk)) != NULL) {
         if (entry->fts_info == FTS_F)
             *bytes += (uint64_t)entry->fts_statp->st_blocks * STAT_BLOCK_BYTES;
-        else if ((entry->fts_info == FTS_DNR || entry->fts_info == FTS_NS || entry->fts_info == FTS_ERR) && entry->fts_errno != ENOENT)
+        else if ((entry->fts_info == FTS_DNR || entry->fts_info == FTS_NS || entry->fts_info == FTS_ERR) &&
+                 entry->fts_errno != ENOENT)
             error = entry->fts_errno;
     }
     (void)fts_close(walk);
     return error == 0 || usher_error_errno(err, error, "cannot read %s", path);
 }
 
-static bool read_archive(const char *data_dir, const char *wal_dir, const char *name, struct archive *out, struct usher_error *err)
+static bool read_archive(const char *data_dir, const char *wal_dir, const char *name, struct archive *out,
+                         struct usher_error *err)
 {
     struct halves halves = {0};
 
     parse_name(name, out);
     find_halves(data_dir, wal_dir, name, &halves);
-    return add_disk_usage(halves.data, &out->bytes, err) && (halves.wal[0] == '\0' || add_disk_usage(halves.wal, &out->bytes, err));
+    return add_disk_usage(halves.data, &out->bytes, err) &&
+           (halves.wal[0] == '\0' || add_disk_usage(halves.wal, &out->bytes, err));
 }
 
 bool archive_list_read(const char *data_dir, const char *wal_dir, struct archive_list *out, struct usher_error *err)

@@ -22,7 +22,8 @@ static bool take(const struct database *database, uint64_t offset, uint8_t *out,
     return pread(database->fd, out, bytes, (off_t)offset) == (ssize_t)bytes;
 }
 
-/* What an etcd writes before anybody asked it for anything: itself as the one member. Users, leases and alarms are a cluster's as much as its keys. */
+/* What an etcd writes before anybody asked it for anything: itself as the one member. Users, leases and alarms are a
+ * cluster's as much as its keys. */
 enum { BUCKET_NAME_BYTES = 16 };
 static const struct {
     char name[BUCKET_NAME_BYTES];
@@ -44,7 +45,8 @@ struct bucket {
     bool is_leaf;                 /* these are all that it has */
 };
 
-/* The root bucket's page holds etcd's buckets by name; a small one lies in there whole, behind the number 0 for its page. */
+/* The root bucket's page holds etcd's buckets by name; a small one lies in there whole, behind the number 0 for its
+ * page. */
 static bool read_bucket(const struct database *database, uint64_t element_at, struct bucket *out)
 {
     uint8_t header[HEADER_BYTES], element[ELEMENT_BYTES], bucket[16];
@@ -57,9 +59,11 @@ static bool read_bucket(const struct database *database, uint64_t element_at, st
     name_bytes = bolt_number(element + 8, 4);
     if (name_bytes >= sizeof out->name)
         return true;
-    if (!take(database, name_at, (uint8_t *)out->name, name_bytes) || !take(database, name_at + name_bytes, bucket, sizeof bucket))
+    if (!take(database, name_at, (uint8_t *)out->name, name_bytes) ||
+        !take(database, name_at + name_bytes, bucket, sizeof bucket))
         return false;
-    out->page_at = bolt_number(bucket, 8) == 0 ? name_at + name_bytes + sizeof bucket : bolt_number(bucket, 8) * database->page_bytes;
+    out->page_at = bolt_number(bucket, 8) == 0 ? name_at + name_bytes + sizeof bucket
+                                               : bolt_number(bucket, 8) * database->page_bytes;
     if (!take(database, out->page_at, header, sizeof header))
         return false;
     out->is_leaf = bolt_number(header + 8, 2) == PAGE_LEAF;
@@ -85,8 +89,8 @@ static enum tri look_into_leaf(const struct database *database, uint64_t page,
     return TRI_NO;
 }
 
-/* Each bucket is shown to `look` until it has seen enough (TRI_YES). TRI_NO: it saw all of them. Inline buckets can outgrow one page, so the
- * root may be a branch; etcd has too few buckets for a third level. */
+/* Each bucket is shown to `look` until it has seen enough (TRI_YES). TRI_NO: it saw all of them. Inline buckets can
+ * outgrow one page, so the root may be a branch; etcd has too few buckets for a third level. */
 static enum tri look_into_buckets(const struct database *database, uint64_t root,
                                   bool (*look)(void *self, const struct database *, const struct bucket *), void *self)
 {
@@ -94,7 +98,8 @@ static enum tri look_into_buckets(const struct database *database, uint64_t root
     uint64_t at = root * database->page_bytes;
     enum tri result = TRI_NO;
 
-    if (!take(database, at, header, sizeof header) || bolt_number(header + 8, 2) != PAGE_BRANCH || bolt_number(header + 10, 2) == 0)
+    if (!take(database, at, header, sizeof header) || bolt_number(header + 8, 2) != PAGE_BRANCH ||
+        bolt_number(header + 10, 2) == 0)
         return look_into_leaf(database, root, look, self);
     for (uint64_t i = 0; i < bolt_number(header + 10, 2) && result == TRI_NO; i++)
         result = take(database, at + HEADER_BYTES + i * ELEMENT_BYTES, element, sizeof element)
@@ -103,7 +108,8 @@ static enum tri look_into_buckets(const struct database *database, uint64_t root
     return result;
 }
 
-static enum tri look_into_file(const char *path, bool (*look)(void *self, const struct database *, const struct bucket *), void *self)
+static enum tri look_into_file(const char *path,
+                               bool (*look)(void *self, const struct database *, const struct bucket *), void *self)
 {
     struct database database = {.fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
     enum tri result = TRI_UNKNOWN;
@@ -157,7 +163,8 @@ enum tri data_holds_keys(const char *data_dir)
 }
 
 /* The key of element `i`, as text, and where its value begins. */
-static bool read_key(const struct database *database, const struct bucket *bucket, uint64_t i, char out_key[32], uint64_t *out_value_at)
+static bool read_key(const struct database *database, const struct bucket *bucket, uint64_t i, char out_key[32],
+                     uint64_t *out_value_at)
 {
     uint64_t element_at = bucket->page_at + HEADER_BYTES + i * ELEMENT_BYTES, key_at, key_bytes;
     uint8_t element[ELEMENT_BYTES];
@@ -188,7 +195,8 @@ static struct member_id take_corrupt(const char *key)
 }
 
 /* "members" and "members_removed" have the IDs as keys, and "meta" has the index of the last entry that was applied. */
-static bool take_element(struct database_facts *past, const struct database *database, const struct bucket *leaf, uint64_t i)
+static bool take_element(struct database_facts *past, const struct database *database, const struct bucket *leaf,
+                         uint64_t i)
 {
     bool is_member = strcmp(leaf->name, "members") == 0;
     uint64_t value_at;
@@ -243,7 +251,8 @@ static bool take_branch(struct database_facts *past, const struct database *data
     return true;
 }
 
-/* Stops at what it cannot read. Removed members are read only if they fit one page, since few of a longer list would be kept. */
+/* Stops at what it cannot read. Removed members are read only if they fit one page, since few of a longer list would be
+ * kept. */
 static bool take_the_past(void *self, const struct database *database, const struct bucket *bucket)
 {
     if (strcmp(bucket->name, "members_removed") == 0)
@@ -311,7 +320,8 @@ static uint64_t big_endian(const uint8_t bytes[8])
 }
 
 /* Reads the first `bytes` of the value of `name` in a bucket of one page. TRI_NO: there is no such key. */
-static enum tri read_value(const struct database *database, const struct bucket *bucket, const char *name, uint8_t *out, size_t bytes)
+static enum tri read_value(const struct database *database, const struct bucket *bucket, const char *name, uint8_t *out,
+                           size_t bytes)
 {
     uint64_t value_at;
     char key[32];
@@ -358,7 +368,8 @@ static bool raise_revision(uint64_t *revision, enum tri found, const uint8_t byt
     return found != TRI_UNKNOWN;
 }
 
-/* Follows etcd's mvcc store.restore(): a compaction can remove the newest keys, but not their revision. Stops at what it cannot read. */
+/* Follows etcd's mvcc store.restore(): a compaction can remove the newest keys, but not their revision. Stops at what
+ * it cannot read. */
 static bool take_revision(void *self, const struct database *database, const struct bucket *bucket)
 {
     uint8_t bytes[8] = {0};

@@ -27,8 +27,8 @@ static bool parse_meta(const uint8_t page[HEADER_BYTES + META_BYTES], struct bol
 }
 
 /* Without the first meta page the page size is unknown, so the second one is looked for at every possible size. */
-bool bolt_meta_find(bool (*read)(const void *self, uint64_t offset, uint8_t out[HEADER_BYTES + META_BYTES]), const void *self,
-                    struct bolt_meta *out)
+bool bolt_meta_find(bool (*read)(const void *self, uint64_t offset, uint8_t out[HEADER_BYTES + META_BYTES]),
+                    const void *self, struct bolt_meta *out)
 {
     uint8_t page[HEADER_BYTES + META_BYTES];
     struct bolt_meta first = {0}, second = {0};

@@ -1,8 +1,9 @@
 /* The bbolt file format, as far as the readers in this directory share it. Numbers are little-endian.
  *
- * A page header holds the page's own number (8 bytes), its kind (2), its number of elements (2) and its number of overflow pages (4). Pages 0
- * and 1 are meta pages; the valid one with the higher transaction ID names the root. A branch element is the key's position (4), the key's size
- * (4) and a page (8). A leaf element is flags (4), the key's position (4), the key's size (4) and the value's size (4). */
+ * A page header holds the page's own number (8 bytes), its kind (2), its number of elements (2) and its number of
+ * overflow pages (4). Pages 0 and 1 are meta pages; the valid one with the higher transaction ID names the root. A
+ * branch element is the key's position (4), the key's size (4) and a page (8). A leaf element is flags (4), the key's
+ * position (4), the key's size (4) and the value's size (4). */
 #ifndef USHER_DISK_BOLT_FORMAT_H
 #define USHER_DISK_BOLT_FORMAT_H
 
@@ -31,8 +32,8 @@ static inline uint64_t bolt_number(const uint8_t *at, size_t bytes)
 uint64_t bolt_fnv1a(const uint8_t *bytes, size_t count);
 
 /* Finds the meta page that bbolt would use. `read` fetches the start of a page, and returns false if it cannot. */
-bool bolt_meta_find(bool (*read)(const void *self, uint64_t offset, uint8_t out[HEADER_BYTES + META_BYTES]), const void *self,
-                    struct bolt_meta *out);
+bool bolt_meta_find(bool (*read)(const void *self, uint64_t offset, uint8_t out[HEADER_BYTES + META_BYTES]),
+                    const void *self, struct bolt_meta *out);
 bool bolt_meta_of_file(int fd, struct bolt_meta *out);
 
 #endif

@@ -17,18 +17,20 @@ static struct element element_at(const uint8_t *elements, size_t index, bool is_
     const uint8_t *at = elements + index * ELEMENT_BYTES;
 
     if (is_branch)
-        return (struct element){.position = bolt_number(at, 4), .key_bytes = bolt_number(at + 4, 4), .child = bolt_number(at + 8, 8)};
+        return (struct element){
+            .position = bolt_number(at, 4), .key_bytes = bolt_number(at + 4, 4), .child = bolt_number(at + 8, 8)};
     return (struct element){.is_bucket = (at[0] & ELEMENT_IS_BUCKET) != 0,
                             .position = bolt_number(at + 4, 4),
                             .key_bytes = bolt_number(at + 8, 4),
                             .value_bytes = bolt_number(at + 12, 4)};
 }
 
-/* bbolt writes keys and values without gaps after the element table. Returns the node's size, or 0 if the table says otherwise or is longer
- * than `available_bytes`. */
+/* bbolt writes keys and values without gaps after the element table. Returns the node's size, or 0 if the table says
+ * otherwise or is longer than `available_bytes`. */
 static uint64_t layout_bytes(const uint8_t *header, uint64_t available_bytes)
 {
-    uint64_t kind = bolt_number(header + 8, 2), count = bolt_number(header + 10, 2), end = HEADER_BYTES + count * ELEMENT_BYTES;
+    uint64_t kind = bolt_number(header + 8, 2), count = bolt_number(header + 10, 2),
+             end = HEADER_BYTES + count * ELEMENT_BYTES;
 
     if ((kind != PAGE_LEAF && (kind != PAGE_BRANCH || count == 0)) || end > available_bytes)
         return 0;
@@ -72,7 +74,8 @@ void bolt_node_init(struct bolt_node *node, const struct bolt_meta *meta, uint64
     node->cursor.elements = node->elements;
 }
 
-/* Returns NULL if the bytes have not all arrived. `bytes` is at most a page, so they will still be in the window when they have. */
+/* Returns NULL if the bytes have not all arrived. `bytes` is at most a page, so they will still be in the window when
+ * they have. */
 static const uint8_t *peek(const struct bolt_window *window, uint64_t at, uint64_t bytes)
 {
     return at + bytes <= window->end ? window->bytes + (at - window->begin) : NULL;
@@ -93,14 +96,15 @@ static bool is_after_previous_key(const struct bolt_cursor *cursor, const uint8_
     return order != 0 ? order > 0 : common > KEY_PREFIX_BYTES || key_bytes > cursor->key_bytes;
 }
 
-/* A stream does not tell which bucket a leaf belongs to. Only the bucket "key" has keys like this: main revision, '_', sub revision, and 't'
- * for a tombstone. */
+/* A stream does not tell which bucket a leaf belongs to. Only the bucket "key" has keys like this: main revision, '_',
+ * sub revision, and 't' for a tombstone. */
 static bool is_revision(const uint8_t *key, uint64_t key_bytes)
 {
     return (key_bytes == REVISION_BYTES || key_bytes == REVISION_BYTES + 1) && key[0] == 0 && key[8] == '_';
 }
 
-static enum bolt_progress read_key(struct bolt_cursor *cursor, const struct element *element, const struct bolt_window *window)
+static enum bolt_progress read_key(struct bolt_cursor *cursor, const struct element *element,
+                                   const struct bolt_window *window)
 {
     size_t prefix_bytes = (size_t)smaller(element->key_bytes, KEY_PREFIX_BYTES);
     const uint8_t *key = peek(window, cursor->at, prefix_bytes);
@@ -109,7 +113,8 @@ static enum bolt_progress read_key(struct bolt_cursor *cursor, const struct elem
         return NODE_INCOMPLETE;
     if (cursor->index == 0)
         cursor->has_revisions = is_revision(key, element->key_bytes);
-    else if (!is_after_previous_key(cursor, key, element->key_bytes) || (cursor->has_revisions && !is_revision(key, element->key_bytes)))
+    else if (!is_after_previous_key(cursor, key, element->key_bytes) ||
+             (cursor->has_revisions && !is_revision(key, element->key_bytes)))
         return NODE_DAMAGED;
     memcpy(cursor->key, key, prefix_bytes);
     cursor->key_bytes = element->key_bytes;
@@ -131,7 +136,8 @@ static bool read_varint(const uint8_t *bytes, size_t available, size_t *at, uint
     return false;
 }
 
-/* etcd decodes every mvccpb.KeyValue when it starts, and exits at the first that is malformed. Fields of later versions are skipped. */
+/* etcd decodes every mvccpb.KeyValue when it starts, and exits at the first that is malformed. Fields of later versions
+ * are skipped. */
 static enum bolt_progress read_key_value(struct bolt_cursor *cursor, const struct bolt_window *window)
 {
     while (cursor->at < cursor->value_end) {
@@ -188,7 +194,8 @@ static enum bolt_progress refer_to(struct bolt_node *node, const struct bolt_met
     return NODE_SOUND;
 }
 
-static enum bolt_progress read_bucket(struct bolt_node *node, const struct bolt_meta *meta, const struct bolt_window *window)
+static enum bolt_progress read_bucket(struct bolt_node *node, const struct bolt_meta *meta,
+                                      const struct bolt_window *window)
 {
     uint64_t at = node->cursor.at, bytes = node->cursor.value_end - at;
     const uint8_t *bucket;
@@ -203,7 +210,8 @@ static enum bolt_progress read_bucket(struct bolt_node *node, const struct bolt_
     return is_sound_inline(window, at + BUCKET_HEADER_BYTES, bytes - BUCKET_HEADER_BYTES) ? NODE_SOUND : NODE_DAMAGED;
 }
 
-enum bolt_progress bolt_node_advance(struct bolt_node *node, const struct bolt_meta *meta, const struct bolt_window *window)
+enum bolt_progress bolt_node_advance(struct bolt_node *node, const struct bolt_meta *meta,
+                                     const struct bolt_window *window)
 {
     for (struct bolt_cursor *cursor = &node->cursor; cursor->index < cursor->count; next_element(cursor)) {
         struct element element = element_at(cursor->elements, cursor->index, cursor->is_branch);

@@ -1,11 +1,14 @@
-/* Verifies one B+tree node (a branch or leaf page with its overflow pages) while its bytes pass through a window. A node can have many
- * megabytes, so the check keeps only its element table and resumes where the window ended. */
+/* Verifies one B+tree node (a branch or leaf page with its overflow pages) while its bytes pass through a window. A
+ * node can have many megabytes, so the check keeps only its element table and resumes where the window ended. */
 #ifndef USHER_DISK_BOLT_NODE_H
 #define USHER_DISK_BOLT_NODE_H
 
 #include "bolt_format.h"
 
-enum { KEY_PREFIX_BYTES = 64 /* longer keys are compared by this prefix */, NODE_ELEMENTS_MAX = PAGE_BYTES_MAX / ELEMENT_BYTES };
+enum {
+    KEY_PREFIX_BYTES = 64 /* longer keys are compared by this prefix */,
+    NODE_ELEMENTS_MAX = PAGE_BYTES_MAX / ELEMENT_BYTES
+};
 
 /* What is known of a page. Values above MARK_ANY_KEY mean "sound", and are a fingerprint of the node's first key. */
 enum { MARK_UNDECIDED = 0, MARK_DAMAGED, MARK_ANY_KEY };
@@ -48,6 +51,7 @@ bool bolt_node_begins(const struct bolt_meta *meta, uint64_t page, const uint8_t
 /* Requires bolt_node_begins(). */
 void bolt_node_init(struct bolt_node *node, const struct bolt_meta *meta, uint64_t page, const uint8_t *bytes);
 /* Call for each page from the node's first, until the result is not NODE_INCOMPLETE. */
-enum bolt_progress bolt_node_advance(struct bolt_node *node, const struct bolt_meta *meta, const struct bolt_window *window);
+enum bolt_progress bolt_node_advance(struct bolt_node *node, const struct bolt_meta *meta,
+                                     const struct bolt_window *window);
 
 #endif

@@ -40,7 +40,8 @@ static enum data_health take(const struct walk *walk, uint64_t offset, uint8_t *
     return DATA_DAMAGED;
 }
 
-/* Looks at the page and makes it the next level of the walk. Leaves hold keys and values; only those of the root bucket lead on, to etcd's buckets. */
+/* Looks at the page and makes it the next level of the walk. Leaves hold keys and values; only those of the root bucket
+ * lead on, to etcd's buckets. */
 static enum data_health enter(struct walk *walk, uint64_t page, bool is_in_root_bucket)
 {
     uint64_t at = page * walk->page_bytes, kind;
@@ -65,14 +66,16 @@ static enum data_health enter(struct walk *walk, uint64_t page, bool is_in_root_
         return DATA_DAMAGED;
     }
     if (kind == PAGE_BRANCH || is_in_root_bucket)
-        walk->levels[walk->depth++] = (struct level){.next_at = at + HEADER_BYTES,
-                                                     .end_at = at + HEADER_BYTES + bolt_number(header + 10, 2) * ELEMENT_BYTES,
-                                                     .is_branch = kind == PAGE_BRANCH,
-                                                     .is_in_root_bucket = is_in_root_bucket};
+        walk->levels[walk->depth++] =
+            (struct level){.next_at = at + HEADER_BYTES,
+                           .end_at = at + HEADER_BYTES + bolt_number(header + 10, 2) * ELEMENT_BYTES,
+                           .is_branch = kind == PAGE_BRANCH,
+                           .is_in_root_bucket = is_in_root_bucket};
     return DATA_SOUND;
 }
 
-/* The next element of the deepest level: a branch's page, or the root of a bucket that a leaf holds (0 = so small that it lies in this very page). */
+/* The next element of the deepest level: a branch's page, or the root of a bucket that a leaf holds (0 = so small that
+ * it lies in this very page). */
 static enum data_health step(struct walk *walk)
 {
     struct level *level = &walk->levels[walk->depth - 1];

@@ -1,5 +1,6 @@
-/* etcd stores no freelist, so a stream does not tell which pages are in use until it has ended. Therefore every page is judged as if it were
- * in use, and only the verdict on the root counts: a node is sound if its own bytes are sound and so is every page that it refers to.
+/* etcd stores no freelist, so a stream does not tell which pages are in use until it has ended. Therefore every page is
+ * judged as if it were in use, and only the verdict on the root counts: a node is sound if its own bytes are sound and
+ * so is every page that it refers to.
  *
  * A node that refers to undecided pages waits in `pending`, with only those references. */
 #include "usher/disk/bolt_stream.h"
@@ -15,7 +16,8 @@ enum {
     OPEN_NODES_MAX = 4,
     PENDING_WORDS_MIN = 16 * 1024,
     PENDING_WORDS_MAX = 4 * 1024 * 1024,
-    RECORD_HEADER_WORDS = 2, /* of a record in `pending`: the node's own reference, and the number of references that follow */
+    RECORD_HEADER_WORDS =
+        2, /* of a record in `pending`: the node's own reference, and the number of references that follow */
     CAUSES = 4096,
 };
 
@@ -60,9 +62,11 @@ void bolt_stream_free(struct bolt_stream *stream)
     free(stream);
 }
 
-/* --- references --------------------------------------------------------------------------------------------------------------------------- */
-/* Decides the node `own` if its references allow that. Otherwise writes its record at pending[at], which may overlap `references` from below.
- * Returns the number of words written. */
+/* --- references
+ * ---------------------------------------------------------------------------------------------------------------------------
+ */
+/* Decides the node `own` if its references allow that. Otherwise writes its record at pending[at], which may overlap
+ * `references` from below. Returns the number of words written. */
 static size_t settle(struct bolt_stream *stream, uint32_t own, const uint32_t *references, size_t count, size_t at)
 {
     uint32_t page = bolt_reference_page(own), *record = stream->pending + at, left = 0;
@@ -107,8 +111,8 @@ static void accept_node(struct bolt_stream *stream, const struct bolt_node *node
 {
     if (stream->stage != STAGE_PAGES)
         return;
-    stream->pending_words +=
-        settle(stream, bolt_reference(node->page, node->mark), node->references, node->reference_count, stream->pending_words);
+    stream->pending_words += settle(stream, bolt_reference(node->page, node->mark), node->references,
+                                    node->reference_count, stream->pending_words);
     if (stream->pending_words < stream->sweep_at_words)
         return;
     sweep(stream);
@@ -117,8 +121,11 @@ static void accept_node(struct bolt_stream *stream, const struct bolt_node *node
         stream->stage = STAGE_OVER_LIMIT;
 }
 
-/* --- pages -------------------------------------------------------------------------------------------------------------------------------- */
-/* If all are taken, the oldest node has several others inside it. It is almost certainly stale, but must not be rejected unread. */
+/* --- pages
+ * --------------------------------------------------------------------------------------------------------------------------------
+ */
+/* If all are taken, the oldest node has several others inside it. It is almost certainly stale, but must not be
+ * rejected unread. */
 static size_t free_node(struct bolt_stream *stream)
 {
     size_t oldest = 0;
@@ -136,7 +143,8 @@ static size_t free_node(struct bolt_stream *stream)
 static void advance_nodes(struct bolt_stream *stream)
 {
     uint64_t page_bytes = stream->meta.page_bytes;
-    const struct bolt_window window = {stream->window, (stream->page - 1) * page_bytes, (stream->page + 1) * page_bytes};
+    const struct bolt_window window = {stream->window, (stream->page - 1) * page_bytes,
+                                       (stream->page + 1) * page_bytes};
 
     for (size_t i = 0; i < OPEN_NODES_MAX; i++) {
         enum bolt_progress progress;
@@ -188,7 +196,9 @@ static void add_pages(struct bolt_stream *stream, const uint8_t *piece, size_t b
     }
 }
 
-/* --- the stream --------------------------------------------------------------------------------------------------------------------------- */
+/* --- the stream
+ * ---------------------------------------------------------------------------------------------------------------------------
+ */
 static bool read_head(const void *self, uint64_t offset, uint8_t out[HEADER_BYTES + META_BYTES])
 {
     const struct bolt_stream *stream = self;
@@ -210,7 +220,8 @@ static void finish_head(struct bolt_stream *stream)
     if (meta->page_count <= PAGES_MAX) { /* both take memory only where they are written */
         uint64_t words = meta->page_count * (RECORD_HEADER_WORDS + meta->page_bytes / ELEMENT_BYTES);
         stream->marks = calloc((size_t)meta->page_count, 1);
-        stream->pending = calloc(words < PENDING_WORDS_MAX ? (size_t)words : PENDING_WORDS_MAX, sizeof *stream->pending);
+        stream->pending =
+            calloc(words < PENDING_WORDS_MAX ? (size_t)words : PENDING_WORDS_MAX, sizeof *stream->pending);
     }
     stream->stage = stream->marks != NULL && stream->pending != NULL ? STAGE_PAGES : STAGE_OVER_LIMIT;
     stream->sweep_at_words = PENDING_WORDS_MIN;
@@ -249,7 +260,8 @@ static enum data_health judge_tree(struct bolt_stream *stream, struct usher_erro
     }
     for (unsigned depth = 0; depth < DEPTH_MAX && stream->causes[page % CAUSES].page == page; depth++)
         page = stream->causes[page % CAUSES].child;
-    usher_error_set(err, "the database is corrupt: page %" PRIu32 " is in use, and its contents or references are invalid", page);
+    usher_error_set(
+        err, "the database is corrupt: page %" PRIu32 " is in use, and its contents or references are invalid", page);
     return DATA_DAMAGED;
 }
 
@@ -264,8 +276,8 @@ enum data_health bolt_stream_end(struct bolt_stream *stream, struct usher_error 
         return DATA_DAMAGED;
     }
     if (stream->bytes / meta->page_bytes < meta->page_count) {
-        usher_error_set(err, "the database is truncated: it has %" PRIu64 " of its %" PRIu64 " pages", stream->bytes / meta->page_bytes,
-                        meta->page_count);
+        usher_error_set(err, "the database is truncated: it has %" PRIu64 " of its %" PRIu64 " pages",
+                        stream->bytes / meta->page_bytes, meta->page_count);
         return DATA_DAMAGED;
     }
     if (stream->stage == STAGE_OVER_LIMIT) {
@@ -273,7 +285,8 @@ enum data_health bolt_stream_end(struct bolt_stream *stream, struct usher_error 
         return DATA_HEALTH_UNKNOWN;
     }
     if (meta->freelist != UINT64_MAX && !stream->has_freelist) {
-        usher_error_set(err, "the database is corrupt: page %" PRIu64 " is not the freelist that the meta page names", meta->freelist);
+        usher_error_set(err, "the database is corrupt: page %" PRIu64 " is not the freelist that the meta page names",
+                        meta->freelist);
         return DATA_DAMAGED;
     }
     return judge_tree(stream, err);

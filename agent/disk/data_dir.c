@@ -46,8 +46,8 @@ static enum mount_relation find_mount(const char *path)
         if (sscanf(line, "%*s %*s %*s %*s %4095s", point) != 1)
             continue;
         length = strlen(point);
-        if (length > 1 && strncmp(resolved, point, length) == 0 && (resolved[length] == '/' || resolved[length] == '\0') &&
-            length > longest)
+        if (length > 1 && strncmp(resolved, point, length) == 0 &&
+            (resolved[length] == '/' || resolved[length] == '\0') && length > longest)
             longest = length;
     }
     fclose(mounts);
@@ -85,7 +85,8 @@ static void find_home(const char *path, char out_home[PATH_TEXT_BYTES])
         snprintf(out_home, PATH_TEXT_BYTES, "%.*s", slash == path ? 1 : (int)(slash - path), path);
 }
 
-enum data_place data_dir_place(const char *data_dir, const char *wal_dir, bool needs_mount, char *out_detail, size_t detail_bytes)
+enum data_place data_dir_place(const char *data_dir, const char *wal_dir, bool needs_mount, char *out_detail,
+                               size_t detail_bytes)
 {
     bool has_wal_dir = wal_dir != NULL && wal_dir[0] != '\0';
     char wal_home[PATH_TEXT_BYTES];
@@ -130,7 +131,8 @@ int64_t data_dir_snap_bytes(const char *data_dir)
     while (directory != NULL && (entry = readdir(directory)) != NULL) {
         struct stat file;
         if (fstatat(dirfd(directory), entry->d_name, &file, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(file.st_mode))
-            sum += (int64_t)(file.st_blocks * 512 < file.st_size ? file.st_blocks * 512 : file.st_size); /* a new database has holes */
+            sum += (int64_t)(file.st_blocks * 512 < file.st_size ? file.st_blocks * 512
+                                                                 : file.st_size); /* a new database has holes */
     }
     if (directory != NULL)
         (void)closedir(directory);
@@ -218,17 +220,18 @@ static time_t time_of_archive(const char *data_dir)
     return now;
 }
 
-/* Where an archive's half lies when the WAL directory is a separate one: beside that, because etcd makes a new WAL by deleting the whole
- * directory first (wal.go, renameWAL), and what lies in it. etcd writes to the parent, too. */
+/* Where an archive's half lies when the WAL directory is a separate one: beside that, because etcd makes a new WAL by
+ * deleting the whole directory first (wal.go, renameWAL), and what lies in it. etcd writes to the parent, too. */
 void data_dir_wal_archive_path(const char *wal_dir, const char *archive_name, char out[PATH_TEXT_BYTES])
 {
     const char *slash = strrchr(wal_dir, '/');
 
-    snprintf(out, PATH_TEXT_BYTES, "%.*s/%s", slash == NULL ? 1 : (int)(slash - wal_dir), slash == NULL ? "." : wal_dir, archive_name);
+    snprintf(out, PATH_TEXT_BYTES, "%.*s/%s", slash == NULL ? 1 : (int)(slash - wal_dir), slash == NULL ? "." : wal_dir,
+             archive_name);
 }
 
-/* The newest one, if the power was cut before member/ came into it, and another WAL, if there is one, has not been there before. `wal_dir` empty: inside
- * member/. */
+/* The newest one, if the power was cut before member/ came into it, and another WAL, if there is one, has not been
+ * there before. `wal_dir` empty: inside member/. */
 static bool find_half_archive(const char *data_dir, const char *wal_dir, char out[PATH_TEXT_BYTES])
 {
     char member[PATH_TEXT_BYTES + 16], wal_home[PATH_TEXT_BYTES] = "", wal[PATH_TEXT_BYTES + 8];
@@ -242,21 +245,24 @@ static bool find_half_archive(const char *data_dir, const char *wal_dir, char ou
         if (wal_dir[0] != '\0')
             data_dir_wal_archive_path(wal_dir, entries[0]->d_name, wal_home);
         snprintf(wal, sizeof wal, "%s/wal", wal_home);
-        is_half = access(member, F_OK) != 0 && errno == ENOENT && (access(wal_dir, F_OK) != 0 || access(wal, F_OK) != 0);
+        is_half =
+            access(member, F_OK) != 0 && errno == ENOENT && (access(wal_dir, F_OK) != 0 || access(wal, F_OK) != 0);
     }
     if (count >= 0)
         data_dir_free_entries(entries, count);
     return is_half;
 }
 
-static void name_archive(const char *data_dir, const char *wal_dir, const char *why, struct member_id id, char out[PATH_TEXT_BYTES])
+static void name_archive(const char *data_dir, const char *wal_dir, const char *why, struct member_id id,
+                         char out[PATH_TEXT_BYTES])
 {
     char hex[ID_TEXT_BYTES] = "unknown", stamp[32] = "";
     time_t now = time_of_archive(data_dir);
     struct tm parts;
 
     /* Data that a restore replaced must not end up under a name that --keep-archives deletes. */
-    if (find_half_archive(data_dir, wal_dir, out) && (strcmp(why, ARCHIVE_WHY_REPLACED) != 0 || archive_is_replaced(strrchr(out, '/') + 1)))
+    if (find_half_archive(data_dir, wal_dir, out) &&
+        (strcmp(why, ARCHIVE_WHY_REPLACED) != 0 || archive_is_replaced(strrchr(out, '/') + 1)))
         return;
     if (member_id_is_known(id))
         id_to_hex(id.value, hex);
@@ -267,7 +273,8 @@ static void name_archive(const char *data_dir, const char *wal_dir, const char *
         snprintf(out, PATH_TEXT_BYTES, "%s/" USHER_ARCHIVE_PREFIX "%s-%s-%s-%u", data_dir, stamp, why, hex, n);
 }
 
-/* Before the database: what a power cut in between leaves is remains without a WAL, which names no member and is moved aside by the next start. */
+/* Before the database: what a power cut in between leaves is remains without a WAL, which names no member and is moved
+ * aside by the next start. */
 static bool archive_wal_dir(const char *wal_dir, const char *archive_name, struct usher_error *err)
 {
     char home[PATH_TEXT_BYTES], target[PATH_TEXT_BYTES + 8];
@@ -291,8 +298,8 @@ bool data_dir_has_separate_wal(const char *data_dir, const char *wal_dir)
            !(strncmp(wal_dir, data_dir, length) == 0 && strncmp(wal_dir + length, "/member/", 8) == 0);
 }
 
-bool data_dir_archive(const char *data_dir, const char *wal_dir, const char *why, struct member_id id, char *out_archive_path,
-                      size_t path_bytes, struct usher_error *err)
+bool data_dir_archive(const char *data_dir, const char *wal_dir, const char *why, struct member_id id,
+                      char *out_archive_path, size_t path_bytes, struct usher_error *err)
 {
     char archive[PATH_TEXT_BYTES], member[PATH_TEXT_BYTES], target[PATH_TEXT_BYTES + 16];
     bool has_wal_dir = data_dir_has_separate_wal(data_dir, wal_dir), is_done;
@@ -304,16 +311,17 @@ bool data_dir_archive(const char *data_dir, const char *wal_dir, const char *why
     name_archive(data_dir, has_wal_dir ? wal_dir : "", why, id, archive);
     snprintf(member, sizeof member, "%s/member", data_dir);
     snprintf(target, sizeof target, "%s/member", archive);
-    is_done =
-        (mkdir(archive, 0700) == 0 || errno == EEXIST) && (!has_wal_dir || archive_wal_dir(wal_dir, strrchr(archive, '/') + 1, &wal_error));
-    is_done = is_done && (rename(member, target) == 0 || errno == ENOENT) && sync_directory(archive) && sync_directory(data_dir);
+    is_done = (mkdir(archive, 0700) == 0 || errno == EEXIST) &&
+              (!has_wal_dir || archive_wal_dir(wal_dir, strrchr(archive, '/') + 1, &wal_error));
+    is_done = is_done && (rename(member, target) == 0 || errno == ENOENT) && sync_directory(archive) &&
+              sync_directory(data_dir);
     if (!is_done && wal_error.text[0] != '\0')
         usher_error_set(err, "%s", wal_error.text);
     else if (!is_done)
         usher_error_errno(err, errno, "cannot move %s to %s", member, archive);
     if (!is_done && (!has_wal_dir || access(wal_dir, F_OK) == 0))
-        (void)rmdir(
-            archive); /* an empty one would count as a trace of an earlier cluster; where a WAL went ahead, the next try follows it */
+        (void)rmdir(archive); /* an empty one would count as a trace of an earlier cluster; where a WAL went ahead, the
+                                 next try follows it */
     if (lock >= 0)
         close(lock);
     if (is_done)
@@ -380,7 +388,8 @@ static bool is_half_in_place(const char *data_dir, const char *wal_folder)
 
     snprintf(done, sizeof done, "%s/" RESTORE_DONE "/member", data_dir);
     snprintf(member, sizeof member, "%s/member/snap/db", data_dir);
-    return access(done, F_OK) == 0 && access(wal_folder, F_OK) != 0 && errno == ENOENT && access(member, F_OK) != 0 && errno == ENOENT;
+    return access(done, F_OK) == 0 && access(wal_folder, F_OK) != 0 && errno == ENOENT && access(member, F_OK) != 0 &&
+           errno == ENOENT;
 }
 
 bool data_dir_discard_restore(const char *data_dir, const char *wal_dir, struct usher_error *err)

@@ -8,7 +8,8 @@
 
 enum { PATH_TEXT_BYTES = 4096 };
 
-/* The archives in `data_dir`, newest first. Returns their number, or -1 with errno. Release them with data_dir_free_entries(). */
+/* The archives in `data_dir`, newest first. Returns their number, or -1 with errno. Release them with
+ * data_dir_free_entries(). */
 int data_dir_scan_archives(const char *data_dir, struct dirent ***out_entries);
 void data_dir_free_entries(struct dirent **entries, int count);
 

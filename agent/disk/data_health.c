@@ -8,7 +8,8 @@
 
 enum { PATH_TEXT_BYTES = 4600 };
 
-enum data_health data_health_read(const char *data_dir, const char *wal_dir, struct deadline deadline, struct usher_error *err)
+enum data_health data_health_read(const char *data_dir, const char *wal_dir, struct deadline deadline,
+                                  struct usher_error *err)
 {
     char database[PATH_TEXT_BYTES], wal[PATH_TEXT_BYTES];
     enum data_health health = DATA_HEALTH_UNKNOWN;

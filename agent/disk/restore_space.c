@@ -18,7 +18,7 @@ bool restore_has_room(const char *data_dir, uint64_t snapshot_bytes, struct ushe
     /* Installed kubectl plugins match the first sentence. */
     return free_bytes >= needed_bytes ||
            usher_error_set(err,
-                           "there is no room to restore it here" TEXT_SEEN "the restore needs %llu MB in %s, and %llu MB are free" TEXT_NEXT
-                           "expand this volume",
+                           "there is no room to restore it here" TEXT_SEEN
+                           "the restore needs %llu MB in %s, and %llu MB are free" TEXT_NEXT "expand this volume",
                            (unsigned long long)(needed_bytes / MB), data_dir, (unsigned long long)(free_bytes / MB));
 }

@@ -5,7 +5,8 @@
 bool trailing_sum_init(struct trailing_sum *sum, struct usher_error *err)
 {
     *sum = (struct trailing_sum){.sum = EVP_MD_CTX_new()};
-    return (sum->sum != NULL && EVP_DigestInit_ex(sum->sum, EVP_sha256(), NULL) == 1) || usher_error_set(err, "out of memory");
+    return (sum->sum != NULL && EVP_DigestInit_ex(sum->sum, EVP_sha256(), NULL) == 1) ||
+           usher_error_set(err, "out of memory");
 }
 
 /* What comes last may be the checksum, which is no part of what it is the sum of: the last 32 bytes are held back. */

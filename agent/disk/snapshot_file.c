@@ -26,7 +26,8 @@ void snapshot_file_read(const char *path, struct snapshot_file *out)
         return;
     if (fstat(fd, &file) == 0)
         out->bytes = file.st_size;
-    if (out->bytes > TRAILING_SUM_BYTES && pread(fd, sum, sizeof sum, out->bytes - TRAILING_SUM_BYTES) == (ssize_t)sizeof sum)
+    if (out->bytes > TRAILING_SUM_BYTES &&
+        pread(fd, sum, sizeof sum, out->bytes - TRAILING_SUM_BYTES) == (ssize_t)sizeof sum)
         for (size_t i = 0; i < sizeof sum; i++)
             snprintf(out->sha256 + 2 * i, 3, "%02x", sum[i]);
     close(fd);
@@ -45,7 +46,8 @@ static bool is_same_file(const char *a, const char *b)
 {
     struct stat first, second;
 
-    return stat(a, &first) == 0 && stat(b, &second) == 0 && first.st_dev == second.st_dev && first.st_ino == second.st_ino;
+    return stat(a, &first) == 0 && stat(b, &second) == 0 && first.st_dev == second.st_dev &&
+           first.st_ino == second.st_ino;
 }
 
 bool snapshot_file_offer(const char *data_dir, const char *id, struct usher_error *err)

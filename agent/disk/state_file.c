@@ -17,7 +17,8 @@ enum { FILE_VERSION = 1, FILE_BYTES = 64 * 1024, FILE_MODE = 0640 };
 
 static void path_of(const char *data_dir, char out[4096]) { snprintf(out, 4096, "%s/usher.json", data_dir); }
 
-/* Absent, or both halves: half a mark read as none would start dead data again, and half a join record would disown a learner. */
+/* Absent, or both halves: half a mark read as none would start dead data again, and half a join record would disown a
+ * learner. */
 static bool read_pair(const json_t *root, const char *key, struct cluster_id *out_cluster, struct member_id *out_member)
 {
     const json_t *pair = json_object_get(root, key);
@@ -25,7 +26,8 @@ static bool read_pair(const json_t *root, const char *key, struct cluster_id *ou
     if (pair == NULL)
         return true;
     return json_is_object(pair) && json_read_id(pair, "cluster-id", &out_cluster->value) &&
-           json_read_id(pair, "member-id", &out_member->value) && cluster_id_is_known(*out_cluster) && member_id_is_known(*out_member);
+           json_read_id(pair, "member-id", &out_member->value) && cluster_id_is_known(*out_cluster) &&
+           member_id_is_known(*out_member);
 }
 
 static bool read_switch(const json_t *object, const char *key, bool *out)
@@ -80,7 +82,8 @@ static bool read_root(const json_t *root, struct usher_file *out)
     return read_switch(root, "nonce-used", &out->nonce_was_used) && read_switch(root, "was-voter", &out->was_voter) &&
            read_switch(root, "stopped-for-restore", &out->is_stopped_for_restore) &&
            json_read_text(root, "namespace", out->pod_namespace, sizeof out->pod_namespace) &&
-           json_read_text(root, "slot", out->slot, sizeof out->slot) && json_read_text(root, "nonce", out->nonce, sizeof out->nonce) &&
+           json_read_text(root, "slot", out->slot, sizeof out->slot) &&
+           json_read_text(root, "nonce", out->nonce, sizeof out->nonce) &&
            json_read_id(root, "cluster-id", &out->cluster.value) &&
            read_pair(root, "join-record", &out->join_record.cluster, &out->join_record.member) &&
            read_pair(root, "left", &out->left.cluster, &out->left.member) && read_lists(root, out);
@@ -104,7 +107,8 @@ enum usher_file_state usher_file_read(const char *data_dir, struct usher_file *o
     case TEXT_FILE_READ:
         root = json_loadb(bounded_text_c(&text), text.length_bytes, JSON_REJECT_DUPLICATES, &problem);
         if (!json_is_object(root))
-            usher_error_set(err, "%s is not a valid JSON object: %s", path, root == NULL ? problem.text : "found another JSON type");
+            usher_error_set(err, "%s is not a valid JSON object: %s", path,
+                            root == NULL ? problem.text : "found another JSON type");
         else if (json_integer_value(json_object_get(root, "version")) != FILE_VERSION)
             usher_error_set(err, "%s has an unsupported format version; a newer etcd-usher may have written it", path);
         else if (!read_root(root, file))
@@ -178,14 +182,16 @@ static bool put_lists(json_t *root, const struct usher_file *file)
 /* NULL: something could not be put. A note that is left out in silence is a note that was never made. */
 static json_t *render(const struct usher_file *file)
 {
-    json_t *root = json_pack("{s:i, s:s, s:s, s:b, s:b}", "version", (int)FILE_VERSION, "namespace", file->pod_namespace, "slot",
-                             file->slot, "nonce-used", (int)file->nonce_was_used, "was-voter", (int)file->was_voter);
-    bool is_put = root != NULL && put_id(root, "cluster-id", file->cluster.value) &&
-                  put_pair(root, "join-record", file->join_record.cluster, file->join_record.member) &&
-                  put_pair(root, "left", file->left.cluster, file->left.member) &&
-                  (file->nonce[0] == '\0' || json_object_set_new(root, "nonce", json_string(file->nonce)) == 0) &&
-                  (!file->is_stopped_for_restore || json_object_set_new(root, "stopped-for-restore", json_true()) == 0) &&
-                  put_lists(root, file);
+    json_t *root =
+        json_pack("{s:i, s:s, s:s, s:b, s:b}", "version", (int)FILE_VERSION, "namespace", file->pod_namespace, "slot",
+                  file->slot, "nonce-used", (int)file->nonce_was_used, "was-voter", (int)file->was_voter);
+    bool is_put =
+        root != NULL && put_id(root, "cluster-id", file->cluster.value) &&
+        put_pair(root, "join-record", file->join_record.cluster, file->join_record.member) &&
+        put_pair(root, "left", file->left.cluster, file->left.member) &&
+        (file->nonce[0] == '\0' || json_object_set_new(root, "nonce", json_string(file->nonce)) == 0) &&
+        (!file->is_stopped_for_restore || json_object_set_new(root, "stopped-for-restore", json_true()) == 0) &&
+        put_lists(root, file);
 
     if (is_put)
         return root;
@@ -196,7 +202,8 @@ static json_t *render(const struct usher_file *file)
 static bool with_hint(bool is_done, struct usher_error *err)
 {
     return is_done ||
-           usher_error_wrap(err, "the agent needs write permission on the data directory (etcd's UID and GID, or a common fsGroup)");
+           usher_error_wrap(
+               err, "the agent needs write permission on the data directory (etcd's UID and GID, or a common fsGroup)");
 }
 
 bool usher_file_can_write(const char *data_dir, struct usher_error *err)
@@ -207,8 +214,9 @@ bool usher_file_can_write(const char *data_dir, struct usher_error *err)
     return with_hint(text_file_can_write(path, FILE_BYTES, err), err);
 }
 
-/* A full disk has no room for a second file, and a removed member's data, which fills it, goes only once it is marked. The notes that are there have their
- * place: what is shorter than they are ends in blanks, which are no harm in JSON. */
+/* A full disk has no room for a second file, and a removed member's data, which fills it, goes only once it is marked.
+ * The notes that are there have their place: what is shorter than they are ends in blanks, which are no harm in JSON.
+ */
 static bool write_in_place(const char *path, const char *text, size_t length_bytes)
 {
     int fd = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
@@ -239,7 +247,8 @@ bool usher_file_keep(const char *data_dir, char *out_kept, size_t kept_bytes, st
         if (link(path, out_kept) == 0 || errno == ENOENT)
             return true;
         if (errno != EEXIST) /* a file system without links */
-            return rename(path, out_kept) == 0 || usher_error_errno(err, errno, "cannot preserve %s as %s", path, out_kept);
+            return rename(path, out_kept) == 0 ||
+                   usher_error_errno(err, errno, "cannot preserve %s as %s", path, out_kept);
     }
     return usher_error_set(err, "cannot preserve %s: 99 earlier copies (.kept-N) already exist", path);
 }

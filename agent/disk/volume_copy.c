@@ -11,8 +11,8 @@
 
 enum { PIECE_BYTES = 64 * 1024 };
 
-static bool copy_pages(int fd, uint64_t all_bytes, EVP_MD_CTX *sum, const struct volume_taker *taker, struct deadline deadline,
-                       struct usher_error *err)
+static bool copy_pages(int fd, uint64_t all_bytes, EVP_MD_CTX *sum, const struct volume_taker *taker,
+                       struct deadline deadline, struct usher_error *err)
 {
     static char piece[PIECE_BYTES];
 
@@ -34,8 +34,10 @@ static bool copy_pages(int fd, uint64_t all_bytes, EVP_MD_CTX *sum, const struct
     return true;
 }
 
-/* bbolt never writes over what its newest whole transaction holds: as long as no other one ended meanwhile, the copy is whole. */
-static bool copy_all(int fd, EVP_MD_CTX *sum, const struct volume_taker *taker, struct deadline deadline, struct usher_error *err)
+/* bbolt never writes over what its newest whole transaction holds: as long as no other one ended meanwhile, the copy is
+ * whole. */
+static bool copy_all(int fd, EVP_MD_CTX *sum, const struct volume_taker *taker, struct deadline deadline,
+                     struct usher_error *err)
 {
     struct bolt_extent before, after;
     unsigned char made[EVP_MAX_MD_SIZE];
@@ -46,14 +48,17 @@ static bool copy_all(int fd, EVP_MD_CTX *sum, const struct volume_taker *taker, 
     if (!copy_pages(fd, before.bytes, sum, taker, deadline, err))
         return false;
     if (!bolt_extent_read(fd, &after) || after.transaction != before.transaction)
-        return usher_error_set(err, "etcd wrote to the database while it was being copied" TEXT_NEXT
-                                    "if the cluster has a quorum, take the snapshot without --from-volume; otherwise stop this etcd first");
+        return usher_error_set(
+            err,
+            "etcd wrote to the database while it was being copied" TEXT_NEXT
+            "if the cluster has a quorum, take the snapshot without --from-volume; otherwise stop this etcd first");
     if (EVP_DigestFinal_ex(sum, made, &made_bytes) != 1)
         return usher_error_set(err, "cannot compute the SHA-256 checksum");
     return taker->take(taker->self, made, made_bytes, 0, err);
 }
 
-bool volume_copy(const char *data_dir, const struct volume_taker *taker, struct deadline deadline, struct usher_error *err)
+bool volume_copy(const char *data_dir, const struct volume_taker *taker, struct deadline deadline,
+                 struct usher_error *err)
 {
     EVP_MD_CTX *sum = EVP_MD_CTX_new();
     char path[4096];

@@ -1,5 +1,5 @@
-/* The WAL from its first segment to its last, as etcd reads it: frames as in wal_header.c, each record's checksum goes on from the one before it.
- * Records are read piece by piece: one may be larger than this program should be. */
+/* The WAL from its first segment to its last, as etcd reads it: frames as in wal_header.c, each record's checksum goes
+ * on from the one before it. Records are read piece by piece: one may be larger than this program should be. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -11,8 +11,16 @@
 
 #include "usher/disk/data_health.h"
 
-enum { SEGMENTS_MAX = 256, NAME_TEXT_BYTES = 64, PIECE_BYTES = 64 * 1024, RECORD_CRC = 4, SECTOR_BYTES = 512, FRAME_BYTES = 8 };
-static const uint64_t LENGTH_MAX = 1ULL << 32; /* no record is so long: such a length is no torn write, but no length at all */
+enum {
+    SEGMENTS_MAX = 256,
+    NAME_TEXT_BYTES = 64,
+    PIECE_BYTES = 64 * 1024,
+    RECORD_CRC = 4,
+    SECTOR_BYTES = 512,
+    FRAME_BYTES = 8
+};
+static const uint64_t LENGTH_MAX =
+    1ULL << 32; /* no record is so long: such a length is no torn write, but no length at all */
 
 struct chain {
     uint32_t table[256];
@@ -74,8 +82,8 @@ static bool read_head(const uint8_t *head, size_t head_bytes, uint64_t length, s
     uint64_t key;
 
     *out = (struct record){0};
-    if (!varint(&at, end, &key) || key != (1 << 3) || !varint(&at, end, &out->type) || !varint(&at, end, &key) || key != (2 << 3) ||
-        !varint(&at, end, &out->sum))
+    if (!varint(&at, end, &key) || key != (1 << 3) || !varint(&at, end, &out->type) || !varint(&at, end, &key) ||
+        key != (2 << 3) || !varint(&at, end, &out->sum))
         return false;
     out->data_at = length;
     if ((uint64_t)(at - head) == length)
@@ -117,16 +125,19 @@ static bool extend_by_data(struct chain *chain, const struct segment *segment, u
     return true;
 }
 
-static enum data_health damaged_unless_torn(const struct segment *segment, uint64_t offset, uint64_t length, struct usher_error *err)
+static enum data_health damaged_unless_torn(const struct segment *segment, uint64_t offset, uint64_t length,
+                                            struct usher_error *err)
 {
     if (is_torn(segment, offset, length))
         return DATA_SOUND;
-    usher_error_set(err, "the WAL is corrupt: the record at offset %" PRIu64 " is invalid or fails its checksum", offset);
+    usher_error_set(err, "the WAL is corrupt: the record at offset %" PRIu64 " is invalid or fails its checksum",
+                    offset);
     return DATA_DAMAGED;
 }
 
 /* One record. *offset moves on; at the end of what was written it stands at the file's end. */
-static enum data_health read_record(struct chain *chain, const struct segment *segment, uint64_t *offset, struct usher_error *err)
+static enum data_health read_record(struct chain *chain, const struct segment *segment, uint64_t *offset,
+                                    struct usher_error *err)
 {
     uint8_t frame[FRAME_BYTES], head[32];
     uint64_t word = 0, length, pad, at = *offset + FRAME_BYTES;
@@ -170,7 +181,8 @@ static enum data_health read_record(struct chain *chain, const struct segment *s
     return DATA_SOUND;
 }
 
-static enum data_health read_segment(struct chain *chain, int directory, const char *name, bool is_last, struct usher_error *err)
+static enum data_health read_segment(struct chain *chain, int directory, const char *name, bool is_last,
+                                     struct usher_error *err)
 {
     struct segment segment = {.fd = openat(directory, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK), .is_last = is_last};
     enum data_health health = DATA_SOUND;
@@ -227,7 +239,8 @@ enum data_health wal_chain_read(const char *wal_path, struct deadline deadline, 
         if (count == 0)
             usher_error_set(err, "cannot verify the WAL: %s has no segment files", wal_path);
         else if (count == SEGMENTS_MAX)
-            usher_error_set(err, "cannot verify the WAL: %s has too many segment files to check (%zu or more)", wal_path, count);
+            usher_error_set(err, "cannot verify the WAL: %s has too many segment files to check (%zu or more)",
+                            wal_path, count);
         else
             health = DATA_SOUND;
     }

@@ -1,5 +1,6 @@
-/* Which etcd can read the requests in the log? Frames as in wal_header.c; of each record only the beginning is looked at: etcd's entry (1 type, 2 term,
- * 3 index, 4 request). Up to 3.5 a request of the v2 API stands there as it is (1 ID, 2 method, 3 path), others as fields of one message. */
+/* Which etcd can read the requests in the log? Frames as in wal_header.c; of each record only the beginning is looked
+ * at: etcd's entry (1 type, 2 term, 3 index, 4 request). Up to 3.5 a request of the v2 API stands there as it is (1 ID,
+ * 2 method, 3 path), others as fields of one message. */
 #include "usher/disk/wal_compat.h"
 
 #include <dirent.h>
@@ -62,18 +63,21 @@ static bool is_of_members(const char *method, const char *path)
     size_t length = strlen(path);
 
     return strcmp(method, "PUT") == 0 &&
-           (strcmp(path, "/0/version") == 0 || (strncmp(path, members, sizeof members - 1) == 0 && length >= sizeof attributes &&
-                                                strcmp(path + length - (sizeof attributes - 1), attributes) == 0));
+           (strcmp(path, "/0/version") == 0 ||
+            (strncmp(path, members, sizeof members - 1) == 0 && length >= sizeof attributes &&
+             strcmp(path + length - (sizeof attributes - 1), attributes) == 0));
 }
 
-/* A request of the v2 API, by itself or as the field 2 of the message. Its method is a word in capitals, also where its path is too long to be ours. */
+/* A request of the v2 API, by itself or as the field 2 of the message. Its method is a word in capitals, also where its
+ * path is too long to be ours. */
 static enum log_language judge_request(struct span request)
 {
     char method[WORD_BYTES], path[WORD_BYTES] = "";
     struct span inner = request;
     uint64_t id, length;
 
-    if (field(&inner, 2, true, &length) || (inner = request, field(&inner, 1, false, &id) && field(&inner, 2, true, &length)))
+    if (field(&inner, 2, true, &length) ||
+        (inner = request, field(&inner, 1, false, &id) && field(&inner, 2, true, &length)))
         if (inner.at < inner.end && *inner.at == (1 << 3))
             request = inner;
     if (!field(&request, 1, false, &id) || !text(&request, 2, method) || method[0] == '\0' ||
@@ -87,9 +91,10 @@ static enum log_language judge_record(struct span record, uint64_t after_index)
 {
     uint64_t type, sum, length, kind, term, index;
 
-    if (!field(&record, 1, false, &type) || type != RECORD_ENTRY || !field(&record, 2, false, &sum) || !field(&record, 3, true, &length) ||
-        !field(&record, 1, false, &kind) || kind != 0 || !field(&record, 2, false, &term) || !field(&record, 3, false, &index) ||
-        index <= after_index || !field(&record, 4, true, &length))
+    if (!field(&record, 1, false, &type) || type != RECORD_ENTRY || !field(&record, 2, false, &sum) ||
+        !field(&record, 3, true, &length) || !field(&record, 1, false, &kind) || kind != 0 ||
+        !field(&record, 2, false, &term) || !field(&record, 3, false, &index) || index <= after_index ||
+        !field(&record, 4, true, &length))
         return LOG_FOR_ALL;
     if (length < (uint64_t)(record.end - record.at))
         record.end = record.at + length;
@@ -160,7 +165,8 @@ static size_t first_segment(char (*names)[NAME_TEXT_BYTES], size_t count, uint64
     return first;
 }
 
-static enum log_language read_segments(DIR *directory, char (*names)[NAME_TEXT_BYTES], uint64_t after_index, struct deadline deadline)
+static enum log_language read_segments(DIR *directory, char (*names)[NAME_TEXT_BYTES], uint64_t after_index,
+                                       struct deadline deadline)
 {
     enum log_language language = LOG_FOR_ALL, one;
     const struct dirent *entry;

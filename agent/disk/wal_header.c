@@ -1,7 +1,7 @@
-/* The WAL's frames: an 8-byte little-endian word (low 56 bits = record length; top bit set: bits 56 to 58 = pad bytes), the record (protobuf:
- * 1 type varint, 2 crc varint, 3 data bytes), padding. Each segment begins with a crc record (the running value) and a metadata record
- * (1 NodeID varint, 2 ClusterID varint). CRC-32C is written out here: zlib has another polynomial, and no small library of Debian's has
- * this one. */
+/* The WAL's frames: an 8-byte little-endian word (low 56 bits = record length; top bit set: bits 56 to 58 = pad bytes),
+ * the record (protobuf: 1 type varint, 2 crc varint, 3 data bytes), padding. Each segment begins with a crc record (the
+ * running value) and a metadata record (1 NodeID varint, 2 ClusterID varint). CRC-32C is written out here: zlib has
+ * another polynomial, and no small library of Debian's has this one. */
 #include "usher/disk/wal_header.h"
 
 #include <dirent.h>
@@ -107,8 +107,8 @@ static bool read_record(struct span *frames, struct record *out)
     return true;
 }
 
-bool wal_header_parse(const uint8_t *bytes, size_t length_bytes, struct cluster_id *out_cluster, struct member_id *out_member,
-                      struct usher_error *err)
+bool wal_header_parse(const uint8_t *bytes, size_t length_bytes, struct cluster_id *out_cluster,
+                      struct member_id *out_member, struct usher_error *err)
 {
     struct span frames = {bytes, bytes + length_bytes};
     struct record seed, metadata;
@@ -118,7 +118,8 @@ bool wal_header_parse(const uint8_t *bytes, size_t length_bytes, struct cluster_
         return usher_error_set(err, "the WAL does not start with a checksum record");
     if (!read_record(&frames, &metadata) || metadata.type != RECORD_METADATA || metadata.data.at == NULL)
         return usher_error_set(err, "the second WAL record is not a metadata record");
-    if (crc32c_extend((uint32_t)seed.crc, metadata.data.at, (size_t)(metadata.data.end - metadata.data.at)) != metadata.crc)
+    if (crc32c_extend((uint32_t)seed.crc, metadata.data.at, (size_t)(metadata.data.end - metadata.data.at)) !=
+        metadata.crc)
         return usher_error_set(err, "the WAL metadata fails its checksum");
     while (metadata.data.at < metadata.data.end) {
         uint64_t number, value;
@@ -143,7 +144,13 @@ static bool has_suffix(const char *name, const char *suffix)
     return length > suffix_length && strcmp(name + length - suffix_length, suffix) == 0;
 }
 
-enum directory_state { DIRECTORY_UNKNOWN = 0, DIRECTORY_ABSENT, DIRECTORY_EMPTY, DIRECTORY_FILLED, DIRECTORY_UNREADABLE };
+enum directory_state {
+    DIRECTORY_UNKNOWN = 0,
+    DIRECTORY_ABSENT,
+    DIRECTORY_EMPTY,
+    DIRECTORY_FILLED,
+    DIRECTORY_UNREADABLE
+};
 
 /* A link to nowhere is a volume that is not mounted, not an absence. */
 static bool is_dangling(const char *path)
@@ -152,7 +159,8 @@ static bool is_dangling(const char *path)
     return lstat(path, &entry) == 0 && S_ISLNK(entry.st_mode);
 }
 
-/* `suffix` NULL: any entry counts. out_first (may be NULL): the entry that sorts first. errno tells why a directory is unreadable. */
+/* `suffix` NULL: any entry counts. out_first (may be NULL): the entry that sorts first. errno tells why a directory is
+ * unreadable. */
 static enum directory_state look_into(const char *path, const char *suffix, char *out_first, size_t first_bytes)
 {
     DIR *directory = opendir(path);
@@ -163,7 +171,8 @@ static enum directory_state look_into(const char *path, const char *suffix, char
         return errno == ENOENT && !is_dangling(path) ? DIRECTORY_ABSENT : DIRECTORY_UNREADABLE;
     errno = 0;
     while ((entry = readdir(directory)) != NULL) {
-        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 || strcmp(entry->d_name, "lost+found") == 0)
+        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
+            strcmp(entry->d_name, "lost+found") == 0)
             continue;
         if (suffix != NULL && !has_suffix(entry->d_name, suffix))
             continue;
@@ -185,8 +194,9 @@ static void wal_path(const char *data_dir, const char *wal_dir, char *out, size_
         snprintf(out, bytes, "%s/member/wal", data_dir);
 }
 
-/* The very first segment as etcd lays it, and nothing in it: checksum, metadata, the empty snapshot. That etcd ended before it saved a vote or an
- * entry, so nobody was promised anything; started on it, a founder has no members and waits for ever. */
+/* The very first segment as etcd lays it, and nothing in it: checksum, metadata, the empty snapshot. That etcd ended
+ * before it saved a vote or an entry, so nobody was promised anything; started on it, a founder has no members and
+ * waits for ever. */
 static bool is_bare(const uint8_t *bytes, size_t length_bytes)
 {
     static const uint8_t end_of_log[8];
@@ -196,7 +206,8 @@ static bool is_bare(const uint8_t *bytes, size_t length_bytes)
     for (int i = 0; i < 3; i++)
         if (!read_record(&frames, &record))
             return false;
-    return record.type == RECORD_SNAPSHOT && frames.end - frames.at >= 8 && memcmp(frames.at, end_of_log, sizeof end_of_log) == 0;
+    return record.type == RECORD_SNAPSHOT && frames.end - frames.at >= 8 &&
+           memcmp(frames.at, end_of_log, sizeof end_of_log) == 0;
 }
 
 /* By errno. Whoever may not read it is told who may: the owner of what still can be looked at. */
@@ -216,7 +227,8 @@ static void say_unreadable(const char *what, const char *path, struct wal_facts 
         is_seen = stat(at, &entry) == 0;
     }
     if (is_seen)
-        usher_error_wrap(err, "the agent runs as UID %u, and %s is owned by UID %u", (unsigned)geteuid(), at, (unsigned)entry.st_uid);
+        usher_error_wrap(err, "the agent runs as UID %u, and %s is owned by UID %u", (unsigned)geteuid(), at,
+                         (unsigned)entry.st_uid);
 }
 
 static void read_segment(const char *path, struct wal_facts *out, struct usher_error *err)
@@ -304,7 +316,8 @@ static bool wal_lies_in(const char *base, const char *data_dir, const char *wal_
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
         char path[4096], first[256];
         snprintf(path, sizeof path, "%s/%s", base, places[i]);
-        if (is_same_directory(path, wal_dir, data_dir) || look_into(path, ".wal", first, sizeof first) != DIRECTORY_FILLED)
+        if (is_same_directory(path, wal_dir, data_dir) ||
+            look_into(path, ".wal", first, sizeof first) != DIRECTORY_FILLED)
             continue;
         snprintf(out_path, path_bytes, "%s/%s", path, first);
         return true;

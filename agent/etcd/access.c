@@ -10,7 +10,8 @@ enum reason access_of_refusal(enum etcd_refusal refusal, bool has_user, bool has
     case REFUSAL_BAD_TOKEN:
     case REFUSAL_AUTH_FAILED:
         return REASON_ACCESS_LOGIN;
-    case REFUSAL_PERMISSION_DENIED: /* without a token, etcd judged the common name of our client certificate and not our user */
+    case REFUSAL_PERMISSION_DENIED: /* without a token, etcd judged the common name of our client certificate and not
+                                       our user */
         return has_user && !has_token ? REASON_ACCESS_LOGIN : REASON_ACCESS_NOT_ROOT;
     case REFUSAL_CN_GATEWAY:
         return REASON_ACCESS_COMMON_NAME;

@@ -31,7 +31,8 @@ static unsigned long port_of(const struct settings *settings)
 /* NULL = this is no answer of an etcd-usher, or none that can be read. */
 static json_t *status_of(const struct http_reply *reply)
 {
-    return reply->outcome == HTTP_ANSWERED && reply->status == 200 ? json_loadb(reply->body, reply->body_bytes, 0, NULL) : NULL;
+    return reply->outcome == HTTP_ANSWERED && reply->status == 200 ? json_loadb(reply->body, reply->body_bytes, 0, NULL)
+                                                                   : NULL;
 }
 
 /* 0 = it has none. */
@@ -56,8 +57,10 @@ static unsigned long port_beside(const char *member_url, const struct settings *
     return ours != 0 && theirs != 0 && listen > ours && theirs != ours ? theirs + listen - ours : 0;
 }
 
-/* At our own port; while --listen is being changed on one machine after another, at the one where it was by default; and where a mapped one would be. */
-static void ask_with(struct http_batch *batch, const char *member_url, const char *argument, const struct settings *settings, void *tag)
+/* At our own port; while --listen is being changed on one machine after another, at the one where it was by default;
+ * and where a mapped one would be. */
+static void ask_with(struct http_batch *batch, const char *member_url, const char *argument,
+                     const struct settings *settings, void *tag)
 {
     const unsigned long ports[] = {port_of(settings), DEFAULT_PORT, port_beside(member_url, settings)};
     char url[HTTP_URL_BYTES];
@@ -93,8 +96,8 @@ static void take_member(void *self, struct http_batch *batch, void *tag, const s
 }
 
 /* At the host of each member's URLs; its tag is `tags` and so many times `tag_bytes` on as its index. */
-static void ask_members(struct http_batch *batch, const struct settings *settings, const struct member_list *list, void *tags,
-                        size_t tag_bytes)
+static void ask_members(struct http_batch *batch, const struct settings *settings, const struct member_list *list,
+                        void *tags, size_t tag_bytes)
 {
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
@@ -105,7 +108,8 @@ static void ask_members(struct http_batch *batch, const struct settings *setting
     (void)http_batch_run(batch, false);
 }
 
-void etcd_agents(struct etcd_client *client, const struct member_list *list, struct deadline deadline, bool out_has[MEMBERS_MAX])
+void etcd_agents(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
+                 bool out_has[MEMBERS_MAX])
 {
     struct asked asked = {list, out_has};
     struct http_batch *batch;
@@ -224,7 +228,10 @@ static enum neighbour_word word_of(const json_t *status)
     return strcmp(volume, "empty") == 0 ? NEIGHBOUR_EMPTY : NEIGHBOUR_UNKNOWN;
 }
 
-static enum tri first_word_of(const json_t *told) { return json_is_null(told) ? TRI_UNKNOWN : json_is_true(told) ? TRI_YES : TRI_NO; }
+static enum tri first_word_of(const json_t *told)
+{
+    return json_is_null(told) ? TRI_UNKNOWN : json_is_true(told) ? TRI_YES : TRI_NO;
+}
 
 /* Of several ports the one counts that says most; silence at one of them is more than an absence at all others. */
 static void take_neighbour(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
@@ -289,8 +296,8 @@ static void take_identity(void *self, struct http_batch *batch, void *tag, const
     json_decref(status);
 }
 
-void etcd_identify_agent(struct etcd_client *client, const char *client_url, struct cluster_id ours, struct deadline deadline,
-                         struct agent_identity *out)
+void etcd_identify_agent(struct etcd_client *client, const char *client_url, struct cluster_id ours,
+                         struct deadline deadline, struct agent_identity *out)
 {
     struct http_batch *batch;
 
@@ -368,8 +375,8 @@ static void take_volume(void *self, struct http_batch *batch, void *tag, const s
         *out = told;
 }
 
-void etcd_agents_volumes(struct etcd_client *client, const char *const *client_urls, size_t count, struct deadline deadline,
-                         struct told_volume *out)
+void etcd_agents_volumes(struct etcd_client *client, const char *const *client_urls, size_t count,
+                         struct deadline deadline, struct told_volume *out)
 {
     struct http_batch *batch;
 

@@ -22,7 +22,9 @@ int64_t etcd_clock_off_ms(int64_t date_s, int64_t now_ms, int64_t took_ms)
     return date_s == 0 ? 0 : least_ms > 0 ? least_ms : most_ms < 0 ? most_ms : 0;
 }
 
-/* --- who answers -------------------------------------------------------------------------------------------------------------------------- */
+/* --- who answers
+ * --------------------------------------------------------------------------------------------------------------------------
+ */
 static enum port_word word_of(const struct http_reply *reply)
 {
     if (reply->distrust == HTTP_WE_DISTRUST)
@@ -46,7 +48,9 @@ static void take_answer(void *self, struct http_batch *batch, void *tag, const s
     }
     body = json_loadb(reply->body, reply->body_bytes, 0, NULL);
     greeting = json_string_value(json_object_get(body, PREFLIGHT_GREETING_KEY));
-    answer->word = greeting != NULL ? PORT_PREFLIGHT : json_is_string(json_object_get(body, "etcdserver")) ? PORT_ETCD : PORT_OTHER;
+    answer->word = greeting != NULL                                      ? PORT_PREFLIGHT
+                   : json_is_string(json_object_get(body, "etcdserver")) ? PORT_ETCD
+                                                                         : PORT_OTHER;
     snprintf(answer->text, sizeof answer->text, "%s", greeting != NULL ? greeting : "");
     answer->took_ms = reply->took_ms;
     answer->clock_off_ms = etcd_clock_off_ms(http_reply_date_s(reply), clock_ms(), reply->took_ms);
@@ -54,8 +58,8 @@ static void take_answer(void *self, struct http_batch *batch, void *tag, const s
 }
 
 /* Those that have not answered yet. `tls_or_null`: in the place of a client's. */
-static void ask_once(struct etcd_client *client, const char *const *urls, size_t count, const struct http_tls *tls_or_null,
-                     struct deadline deadline, struct port_answer *out_answers)
+static void ask_once(struct etcd_client *client, const char *const *urls, size_t count,
+                     const struct http_tls *tls_or_null, struct deadline deadline, struct port_answer *out_answers)
 {
     struct http_batch *batch;
 
@@ -74,8 +78,8 @@ static void ask_once(struct etcd_client *client, const char *const *urls, size_t
     http_batch_run(batch, false);
 }
 
-void etcd_ask_ports(struct etcd_client *client, const char *const *urls, size_t count, const struct tls_files *files_or_null,
-                    struct deadline deadline, struct port_answer *out_answers)
+void etcd_ask_ports(struct etcd_client *client, const char *const *urls, size_t count,
+                    const struct tls_files *files_or_null, struct deadline deadline, struct port_answer *out_answers)
 {
     struct http_tls tls = {.hears_refusals = true};
 
@@ -90,7 +94,9 @@ void etcd_ask_ports(struct etcd_client *client, const char *const *urls, size_t 
     ask_once(client, urls, count, files_or_null != NULL ? &tls : NULL, deadline, out_answers);
 }
 
-/* --- what it shows ------------------------------------------------------------------------------------------------------------------------- */
+/* --- what it shows
+ * -------------------------------------------------------------------------------------------------------------------------
+ */
 static void take_nothing(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     (void)self, (void)batch, (void)tag, (void)reply; /* a refusal comes after it was shown */
@@ -116,7 +122,9 @@ void etcd_ask_certificates(struct etcd_client *client, const char *const *urls, 
         out[i] = http_client_certificate_times(client->http, urls[i]);
 }
 
-/* --- how it was started ------------------------------------------------------------------------------------------------------------------- */
+/* --- how it was started
+ * -------------------------------------------------------------------------------------------------------------------
+ */
 bool etcd_read_command(const char *text, size_t bytes, struct started_how *out)
 {
     json_t *vars = json_loadb(text, bytes, JSON_DECODE_INT_AS_REAL, NULL), *words = json_object_get(vars, "cmdline");
@@ -156,8 +164,8 @@ static void take_command(void *self, struct http_batch *batch, void *tag, const 
         (void)etcd_read_command(reply->body, reply->body_bytes, tag);
 }
 
-static void ask(struct etcd_client *client, const char *const *addresses, size_t count, const char *path, http_on_reply take,
-                struct deadline deadline, struct started_how *out)
+static void ask(struct etcd_client *client, const char *const *addresses, size_t count, const char *path,
+                http_on_reply take, struct deadline deadline, struct started_how *out)
 {
     struct http_batch *batch;
 

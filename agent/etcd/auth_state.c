@@ -29,11 +29,12 @@ static void take_reply(void *self, struct http_batch *batch, void *tag, const st
     }
     result->is_accepted = reply->status == 200;
     if (!result->is_accepted)
-        result->refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, result->message, sizeof result->message);
+        result->refusal =
+            etcd_wire_read_refusal(reply->body, reply->body_bytes, result->message, sizeof result->message);
 }
 
-static void call_anonymously(struct etcd_client *client, const char *address, const char *path, const char *body, struct deadline deadline,
-                             struct result *out)
+static void call_anonymously(struct etcd_client *client, const char *address, const char *path, const char *body,
+                             struct deadline deadline, struct result *out)
 {
     char url[HTTP_URL_BYTES];
     struct http_request request = etcd_client_request(client, address, path, body, url);
@@ -47,17 +48,20 @@ static void call_anonymously(struct etcd_client *client, const char *address, co
     }
 }
 
-/* The read comes first, because etcd logs a warning for every failed login. A read that succeeds proves nothing, since the common name of our client
- * certificate may have authenticated it. */
+/* The read comes first, because etcd logs a warning for every failed login. A read that succeeds proves nothing, since
+ * the common name of our client certificate may have authenticated it. */
 enum tri etcd_auth_is_enabled(struct etcd_client *client, const char *address, struct deadline deadline)
 {
     struct result result, login;
 
     call_anonymously(client, address, "/v3/kv/range", READ_BODY, deadline, &result);
     if (!result.is_accepted)
-        return result.refusal == REFUSAL_USER_EMPTY || result.refusal == REFUSAL_PERMISSION_DENIED ? TRI_YES : TRI_UNKNOWN;
+        return result.refusal == REFUSAL_USER_EMPTY || result.refusal == REFUSAL_PERMISSION_DENIED ? TRI_YES
+                                                                                                   : TRI_UNKNOWN;
     call_anonymously(client, address, "/v3/auth/authenticate", "{}", deadline, &login);
-    return login.refusal == REFUSAL_AUTH_NOT_ENABLED ? TRI_NO : login.refusal == REFUSAL_AUTH_FAILED ? TRI_YES : TRI_UNKNOWN;
+    return login.refusal == REFUSAL_AUTH_NOT_ENABLED ? TRI_NO
+           : login.refusal == REFUSAL_AUTH_FAILED    ? TRI_YES
+                                                     : TRI_UNKNOWN;
 }
 
 void etcd_auth_renew_token(struct etcd_client *client, const char *address, struct deadline deadline)
@@ -67,8 +71,8 @@ void etcd_auth_renew_token(struct etcd_client *client, const char *address, stru
 }
 
 /* Takes ownership of `request`. */
-static bool change(struct etcd_client *client, const char *address, const char *path, json_t *request, struct deadline deadline,
-                   struct usher_error *err)
+static bool change(struct etcd_client *client, const char *address, const char *path, json_t *request,
+                   struct deadline deadline, struct usher_error *err)
 {
     char *body = request != NULL ? json_dumps(request, JSON_COMPACT) : NULL;
     struct result result;
@@ -82,25 +86,33 @@ static bool change(struct etcd_client *client, const char *address, const char *
     return result.is_accepted || usher_error_set(err, "%s: %s", path, result.message);
 }
 
-static json_t *credentials(const char *user, const char *password) { return json_pack("{s:s, s:s}", "name", user, "password", password); }
+static json_t *credentials(const char *user, const char *password)
+{
+    return json_pack("{s:s, s:s}", "name", user, "password", password);
+}
 
 static json_t *root_role_for(const char *user) { return json_pack("{s:s, s:s}", "user", user, "role", "root"); }
 
-/* For a user that was created with --no-password, etcd accepts a new password and does not store it. Only the database tells. */
-static bool set_password(struct etcd_client *client, const char *address, const char *password, struct deadline deadline,
-                         struct usher_error *err)
+/* For a user that was created with --no-password, etcd accepts a new password and does not store it. Only the database
+ * tells. */
+static bool set_password(struct etcd_client *client, const char *address, const char *password,
+                         struct deadline deadline, struct usher_error *err)
 {
     const struct settings *settings = client->settings;
     char path[PATH_BYTES + 32];
 
     snprintf(path, sizeof path, "%s/member/snap/db", settings->data_dir);
-    return change(client, address, "/v3/auth/user/changepw", credentials(settings->tls.user, password), deadline, err) &&
+    return change(client, address, "/v3/auth/user/changepw", credentials(settings->tls.user, password), deadline,
+                  err) &&
            (password_fits_snapshot(&settings->tls, path) == TRI_YES ||
-            usher_error_set(err, "etcd has not stored the user's password; if it was created with --no-password, delete that user"));
+            usher_error_set(
+                err,
+                "etcd has not stored the user's password; if it was created with --no-password, delete that user"));
 }
 
 /* Adding a user fails if it exists. The request after each add fails if it does not. */
-bool etcd_auth_enable(struct etcd_client *client, const char *address, struct deadline deadline, struct usher_error *err)
+bool etcd_auth_enable(struct etcd_client *client, const char *address, struct deadline deadline,
+                      struct usher_error *err)
 {
     const char *user = client->settings->tls.user;
     char password[NAME_BYTES];

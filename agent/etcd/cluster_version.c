@@ -4,11 +4,14 @@
 
 #include "usher/core/cluster/version.h"
 
-/* {"etcdserver":"3.5.36","etcdcluster":"3.5.0"}; "not_decided" while the cluster is a moment old. Who lags behind may tell an older one. */
+/* {"etcdserver":"3.5.36","etcdcluster":"3.5.0"}; "not_decided" while the cluster is a moment old. Who lags behind may
+ * tell an older one. */
 static void take_version(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     struct version_range *told = self;
-    json_t *root = reply->outcome == HTTP_ANSWERED && reply->status == 200 ? json_loadb(reply->body, reply->body_bytes, 0, NULL) : NULL;
+    json_t *root = reply->outcome == HTTP_ANSWERED && reply->status == 200
+                       ? json_loadb(reply->body, reply->body_bytes, 0, NULL)
+                       : NULL;
     const char *text = json_string_value(json_object_get(root, "etcdcluster"));
 
     (void)batch;
@@ -18,8 +21,8 @@ static void take_version(void *self, struct http_batch *batch, void *tag, const 
     json_decref(root);
 }
 
-void etcd_cluster_version(struct etcd_client *client, const char *const *addresses, size_t count, struct deadline deadline,
-                          char out[VERSION_BYTES])
+void etcd_cluster_version(struct etcd_client *client, const char *const *addresses, size_t count,
+                          struct deadline deadline, char out[VERSION_BYTES])
 {
     struct version_range told = {0};
     struct http_batch *batch;

@@ -14,8 +14,8 @@ static enum live_cluster live_of(const struct cluster_view *view)
     return LIVE_UNREACHABLE;
 }
 
-/* libcurl does not tell "no such name" from a name server that fails. The latter says nothing, and nobody may found a cluster on that (I9): the
- * resolver itself is asked. What was written as dns: or srv: it has answered already. */
+/* libcurl does not tell "no such name" from a name server that fails. The latter says nothing, and nobody may found a
+ * cluster on that (I9): the resolver itself is asked. What was written as dns: or srv: it has answered already. */
 static void doubt_missing_names(struct cluster_view *view, struct deadline deadline)
 {
     struct resolve_job *jobs[ENDPOINTS_MAX] = {NULL};
@@ -62,7 +62,8 @@ static void doubt_refusals(struct cluster_view *view, struct deadline deadline)
         refused[i]->reach = reach[i];
         if (reach[i] == REACH_ACCEPTS) {
             refused[i]->state = ENDPOINT_UNKNOWN;
-            snprintf(refused[i]->problem, sizeof refused[i]->problem, "refused a connection, then accepted one moments later");
+            snprintf(refused[i]->problem, sizeof refused[i]->problem,
+                     "refused a connection, then accepted one moments later");
         }
     }
 }

@@ -1,4 +1,5 @@
-/* Directed calls, statuses, gauges. The look is in etcd_poll.c, the token in etcd_login.c and etcd_token.c, what all requests share in etcd_request.c. */
+/* Directed calls, statuses, gauges. The look is in etcd_poll.c, the token in etcd_login.c and etcd_token.c, what all
+ * requests share in etcd_request.c. */
 #include "usher/etcd/etcd_client.h"
 
 #include <arpa/inet.h>
@@ -39,15 +40,18 @@ struct one_call {
     struct member_list *list_or_null; /* of a reply that holds one */
 };
 
-static bool read_success(struct one_call *call, const struct http_reply *reply, struct etcd_header *out_header, struct usher_error *err)
+static bool read_success(struct one_call *call, const struct http_reply *reply, struct etcd_header *out_header,
+                         struct usher_error *err)
 {
     if (call->kind == REPLY_ADDED) {
-        if (call->list_or_null != NULL && !etcd_wire_read_list(reply->body, reply->body_bytes, out_header, call->list_or_null, NULL))
+        if (call->list_or_null != NULL &&
+            !etcd_wire_read_list(reply->body, reply->body_bytes, out_header, call->list_or_null, NULL))
             call->list_or_null->count = 0;
         return etcd_wire_read_added(reply->body, reply->body_bytes, out_header, &call->out->added, err);
     }
     if (call->kind == REPLY_BARE)
-        return etcd_wire_is_object(reply->body, reply->body_bytes) || usher_error_set(err, "the response is not a JSON object from etcd");
+        return etcd_wire_is_object(reply->body, reply->body_bytes) ||
+               usher_error_set(err, "the response is not a JSON object from etcd");
     return etcd_wire_read_header(reply->body, reply->body_bytes, out_header, err);
 }
 
@@ -76,8 +80,8 @@ static void take_call(void *self, struct http_batch *batch, void *tag, const str
         snprintf(out->message, sizeof out->message, "%.200s", err.text);
 }
 
-static void call_once(struct etcd_client *client, const char *address, const char *path, const char *body, struct one_call *call,
-                      struct deadline deadline)
+static void call_once(struct etcd_client *client, const char *address, const char *path, const char *body,
+                      struct one_call *call, struct deadline deadline)
 {
     char url[HTTP_URL_BYTES];
     struct http_batch *batch;
@@ -95,7 +99,10 @@ static void call_once(struct etcd_client *client, const char *address, const cha
     http_batch_run(batch, client->gives_way);
 }
 
-static bool is_about_the_token(enum etcd_refusal refusal) { return refusal == REFUSAL_BAD_TOKEN || refusal == REFUSAL_USER_EMPTY; }
+static bool is_about_the_token(enum etcd_refusal refusal)
+{
+    return refusal == REFUSAL_BAD_TOKEN || refusal == REFUSAL_USER_EMPTY;
+}
 
 /* etcd's own word for a call without a token is "user name is empty", which does not say that the password is wrong. */
 static void say_why_no_token(const struct etcd_client *client, struct etcd_answer *out)
@@ -108,8 +115,8 @@ static void say_why_no_token(const struct etcd_client *client, struct etcd_answe
     memcpy(out->message, message, sizeof out->message);
 }
 
-static void call_with_token(struct etcd_client *client, const char *address, const char *path, const char *body, struct one_call *call,
-                            struct deadline deadline)
+static void call_with_token(struct etcd_client *client, const char *address, const char *path, const char *body,
+                            struct one_call *call, struct deadline deadline)
 {
     const struct etcd_answer *out = call->out;
 
@@ -123,16 +130,16 @@ static void call_with_token(struct etcd_client *client, const char *address, con
     say_why_no_token(client, call->out);
 }
 
-void etcd_client_call(struct etcd_client *client, const char *address, const char *path, const char *body, enum reply_kind kind,
-                      struct deadline deadline, struct etcd_answer *out)
+void etcd_client_call(struct etcd_client *client, const char *address, const char *path, const char *body,
+                      enum reply_kind kind, struct deadline deadline, struct etcd_answer *out)
 {
     struct one_call call = {kind, out, NULL};
 
     call_with_token(client, address, path, body, &call, deadline);
 }
 
-void etcd_client_add(struct etcd_client *client, const char *address, const char *body, struct deadline deadline, struct etcd_answer *out,
-                     struct member_list *out_list_or_null)
+void etcd_client_add(struct etcd_client *client, const char *address, const char *body, struct deadline deadline,
+                     struct etcd_answer *out, struct member_list *out_list_or_null)
 {
     struct one_call call = {REPLY_ADDED, out, out_list_or_null};
 
@@ -209,10 +216,12 @@ static bool take_metrics(const struct told_cluster *told, const struct http_repl
     return true;
 }
 
-/* As a look does, so that the first one after a promotion asks our own etcd for the list alone: a learner refuses it. */
+/* As a look does, so that the first one after a promotion asks our own etcd for the list alone: a learner refuses it.
+ */
 static void note_lister(struct etcd_client *client, const char *address, const struct etcd_status *status)
 {
-    if (url_equals(client->settings->local_endpoint, address) && etcd_has(version_parse(status->version), ETCD_LISTS_BY_QUORUM))
+    if (url_equals(client->settings->local_endpoint, address) &&
+        etcd_has(version_parse(status->version), ETCD_LISTS_BY_QUORUM))
         client->lister = status->member;
 }
 
@@ -231,8 +240,9 @@ static void take_status(void *self, struct http_batch *batch, void *tag, const s
     if (reply->outcome != HTTP_ANSWERED)
         return;
     if (reply->status == 200) {
-        taker->known[index] = (uintptr_t)tag >= ASKED_METRICS ? take_metrics(&taker->client->told, reply, status)
-                                                              : etcd_wire_read_status(reply->body, reply->body_bytes, status, NULL);
+        taker->known[index] = (uintptr_t)tag >= ASKED_METRICS
+                                  ? take_metrics(&taker->client->told, reply, status)
+                                  : etcd_wire_read_status(reply->body, reply->body_bytes, status, NULL);
         if (taker->known[index])
             note_lister(taker->client, taker->addresses[index], status);
     } else if ((uintptr_t)tag < ASKED_METRICS &&
@@ -255,7 +265,8 @@ static void ask_statuses(struct status_taker *taker, size_t count, struct deadli
         return;
     for (size_t i = 0; i < count; i++) {
         char url[HTTP_URL_BYTES];
-        struct http_request request = etcd_client_request(client, taker->addresses[i], "/v3/maintenance/status", "{}", url);
+        struct http_request request =
+            etcd_client_request(client, taker->addresses[i], "/v3/maintenance/status", "{}", url);
         request.tag = (void *)(uintptr_t)i;
         if (!taker->known[i])
             http_batch_add(batch, &request);
@@ -271,12 +282,13 @@ static void ask_both(struct status_taker *taker, size_t count, struct deadline d
         taker->known[i] = false;
     ask_statuses(taker, count, deadline);
     taker->gauges_or_null = NULL; /* they are told without a token */
-    if (taker->was_refused && etcd_client_authenticate(taker->client, taker->addresses, count, deadline_left_ms(deadline) / 2))
+    if (taker->was_refused &&
+        etcd_client_authenticate(taker->client, taker->addresses, count, deadline_left_ms(deadline) / 2))
         ask_statuses(taker, count, deadline);
 }
 
-void etcd_client_statuses(struct etcd_client *client, const char *const *addresses, size_t count, struct deadline deadline,
-                          struct etcd_status *out_statuses, bool *out_known)
+void etcd_client_statuses(struct etcd_client *client, const char *const *addresses, size_t count,
+                          struct deadline deadline, struct etcd_status *out_statuses, bool *out_known)
 {
     struct status_taker taker = {client, addresses, out_statuses, out_known, false, NULL};
 
@@ -284,7 +296,8 @@ void etcd_client_statuses(struct etcd_client *client, const char *const *address
 }
 
 void etcd_client_hear(struct etcd_client *client, const char *const *addresses, size_t count, struct member_id target,
-                      struct deadline deadline, struct etcd_status *out_statuses, bool *out_known, struct gauge_reading *out_readings)
+                      struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
+                      struct gauge_reading *out_readings)
 {
     const struct gauge_taker gauges = {out_readings, target};
     struct status_taker taker = {client, addresses, out_statuses, out_known, false, &gauges};
@@ -327,12 +340,13 @@ static void take_own_list(void *self, struct http_batch *batch, void *tag, const
                      etcd_wire_read_list(reply->body, reply->body_bytes, &taker->header, taker->list, NULL);
 }
 
-bool etcd_client_own_list(struct etcd_client *client, const char *address, struct deadline deadline, struct cluster_id *out_cluster,
-                          struct member_id *out_from, struct member_list *out_list)
+bool etcd_client_own_list(struct etcd_client *client, const char *address, struct deadline deadline,
+                          struct cluster_id *out_cluster, struct member_id *out_from, struct member_list *out_list)
 {
     struct list_taker taker = {.list = out_list};
     char url[HTTP_URL_BYTES];
-    struct http_request request = etcd_client_request(client, address, "/v3/cluster/member/list", "{\"linearizable\":false}", url);
+    struct http_request request =
+        etcd_client_request(client, address, "/v3/cluster/member/list", "{\"linearizable\":false}", url);
     struct http_batch *batch;
 
     if (!http_batch_begin(client->http, deadline, take_own_list, &taker, &batch, NULL))

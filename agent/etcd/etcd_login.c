@@ -1,6 +1,7 @@
-/* Logging in. etcd checks the password with bcrypt, which may take it seconds (a high cost, a throttled pod), and refuses a token in four cases: it
- * has expired, the users were changed since (JWT), this member got its data from a snapshot, which holds no tokens, or a member of another version
- * gave it (etcd_token.c). A new one helps in each, in the last one if it comes from there. */
+/* Logging in. etcd checks the password with bcrypt, which may take it seconds (a high cost, a throttled pod), and
+ * refuses a token in four cases: it has expired, the users were changed since (JWT), this member got its data from a
+ * snapshot, which holds no tokens, or a member of another version gave it (etcd_token.c). A new one helps in each, in
+ * the last one if it comes from there. */
 #include <jansson.h>
 #include <openssl/crypto.h>
 #include <stdio.h>
@@ -32,7 +33,8 @@ static char *authenticate_body(const struct tls_settings *settings)
 static const struct tls_settings *credentials_for(const struct etcd_client *client, const char *address)
 {
     const struct settings *settings = client->settings;
-    return settings->remote_tls.user[0] != '\0' && etcd_client_is_remote(client, address) ? &settings->remote_tls : &settings->tls;
+    return settings->remote_tls.user[0] != '\0' && etcd_client_is_remote(client, address) ? &settings->remote_tls
+                                                                                          : &settings->tls;
 }
 
 bool etcd_client_basic(const struct etcd_client *client, const char *address, char out[BASIC_BYTES])
@@ -119,7 +121,8 @@ static void take_roles(struct etcd_login *login, const struct http_reply *reply)
 }
 
 /* A login at another cluster says nothing about our rights in ours. */
-static bool take_token(struct etcd_client *client, const char *address, const struct http_reply *reply, struct usher_error *err)
+static bool take_token(struct etcd_client *client, const char *address, const struct http_reply *reply,
+                       struct usher_error *err)
 {
     struct etcd_login *login = &client->login;
     struct etcd_header header = {{0}, {0}};
@@ -130,7 +133,8 @@ static bool take_token(struct etcd_client *client, const char *address, const st
     login->has_new_token = true;
     login->is_wanted = false;
     etcd_client_token_given(client, address, token);
-    if (!etcd_wire_read_header(reply->body, reply->body_bytes, &header, NULL) || !cluster_id_differs(login->cluster, header.cluster)) {
+    if (!etcd_wire_read_header(reply->body, reply->body_bytes, &header, NULL) ||
+        !cluster_id_differs(login->cluster, header.cluster)) {
         memcpy(login->token, token, sizeof token);
         say_problem(login, REASON_UNKNOWN, "");
         ask_for_roles(client, address);
@@ -139,10 +143,12 @@ static bool take_token(struct etcd_client *client, const char *address, const st
     return true;
 }
 
-/* etcd has checked the password, or still does at our deadline. A dead machine, or a member that shuts down, takes long and does no work. */
+/* etcd has checked the password, or still does at our deadline. A dead machine, or a member that shuts down, takes long
+ * and does no work. */
 static int64_t work_ms_of(const struct http_reply *reply)
 {
-    bool is_work = reply->outcome == HTTP_ANSWERED ? reply->status < 500 : reply->outcome == HTTP_UNKNOWN && reply->took_ms >= LOGIN_MS / 2;
+    bool is_work = reply->outcome == HTTP_ANSWERED ? reply->status < 500
+                                                   : reply->outcome == HTTP_UNKNOWN && reply->took_ms >= LOGIN_MS / 2;
 
     return is_work ? reply->took_ms : 0;
 }
@@ -198,7 +204,8 @@ static void note_address(struct etcd_login *login, const char *address)
         snprintf(login->addresses[login->address_count++], URL_BYTES, "%s", address);
 }
 
-/* Who refused a token may take only its own. Then comes who served in the last look: a learner cannot log us in, and our own etcd may be one. */
+/* Who refused a token may take only its own. Then comes who served in the last look: a learner cannot log us in, and
+ * our own etcd may be one. */
 static bool begin(struct etcd_client *client, const char *const *addresses, size_t count)
 {
     struct etcd_login *login = &client->login;
@@ -234,7 +241,8 @@ static bool has_user(const struct etcd_client *client)
     return client->settings->tls.user[0] != '\0' || client->settings->remote_tls.user[0] != '\0';
 }
 
-bool etcd_client_authenticate(struct etcd_client *client, const char *const *addresses, size_t count, int64_t patience_ms)
+bool etcd_client_authenticate(struct etcd_client *client, const char *const *addresses, size_t count,
+                              int64_t patience_ms)
 {
     struct etcd_login *login = &client->login;
     struct deadline until = deadline_in_ms(login->batch == NULL ? patience_ms : 0); /* it was waited for once */

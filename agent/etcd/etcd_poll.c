@@ -1,6 +1,7 @@
-/* One look: a barrier read at every address in parallel. Barrier read = a quorum read, then the member list on the SAME endpoint: on 3.4 the
- * list alone is answered from a member's own, possibly stale, state even without quorum. The status is asked beside it. The etcd beside us, which is
- * looked at each second, is spared the first of the two reads where its version is known to list by quorum. */
+/* One look: a barrier read at every address in parallel. Barrier read = a quorum read, then the member list on the SAME
+ * endpoint: on 3.4 the list alone is answered from a member's own, possibly stale, state even without quorum. The
+ * status is asked beside it. The etcd beside us, which is looked at each second, is spared the first of the two reads
+ * where its version is known to list by quorum. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +15,8 @@ enum { RESOLVE_MS = 2000, LOGIN_PATIENCE_MS = 1000, LEARNERS_MS = 500 };
 
 static bool is_own(const struct etcd_client *client, const char *address)
 {
-    return url_equals(client->settings->local_endpoint, address) || url_list_contains(&client->settings->client_urls, address);
+    return url_equals(client->settings->local_endpoint, address) ||
+           url_list_contains(&client->settings->client_urls, address);
 }
 
 /* NULL: left out (our own, asked already, or too many). */
@@ -39,7 +41,8 @@ static struct probe *add_probe(struct look *look, const char *address, bool is_r
 
 static bool is_to_resolve(const char *text) { return strncmp(text, "dns:", 4) == 0 || strncmp(text, "srv:", 4) == 0; }
 
-static void add_resolved(struct look *look, const struct resolved *resolved, const struct http_tls *tls, bool is_remembered)
+static void add_resolved(struct look *look, const struct resolved *resolved, const struct http_tls *tls,
+                         bool is_remembered)
 {
     for (size_t i = 0; i < resolved->count; i++) {
         etcd_client_remember_name(look->client, resolved->urls[i], resolved->names[i], tls);
@@ -47,8 +50,10 @@ static void add_resolved(struct look *look, const struct resolved *resolved, con
     }
 }
 
-/* What cannot be resolved stays in the view with the resolver's words: unreachable when there is no such name, unknown when nobody said so. */
-static void take_resolved(struct look *look, const char *text, bool is_remembered, struct resolve_job *job, struct deadline by)
+/* What cannot be resolved stays in the view with the resolver's words: unreachable when there is no such name, unknown
+ * when nobody said so. */
+static void take_resolved(struct look *look, const char *text, bool is_remembered, struct resolve_job *job,
+                          struct deadline by)
 {
     struct resolved resolved;
     struct usher_error err = {0};
@@ -76,8 +81,8 @@ static void expand(struct look *look)
 
     for (size_t i = 0; i < request->address_count; i++)
         if (is_to_resolve(request->addresses[i].text))
-            jobs[i] =
-                resolve_start(request->addresses[i].text, etcd_client_tls(look->client, request->addresses[i].text)->ca_file[0] != '\0');
+            jobs[i] = resolve_start(request->addresses[i].text,
+                                    etcd_client_tls(look->client, request->addresses[i].text)->ca_file[0] != '\0');
     for (size_t i = 0; i < request->address_count; i++) {
         const char *text = request->addresses[i].text;
         struct probe *probe;
@@ -91,19 +96,23 @@ static void expand(struct look *look)
     }
 }
 
-/* Beside a list that could be read: what keeps us from acting upon it. Without one: why those who live do not let us in. */
+/* Beside a list that could be read: what keeps us from acting upon it. Without one: why those who live do not let us
+ * in. */
 static void judge_access(struct look *look)
 {
     struct cluster_view *view = look->view;
 
-    view->access = look->has_list && look->client->login.access == REASON_ACCESS_NOT_ROOT ? REASON_ACCESS_NOT_ROOT : REASON_UNKNOWN;
+    view->access = look->has_list && look->client->login.access == REASON_ACCESS_NOT_ROOT ? REASON_ACCESS_NOT_ROOT
+                                                                                          : REASON_UNKNOWN;
     for (size_t i = 0; i < view->endpoint_count; i++) {
         struct endpoint_view *endpoint = &view->endpoints[i];
         enum endpoint_state telling = look->has_list ? ENDPOINT_SERVING : ENDPOINT_REFUSES;
         endpoint->access = look->probes[i].access;
-        if (endpoint->state == ENDPOINT_SERVING && endpoint->access == REASON_ACCESS_LOGIN) /* 3.4 tells its list to everybody */
+        if (endpoint->state == ENDPOINT_SERVING &&
+            endpoint->access == REASON_ACCESS_LOGIN) /* 3.4 tells its list to everybody */
             memcpy(endpoint->problem, look->client->login.problem, sizeof endpoint->problem);
-        if (endpoint->state == telling && view->access == REASON_UNKNOWN && !cluster_id_differs(look->request->wanted, endpoint->cluster))
+        if (endpoint->state == telling && view->access == REASON_UNKNOWN &&
+            !cluster_id_differs(look->request->wanted, endpoint->cluster))
             view->access = endpoint->access;
     }
 }
@@ -122,15 +131,16 @@ static void remember_voters(const struct look *look)
 /* The etcd beside us, whose address leads to it alone; others may stand behind one in turn, of several versions. */
 static bool is_beside_us(const struct look *look)
 {
-    return look->view->endpoint_count > 0 && url_equals(look->view->endpoints[0].address, look->client->settings->local_endpoint);
+    return look->view->endpoint_count > 0 &&
+           url_equals(look->view->endpoints[0].address, look->client->settings->local_endpoint);
 }
 
 /* It goes on listing by quorum: no etcd before 3.5 starts on its data. */
 static void remember_lister(const struct look *look)
 {
     const struct endpoint_view *own = &look->view->endpoints[0];
-    bool lists_by_quorum =
-        is_beside_us(look) && own->state == ENDPOINT_SERVING && etcd_has(version_parse(own->version), ETCD_LISTS_BY_QUORUM);
+    bool lists_by_quorum = is_beside_us(look) && own->state == ENDPOINT_SERVING &&
+                           etcd_has(version_parse(own->version), ETCD_LISTS_BY_QUORUM);
 
     look->client->lister = lists_by_quorum ? own->member : (struct member_id){0};
 }
@@ -159,7 +169,8 @@ static void remember_cluster(const struct look *look)
         if (view->list.members[i].is_learner)
             told->learners[told->learner_count++] = view->list.members[i].id;
     for (size_t i = 0; i < view->endpoint_count; i++)
-        if (view->endpoints[i].state == ENDPOINT_SERVING && cluster_id_equals(view->endpoints[i].cluster, view->cluster) &&
+        if (view->endpoints[i].state == ENDPOINT_SERVING &&
+            cluster_id_equals(view->endpoints[i].cluster, view->cluster) &&
             member_id_is_known(view->endpoints[i].leader))
             told->leader = view->endpoints[i].leader;
 }
@@ -175,7 +186,8 @@ static void hear_refused_learners(const struct look *look)
         const char *address = endpoint->address;
         struct etcd_status status;
         bool is_known = false;
-        if (endpoint->state != ENDPOINT_LEARNER || member_id_is_known(endpoint->member) || look->probes[i].access == REASON_UNKNOWN)
+        if (endpoint->state != ENDPOINT_LEARNER || member_id_is_known(endpoint->member) ||
+            look->probes[i].access == REASON_UNKNOWN)
             continue;
         etcd_client_statuses(look->client, &address, 1, by, &status, &is_known);
         if (is_known)

@@ -75,7 +75,8 @@ enum etcd_refusal etcd_wire_read_refusal(const char *text, size_t bytes, char *o
             *at = ' ';
     for (size_t i = 0; i < sizeof table / sizeof table[0] && refusal == REFUSAL_UNKNOWN; i++)
         if ((message != NULL || table[i].refusal == REFUSAL_CN_GATEWAY) && strstr(out_message, table[i].part) != NULL)
-            refusal = table[i].refusal; /* a proxy's page with such words in it is not etcd's word; this one text comes without JSON */
+            refusal = table[i].refusal; /* a proxy's page with such words in it is not etcd's word; this one text comes
+                                           without JSON */
     json_decref(root);
     return refusal;
 }

@@ -1,4 +1,5 @@
-/* How an address is spoken to: its URL, its certificate's name, its TLS files, its token. All who ask etcd anything begin here. */
+/* How an address is spoken to: its URL, its certificate's name, its TLS files, its token. All who ask etcd anything
+ * begin here. */
 #include <stdio.h>
 #include <string.h>
 
@@ -21,7 +22,8 @@ const struct http_tls *etcd_client_tls(const struct etcd_client *client, const c
     return etcd_client_is_remote(client, address) ? &client->remote_tls : &client->tls;
 }
 
-void etcd_client_remember_name(struct etcd_client *client, const char *address, const char *name, const struct http_tls *tls)
+void etcd_client_remember_name(struct etcd_client *client, const char *address, const char *name,
+                               const struct http_tls *tls)
 {
     size_t at = 0;
 
@@ -38,7 +40,8 @@ void etcd_client_remember_name(struct etcd_client *client, const char *address, 
         client->dns[at].tls.server_name = client->dns[at].name;
 }
 
-struct http_request etcd_client_request(struct etcd_client *client, const char *address, const char *path, const char *body, char *url)
+struct http_request etcd_client_request(struct etcd_client *client, const char *address, const char *path,
+                                        const char *body, char *url)
 {
     size_t length = strnlen(address, URL_BYTES);
 

@@ -1,9 +1,10 @@
-/* Which token is shown to whom. A simple token ends with an index in raft's log, which each member works out for itself when it applies the login: 3.4
- * takes that entry's own (it moves its consistent index first), 3.5.33 and later the one before it. So beside each other each refuses all that the other
- * gives ("invalid auth token"), and every member is shown what it took before.
+/* Which token is shown to whom. A simple token ends with an index in raft's log, which each member works out for itself
+ * when it applies the login: 3.4 takes that entry's own (it moves its consistent index first), 3.5.33 and later the one
+ * before it. So beside each other each refuses all that the other gives ("invalid auth token"), and every member is
+ * shown what it took before.
  *
- * A member does not refuse a simple token whose index it has not reached: it waits for that index. A token of another cluster therefore makes requests
- * time out, so it is kept only for the address that gave it. */
+ * A member does not refuse a simple token whose index it has not reached: it waits for that index. A token of another
+ * cluster therefore makes requests time out, so it is kept only for the address that gave it. */
 #include <stdio.h>
 #include <string.h>
 
@@ -29,7 +30,8 @@ static struct held_token *find_or_add(struct etcd_client *client, const char *ad
 
     if (held != NULL)
         return held;
-    held = &client->held[client->held_count < HELD_TOKENS_MAX ? client->held_count++ : client->held_next++ % HELD_TOKENS_MAX];
+    held = &client->held[client->held_count < HELD_TOKENS_MAX ? client->held_count++
+                                                              : client->held_next++ % HELD_TOKENS_MAX];
     snprintf(held->address, sizeof held->address, "%s", address);
     held->token[0] = '\0';
     return held;

@@ -84,7 +84,8 @@ bool etcd_wire_is_object(const char *text, size_t bytes)
     return root != NULL;
 }
 
-/* No etcd says it (3.4 to 3.7 refuse a blank and control characters in a member add), and on a line of the plan it would be another setting. */
+/* No etcd says it (3.4 to 3.7 refuse a blank and control characters in a member add), and on a line of the plan it
+ * would be another setting. */
 static bool has_blank_or_control(const char *text)
 {
     for (; *text != '\0'; text++)
@@ -118,7 +119,8 @@ static bool read_member(const json_t *value, struct member *out)
 {
     return json_is_object(value) && read_u64(value, "ID", &out->id.value) && out->id.value != 0 &&
            read_text(value, "name", out->name, sizeof out->name) && read_bool(value, "isLearner", &out->is_learner) &&
-           read_urls(value, "peerURLs", &out->peer_urls) && read_urls(value, "clientURLs", &out->client_urls) && out->peer_urls.count > 0;
+           read_urls(value, "peerURLs", &out->peer_urls) && read_urls(value, "clientURLs", &out->client_urls) &&
+           out->peer_urls.count > 0;
 }
 
 static bool is_among(const struct member *members, size_t count, struct member_id id)
@@ -149,8 +151,8 @@ static struct member *read_members(const json_t *root, size_t *out_count)
     return members;
 }
 
-bool etcd_wire_read_list(const char *text, size_t bytes, struct etcd_header *out_header, struct member_list *out_list_or_null,
-                         struct usher_error *err)
+bool etcd_wire_read_list(const char *text, size_t bytes, struct etcd_header *out_header,
+                         struct member_list *out_list_or_null, struct usher_error *err)
 {
     json_t *root = load(text, bytes, err);
     struct etcd_header header = {{0}, {0}};
@@ -188,7 +190,8 @@ static void add_alarm(struct alarm_members *alarms, struct member_id member)
         alarms->members[alarms->count++] = member;
 }
 
-/* A status lists each active alarm among its errors, as "memberID:1234 alarm:CORRUPT", with more blanks in some versions. An ID of 0 is omitted. */
+/* A status lists each active alarm among its errors, as "memberID:1234 alarm:CORRUPT", with more blanks in some
+ * versions. An ID of 0 is omitted. */
 static void read_alarms(const json_t *root, struct etcd_status *out)
 {
     const json_t *value;
@@ -216,7 +219,8 @@ static void read_downgrade(const json_t *root, struct etcd_status *out)
 {
     const json_t *info = json_object_get(root, "downgradeInfo");
 
-    if (json_is_true(json_object_get(info, "enabled")) && !read_text(info, "targetVersion", out->downgrade_to, sizeof out->downgrade_to))
+    if (json_is_true(json_object_get(info, "enabled")) &&
+        !read_text(info, "targetVersion", out->downgrade_to, sizeof out->downgrade_to))
         out->downgrade_to[0] = '\0';
 }
 
@@ -226,18 +230,23 @@ bool etcd_wire_read_status(const char *text, size_t bytes, struct etcd_status *o
     struct etcd_status status = {.db_size_bytes = -1};
     struct etcd_header header = {{0}, {0}};
     uint64_t db_size = 0, db_in_use = 0;
-    bool is_read = root != NULL && read_header(root, &header) && read_text(root, "version", status.version, sizeof status.version) &&
+    bool is_read = root != NULL && read_header(root, &header) &&
+                   read_text(root, "version", status.version, sizeof status.version) &&
                    read_u64(root, "leader", &status.leader.value) && read_u64(root, "raftTerm", &status.raft_term) &&
-                   read_u64(root, "raftIndex", &status.raft_index) && read_u64(root, "raftAppliedIndex", &status.raft_applied_index) &&
-                   read_u64(root, "dbSize", &db_size) && read_bool(root, "isLearner", &status.is_learner) && db_size <= INT64_MAX;
+                   read_u64(root, "raftIndex", &status.raft_index) &&
+                   read_u64(root, "raftAppliedIndex", &status.raft_applied_index) &&
+                   read_u64(root, "dbSize", &db_size) && read_bool(root, "isLearner", &status.is_learner) &&
+                   db_size <= INT64_MAX;
 
     if (is_read) {
-        if (version_is_known(version_parse(status.version)) && !etcd_has(version_parse(status.version), ETCD_TELLS_APPLIED))
+        if (version_is_known(version_parse(status.version)) &&
+            !etcd_has(version_parse(status.version), ETCD_TELLS_APPLIED))
             status.raft_applied_index = status.raft_index;
         status.cluster = header.cluster;
         status.member = header.member;
         status.db_size_bytes = (int64_t)db_size;
-        if (read_u64(root, "dbSizeInUse", &db_in_use) && db_in_use <= INT64_MAX) /* for people: costs no decision its status */
+        if (read_u64(root, "dbSizeInUse", &db_in_use) &&
+            db_in_use <= INT64_MAX) /* for people: costs no decision its status */
             status.db_in_use_bytes = (int64_t)db_in_use;
         (void)read_u64(json_object_get(root, "header"), "revision", &status.revision); /* for a person's orders alone */
         read_alarms(root, &status);
@@ -256,7 +265,8 @@ bool etcd_wire_read_added(const char *text, size_t bytes, struct etcd_header *ou
     json_t *root = load(text, bytes, err);
     struct etcd_header header = {{0}, {0}};
     uint64_t added = 0;
-    bool is_read = root != NULL && read_header(root, &header) && read_u64(json_object_get(root, "member"), "ID", &added) && added != 0;
+    bool is_read = root != NULL && read_header(root, &header) &&
+                   read_u64(json_object_get(root, "member"), "ID", &added) && added != 0;
 
     if (is_read) {
         *out_header = header;
@@ -290,11 +300,13 @@ bool etcd_wire_read_key_hash(const char *text, size_t bytes, struct key_hash *ou
     bool was_never_compacted = history != NULL && strcmp(history, "-1") == 0;
     struct etcd_header header = {{0}, {0}};
     uint64_t compacted = 0;
-    bool is_read = root != NULL && read_header(root, &header) && (hash == NULL || json_is_integer(hash)) && json_integer_value(hash) >= 0 &&
-                   json_integer_value(hash) <= UINT32_MAX && (was_never_compacted || read_u64(root, "compact_revision", &compacted));
+    bool is_read = root != NULL && read_header(root, &header) && (hash == NULL || json_is_integer(hash)) &&
+                   json_integer_value(hash) >= 0 && json_integer_value(hash) <= UINT32_MAX &&
+                   (was_never_compacted || read_u64(root, "compact_revision", &compacted));
 
     if (is_read)
-        *out = (struct key_hash){.answer = KEYS_HASHED, .hash = (uint32_t)json_integer_value(hash), .compacted = compacted};
+        *out = (struct key_hash){
+            .answer = KEYS_HASHED, .hash = (uint32_t)json_integer_value(hash), .compacted = compacted};
     json_decref(root);
     return is_read;
 }
@@ -337,7 +349,8 @@ static bool read_sample(const char *line, double *out)
     if (value == NULL)
         return false;
     *out = strtod(value + 1, &end);
-    return end != value + 1 && *end == '\0' && *out >= 0 && *out < (double)INT64_MAX; /* not NaN, which is no number of connections */
+    return end != value + 1 && *end == '\0' && *out >= 0 &&
+           *out < (double)INT64_MAX; /* not NaN, which is no number of connections */
 }
 
 /* One sample line: NAME{...} VALUE. False: it tells of the target, and what it tells cannot be read. */
@@ -381,7 +394,8 @@ void etcd_wire_read_gauges(const char *text, size_t bytes, struct member_id targ
         }
         text += length + 1;
     }
-    /* Who counts no connections shows nobody as down: as with a gauge that leaked, the leader's silence outweighs it. */
+    /* Who counts no connections shows nobody as down: as with a gauge that leaked, the leader's silence outweighs it.
+     */
     out->shows_connected |= !etcd_wire_counts_peers(all, (size_t)(end - all));
     out->was_read = is_etcd && is_clear; /* some other server's metrics are no word about etcd's peers */
 }

@@ -17,7 +17,9 @@ static bool may_ask_again(struct etcd_client *client, const char *address, enum 
     return etcd_client_authenticate(client, &address, 1, LOGIN_MS);
 }
 
-/* --- a snapshot -------------------------------------------------------------------------------------------------------------------------- */
+/* --- a snapshot
+ * --------------------------------------------------------------------------------------------------------------------------
+ */
 struct reading {
     struct snapshot_stream stream;
     int64_t heard_at_ms;
@@ -92,8 +94,10 @@ static bool read_by(struct etcd_client *client, const char *address, bool is_grp
     return reading->is_done;
 }
 
-/* As JSON it costs the member five times as much. Where something stands in between that does not take gRPC, nothing of it has come yet. */
-static bool read_once(struct etcd_client *client, const char *address, struct reading *reading, const struct snapshot_limits *limits)
+/* As JSON it costs the member five times as much. Where something stands in between that does not take gRPC, nothing of
+ * it has come yet. */
+static bool read_once(struct etcd_client *client, const char *address, struct reading *reading,
+                      const struct snapshot_limits *limits)
 {
     reading->refusal = REFUSAL_UNKNOWN;
     return read_by(client, address, true, reading, limits) ||
@@ -115,7 +119,8 @@ bool etcd_client_snapshot(struct etcd_client *client, const char *address, const
     return is_done;
 }
 
-/* --- the hash of all keys ---------------------------------------------------------------------------------------------------------------- */
+/* --- the hash of all keys
+ * ---------------------------------------------------------------------------------------------------------------- */
 struct hashing {
     struct key_hash *out;
     enum etcd_refusal refusal;
@@ -138,11 +143,13 @@ static void take_hash(void *self, struct http_batch *batch, void *tag, const str
     hashing->refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, words, sizeof words);
     if (hashing->refusal == REFUSAL_NO_REVISION)
         hashing->out->answer = KEYS_NO_REVISION;
-    else if (reply->status == 404 && !etcd_wire_is_object(reply->body, reply->body_bytes)) /* a path that its gateway does not have */
+    else if (reply->status == 404 &&
+             !etcd_wire_is_object(reply->body, reply->body_bytes)) /* a path that its gateway does not have */
         hashing->out->answer = KEYS_NOT_OFFERED;
 }
 
-static void hash_once(struct etcd_client *client, const char *address, const char *body, struct deadline deadline, struct hashing *hashing)
+static void hash_once(struct etcd_client *client, const char *address, const char *body, struct deadline deadline,
+                      struct hashing *hashing)
 {
     struct http_batch *batch;
     struct http_request request;

@@ -19,7 +19,8 @@ static void add_address(struct url_place *place, const char *host, const char *p
     if (place->count == PLACE_ADDRESSES_MAX)
         return;
     out = place->address[place->count];
-    length = snprintf(out, PLACE_BYTES, strchr(host, ':') != NULL && !is_mapped ? "[%s]:%s" : "%s:%s", is_mapped ? host + 7 : host, port);
+    length = snprintf(out, PLACE_BYTES, strchr(host, ':') != NULL && !is_mapped ? "[%s]:%s" : "%s:%s",
+                      is_mapped ? host + 7 : host, port);
     if (length > 0 && length < PLACE_BYTES)
         place->count++;
 }
@@ -52,7 +53,8 @@ static void take(const struct resolved *resolved, struct url_place *place)
         char host[NI_MAXHOST];
         const char *from = strstr(resolved->urls[i], "://") + 3, *colon = strrchr(from, ':');
         bool has_brackets = from[0] == '[';
-        snprintf(host, sizeof host, "%.*s", (int)(colon - from) - (has_brackets ? 2 : 0), from + (has_brackets ? 1 : 0));
+        snprintf(host, sizeof host, "%.*s", (int)(colon - from) - (has_brackets ? 2 : 0),
+                 from + (has_brackets ? 1 : 0));
         add_address(place, host, colon + 1);
     }
 }
@@ -98,7 +100,8 @@ static void take_members(void *self, struct http_batch *batch, void *tag, const 
     json_decref(members);
 }
 
-bool etcd_knows_members(struct etcd_client *client, const char *peer_url, const struct member_list *list, struct deadline deadline)
+bool etcd_knows_members(struct etcd_client *client, const char *peer_url, const struct member_list *list,
+                        struct deadline deadline)
 {
     struct acquaintance acquaintance = {.list = list};
     char url[HTTP_URL_BYTES];

@@ -9,7 +9,8 @@ enum { UNAUTHORIZED = 401, LOGIN_MS = 10 * 1000, ANSWER_BYTES = 8 * 1024 * 1024 
 static bool take_piece(void *tag, const char *piece, size_t bytes)
 {
     struct plain_answer *out = tag;
-    return out->take_piece != NULL ? out->take_piece(out->self, piece, bytes) : bounded_text_add(&out->text, piece, bytes);
+    return out->take_piece != NULL ? out->take_piece(out->self, piece, bytes)
+                                   : bounded_text_add(&out->text, piece, bytes);
 }
 
 static void take(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
@@ -29,8 +30,8 @@ static void take(void *self, struct http_batch *batch, void *tag, const struct h
 }
 
 /* `basic_or_null`: the v2 API has users of its own, and no tokens. */
-static void ask_once(struct etcd_client *client, const char *address, const char *path, const char *body, const char *basic_or_null,
-                     struct deadline deadline, struct plain_answer *out)
+static void ask_once(struct etcd_client *client, const char *address, const char *path, const char *body,
+                     const char *basic_or_null, struct deadline deadline, struct plain_answer *out)
 {
     char url[HTTP_URL_BYTES];
     struct http_request request;
@@ -66,7 +67,8 @@ static bool may_ask_again(struct etcd_client *client, const char *address, const
 }
 
 /* Our user may be known to v3 alone. Then the v2 API refuses what it lets everybody read who names no user. */
-static void ask_v2(struct etcd_client *client, const char *address, const char *path, struct deadline deadline, struct plain_answer *out)
+static void ask_v2(struct etcd_client *client, const char *address, const char *path, struct deadline deadline,
+                   struct plain_answer *out)
 {
     char basic[BASIC_BYTES];
     bool has_user = etcd_client_basic(client, address, basic);
@@ -77,8 +79,8 @@ static void ask_v2(struct etcd_client *client, const char *address, const char *
         ask_once(client, address, path, NULL, NULL, deadline, out);
 }
 
-void etcd_client_ask(struct etcd_client *client, const char *address, const char *path, const char *body, struct deadline deadline,
-                     struct plain_answer *out)
+void etcd_client_ask(struct etcd_client *client, const char *address, const char *path, const char *body,
+                     struct deadline deadline, struct plain_answer *out)
 {
     bounded_text_init(&out->text, ANSWER_BYTES);
     if (body == NULL) {

@@ -1,4 +1,5 @@
-/* One look, shared by the two files that make it: etcd_poll.c chooses whom to ask and sums up, poll_replies.c asks and judges each answer. */
+/* One look, shared by the two files that make it: etcd_poll.c chooses whom to ask and sums up, poll_replies.c asks and
+ * judges each answer. */
 #ifndef USHER_ETCD_POLL_PARTS_H
 #define USHER_ETCD_POLL_PARTS_H
 

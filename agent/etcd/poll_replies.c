@@ -17,9 +17,10 @@ static bool was_silent(const struct etcd_client *client, const char *address)
     return false;
 }
 
-/* After the first barrier read the others get as long again, at least FAIR_CHANCE_MS. Who has told who he is gets no more than that: his own barrier read
- * nobody needs any more. Whose address has not even taken a connection by then, while somebody else answered twice, is far away or a black hole, and gets
- * KNOCK_CHANCE_MS; who kept silent a moment ago, too, gets nothing more. */
+/* After the first barrier read the others get as long again, at least FAIR_CHANCE_MS. Who has told who he is gets no
+ * more than that: his own barrier read nobody needs any more. Whose address has not even taken a connection by then,
+ * while somebody else answered twice, is far away or a black hole, and gets KNOCK_CHANCE_MS; who kept silent a moment
+ * ago, too, gets nothing more. */
 static int64_t chance_for_others_ms(const struct look *look, const struct http_batch *batch)
 {
     int64_t now_ms = monotonic_ms(), took_ms = now_ms - look->began_ms, chance_ms = 1;
@@ -29,7 +30,8 @@ static int64_t chance_for_others_ms(const struct look *look, const struct http_b
         return look->request->others_get_ms;
     for (size_t i = 0; i < look->view->endpoint_count; i++) {
         const struct endpoint_view *endpoint = &look->view->endpoints[i];
-        bool knocks = http_batch_knocks(batch, &look->tags[i][ASK_STATUS]) || http_batch_knocks(batch, &look->tags[i][ASK_RANGE]);
+        bool knocks =
+            http_batch_knocks(batch, &look->tags[i][ASK_STATUS]) || http_batch_knocks(batch, &look->tags[i][ASK_RANGE]);
         if (look->probes[i].is_settled || (silence_is_kept && was_silent(look->client, endpoint->address)))
             continue;
         if (!knocks && !member_id_is_known(endpoint->member))
@@ -56,7 +58,8 @@ static void end_soon(struct look *look, struct http_batch *batch)
     http_batch_end_by(batch, waits_for_own(look) ? deadline_in_ms(OWN_CHANCE_MS) : look->others_by);
 }
 
-/* Everybody is waited for, but those of whom nothing is expected: a dead machine must not cost its whole deadline in each look. */
+/* Everybody is waited for, but those of whom nothing is expected: a dead machine must not cost its whole deadline in
+ * each look. */
 static void end_without_silent(struct look *look, struct http_batch *batch)
 {
     int64_t took_ms = monotonic_ms() - look->began_ms;
@@ -81,7 +84,8 @@ void look_ask(struct look *look, struct http_batch *batch, struct probe *probe, 
     static const char *const bodies[QUESTIONS] = {"{}", BARRIER_BODY, "{\"linearizable\":true}"};
     struct tag *tag = &look->tags[probe - look->probes][question];
     char url[HTTP_URL_BYTES];
-    struct http_request request = etcd_client_request(look->client, probe->endpoint->address, paths[question], bodies[question], url);
+    struct http_request request =
+        etcd_client_request(look->client, probe->endpoint->address, paths[question], bodies[question], url);
 
     probe->was_asked_without_token |= request.authorization[0] == '\0';
     *tag = (struct tag){probe, question};
@@ -89,7 +93,8 @@ void look_ask(struct look *look, struct http_batch *batch, struct probe *probe, 
     http_batch_add(batch, &request);
 }
 
-/* http for https, and the other way round: what ends without a word about itself may want that. Nothing secret is told there. */
+/* http for https, and the other way round: what ends without a word about itself may want that. Nothing secret is told
+ * there. */
 static void ask_other_scheme(struct http_batch *batch, struct probe *probe)
 {
     struct look *look = probe->look;
@@ -109,8 +114,8 @@ static void ask_other_scheme(struct http_batch *batch, struct probe *probe)
     http_batch_add(batch, &request);
 }
 
-/* A certificate that is refused, by whomever, shows TLS as an answer does. Without TLS only a good answer counts: many a TLS port says in plain words
- * that it is one. */
+/* A certificate that is refused, by whomever, shows TLS as an answer does. Without TLS only a good answer counts: many
+ * a TLS port says in plain words that it is one. */
 static void take_other_scheme(struct probe *probe, const struct http_reply *reply)
 {
     bool has_answered = reply->outcome == HTTP_ANSWERED;
@@ -144,15 +149,16 @@ static void refuse(struct probe *probe, const char *message)
     char text[PROBLEM_BYTES];
 
     snprintf(text, sizeof text, "%.100s (no auth token: %.120s)", message, login->problem);
-    look_settle(probe, ENDPOINT_REFUSES, probe->access == REASON_ACCESS_LOGIN && login->problem[0] != '\0' ? text : message);
+    look_settle(probe, ENDPOINT_REFUSES,
+                probe->access == REASON_ACCESS_LOGIN && login->problem[0] != '\0' ? text : message);
 }
 
 /* Why it says no, for the one who has to mend it. */
 static enum etcd_refusal read_refusal(struct probe *probe, const struct http_reply *reply, char message[PROBLEM_BYTES])
 {
     enum etcd_refusal refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, message, PROBLEM_BYTES);
-    enum reason access =
-        access_of_refusal(refusal, etcd_client_has_user(probe->look->client, probe->endpoint->address), !probe->was_asked_without_token);
+    enum reason access = access_of_refusal(refusal, etcd_client_has_user(probe->look->client, probe->endpoint->address),
+                                           !probe->was_asked_without_token);
 
     if (access == REASON_UNKNOWN)
         access = access_of_reply(reply);
@@ -254,10 +260,12 @@ static void take_list(struct probe *probe, struct http_batch *batch, const struc
     } else if (!etcd_wire_read_list(reply->body, reply->body_bytes, &header, list, &err)) {
         if (etcd_wire_is_proxys_list(reply->body, reply->body_bytes))
             probe->access = REASON_ACCESS_PROXY;
-        look_settle(probe, ENDPOINT_REFUSES, probe->access == REASON_ACCESS_PROXY ? reason_sentence(REASON_ACCESS_PROXY) : err.text);
+        look_settle(probe, ENDPOINT_REFUSES,
+                    probe->access == REASON_ACCESS_PROXY ? reason_sentence(REASON_ACCESS_PROXY) : err.text);
     } else if (member_id_is_known(probe->range_from) && !member_id_equals(probe->range_from, header.member)) {
         look_settle(probe, ENDPOINT_REFUSES,
-                    "different members respond at this address (a load balancer?), so the member list cannot be read consistently");
+                    "different members respond at this address (a load balancer?), so the member list cannot be read "
+                    "consistently");
     } else {
         probe->endpoint->cluster = header.cluster;
         probe->endpoint->member = header.member;
@@ -291,8 +299,9 @@ static bool was_not_waited_for(const struct probe *probe, const struct http_repl
 
     if (reply->was_refused || reply->name_not_found)
         return false;
-    return reply->was_cut_short || (look->ended_early && deadline_left_ms(look->deadline) > 0 &&
-                                    (reply->took_ms < 1000 || (!is_own && member_id_is_known(probe->endpoint->member))));
+    return reply->was_cut_short ||
+           (look->ended_early && deadline_left_ms(look->deadline) > 0 &&
+            (reply->took_ms < 1000 || (!is_own && member_id_is_known(probe->endpoint->member))));
 }
 
 static enum reach reach_of(const struct probe *probe, const struct http_reply *reply)
@@ -306,7 +315,8 @@ static enum reach reach_of(const struct probe *probe, const struct http_reply *r
     return reply->nothing_learnt || was_not_waited_for(probe, reply) ? REACH_UNKNOWN : REACH_SILENT;
 }
 
-static void take_silence(struct probe *probe, enum question question, struct http_batch *batch, const struct http_reply *reply)
+static void take_silence(struct probe *probe, enum question question, struct http_batch *batch,
+                         const struct http_reply *reply)
 {
     if (question == ASK_STATUS)
         return;

@@ -10,7 +10,9 @@
 #include "usher/core/cluster/member_list.h"
 #include "usher/util/base64.h"
 
-/* --- what is asked ------------------------------------------------------------------------------------------------------------------------ */
+/* --- what is asked
+ * ------------------------------------------------------------------------------------------------------------------------
+ */
 
 /* What a message points to lives in pieces, until it is packed; texts are the JSON's own. */
 struct piece {
@@ -51,7 +53,8 @@ static void free_pieces(struct piece *piece)
     }
 }
 
-static ProtobufCMessage *begin_message(struct question *question, const ProtobufCMessageDescriptor *kind, const json_t *object)
+static ProtobufCMessage *begin_message(struct question *question, const ProtobufCMessageDescriptor *kind,
+                                       const json_t *object)
 {
     ProtobufCMessage *message = json_is_object(object) ? make_room(question, kind->sizeof_message) : NULL;
     struct part *part = message == NULL ? NULL : malloc(sizeof *part);
@@ -135,10 +138,12 @@ static bool read_value(struct question *question, const json_t *value, const Pro
 }
 
 /* Of what etcd is asked with, texts and messages alone are many: an array of pointers. */
-static bool read_list(struct question *question, const json_t *list, const ProtobufCFieldDescriptor *field, unsigned char *message)
+static bool read_list(struct question *question, const json_t *list, const ProtobufCFieldDescriptor *field,
+                      unsigned char *message)
 {
     size_t count = json_array_size(list);
-    bool is_known = field->type == PROTOBUF_C_TYPE_MESSAGE || (field->type == PROTOBUF_C_TYPE_STRING && count <= MEMBER_URLS_MAX);
+    bool is_known =
+        field->type == PROTOBUF_C_TYPE_MESSAGE || (field->type == PROTOBUF_C_TYPE_STRING && count <= MEMBER_URLS_MAX);
     void **values = is_known && json_is_array(list) ? make_room(question, count * sizeof *values) : NULL;
 
     for (size_t i = 0; i < count && values != NULL; i++)
@@ -159,8 +164,9 @@ static bool read_part(struct question *question, const struct part *part)
     json_object_foreach((json_t *)part->object, name, value)
     {
         const ProtobufCFieldDescriptor *field = protobuf_c_message_descriptor_get_field_by_name(part->kind, name);
-        if (field == NULL || !(field->label == PROTOBUF_C_LABEL_REPEATED ? read_list(question, value, field, message)
-                                                                         : read_value(question, value, field, message + field->offset)))
+        if (field == NULL ||
+            !(field->label == PROTOBUF_C_LABEL_REPEATED ? read_list(question, value, field, message)
+                                                        : read_value(question, value, field, message + field->offset)))
             return false;
     }
     return true;
@@ -170,7 +176,8 @@ static bool pack(const ProtobufCMessage *message, struct bounded_text *out)
 {
     size_t bytes = protobuf_c_message_get_packed_size(message);
     uint8_t *packed = malloc(bytes + 1);
-    bool is_done = packed != NULL && bounded_text_add(out, (const char *)packed, protobuf_c_message_pack(message, packed));
+    bool is_done =
+        packed != NULL && bounded_text_add(out, (const char *)packed, protobuf_c_message_pack(message, packed));
 
     free(packed);
     return is_done;
@@ -195,7 +202,9 @@ bool protobuf_from_json(const ProtobufCMessageDescriptor *kind, const char *json
     return is_read;
 }
 
-/* --- what is answered --------------------------------------------------------------------------------------------------------------------- */
+/* --- what is answered
+ * ---------------------------------------------------------------------------------------------------------------------
+ */
 
 /* A few bytes can ask for a message of hundreds: what a reply costs has an end. */
 static void *take_memory(void *left_bytes, size_t size)
@@ -374,7 +383,8 @@ static json_t *message_to_json(const ProtobufCMessage *message)
 
 static int on_dump(const char *text, size_t bytes, void *out) { return bounded_text_add(out, text, bytes) ? 0 : -1; }
 
-/* Those of the outermost message, into the end of what is written already: a snapshot is made of them, and to write them letter by letter takes ten times as long as all the rest. */
+/* Those of the outermost message, into the end of what is written already: a snapshot is made of them, and to write
+ * them letter by letter takes ten times as long as all the rest. */
 static bool add_blobs(const ProtobufCMessage *message, struct bounded_text *out)
 {
     const ProtobufCMessageDescriptor *kind = message->descriptor;
@@ -388,19 +398,22 @@ static bool add_blobs(const ProtobufCMessage *message, struct bounded_text *out)
             continue;
         memcpy(&blob, at, sizeof blob);
         out->length_bytes--; /* the brace */
-        is_added = bounded_text_printf(out, "%s\"%s\":\"", out->data[out->length_bytes - 1] == '{' ? "" : ",", field->name) &&
-                   base64_add(out, (const char *)blob.data, blob.len) && bounded_text_add_c(out, "\"}");
+        is_added =
+            bounded_text_printf(out, "%s\"%s\":\"", out->data[out->length_bytes - 1] == '{' ? "" : ",", field->name) &&
+            base64_add(out, (const char *)blob.data, blob.len) && bounded_text_add_c(out, "\"}");
     }
     return is_added;
 }
 
-bool protobuf_to_json(const ProtobufCMessageDescriptor *kind, const char *message, size_t bytes, struct bounded_text *out_json)
+bool protobuf_to_json(const ProtobufCMessageDescriptor *kind, const char *message, size_t bytes,
+                      struct bounded_text *out_json)
 {
     size_t left_bytes = PROTOBUF_MEMORY_BYTES;
     ProtobufCAllocator memory = {take_memory, give_back, &left_bytes};
     ProtobufCMessage *read = protobuf_c_message_unpack(kind, &memory, bytes, (const uint8_t *)message);
     json_t *object = read == NULL ? NULL : message_to_json(read);
-    bool is_written = object != NULL && json_dump_callback(object, on_dump, out_json, JSON_COMPACT) == 0 && add_blobs(read, out_json);
+    bool is_written =
+        object != NULL && json_dump_callback(object, on_dump, out_json, JSON_COMPACT) == 0 && add_blobs(read, out_json);
 
     json_decref(object);
     if (read != NULL)

@@ -1,4 +1,5 @@
-/* Not by libcurl, which tells of one address of a name alone, and cannot tell "no such name" from a name server that fails. */
+/* Not by libcurl, which tells of one address of a name alone, and cannot tell "no such name" from a name server that
+ * fails. */
 #include "usher/etcd/reach.h"
 
 #include <errno.h>
@@ -132,7 +133,8 @@ static void knock_at_names(struct knocks *knocks, struct resolve_job **jobs, siz
 
     for (size_t i = 0; i < count; i++) {
         struct resolved resolved;
-        enum resolve_outcome outcome = jobs[i] != NULL ? resolve_finish(jobs[i], by, &resolved, NULL) : RESOLVE_UNANSWERED;
+        enum resolve_outcome outcome =
+            jobs[i] != NULL ? resolve_finish(jobs[i], by, &resolved, NULL) : RESOLVE_UNANSWERED;
         if (outcome == RESOLVE_FOUND)
             knock_at_all(knocks, i, &resolved);
         else if (outcome == RESOLVE_NO_SUCH_NAME)

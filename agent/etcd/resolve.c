@@ -43,7 +43,8 @@ static void add_url(struct resolved *result, const char *scheme, const char *hos
 {
     if (result->count >= RESOLVED_MAX)
         return;
-    snprintf(result->urls[result->count], URL_BYTES, strchr(host, ':') != NULL ? "%s://[%s]:%s" : "%s://%s:%s", scheme, host, port);
+    snprintf(result->urls[result->count], URL_BYTES, strchr(host, ':') != NULL ? "%s://[%s]:%s" : "%s://%s:%s", scheme,
+             host, port);
     snprintf(result->names[result->count], NAME_BYTES, "%s", name);
     result->count++;
 }
@@ -51,7 +52,8 @@ static void add_url(struct resolved *result, const char *scheme, const char *hos
 static enum resolve_outcome failed_name(struct resolve_job *job, const char *name, int status)
 {
     usher_error_set(&job->err, "%s: %s", name, gai_strerror(status));
-    return status == EAI_NONAME || status == EAI_NODATA || status == EAI_ADDRFAMILY ? RESOLVE_NO_SUCH_NAME : RESOLVE_UNANSWERED;
+    return status == EAI_NONAME || status == EAI_NODATA || status == EAI_ADDRFAMILY ? RESOLVE_NO_SUCH_NAME
+                                                                                    : RESOLVE_UNANSWERED;
 }
 
 static enum resolve_outcome resolve_name(struct resolve_job *job, const char *spec)
@@ -85,7 +87,8 @@ static enum resolve_outcome failed_query(struct resolve_job *job, const char *qu
     return status == HOST_NOT_FOUND || status == NO_DATA ? RESOLVE_NO_SUCH_NAME : RESOLVE_UNANSWERED;
 }
 
-static enum resolve_outcome resolve_service(struct resolve_job *job, const char *service, const char *scheme, const char *domain)
+static enum resolve_outcome resolve_service(struct resolve_job *job, const char *service, const char *scheme,
+                                            const char *domain)
 {
     unsigned char answer[SRV_ANSWER_BYTES];
     char query[NAME_BYTES * 2];
@@ -164,9 +167,11 @@ struct resolve_job *resolve_start(const char *text, bool uses_tls)
     return NULL;
 }
 
-enum resolve_outcome resolve_finish(struct resolve_job *job, struct deadline deadline, struct resolved *out, struct usher_error *err)
+enum resolve_outcome resolve_finish(struct resolve_job *job, struct deadline deadline, struct resolved *out,
+                                    struct usher_error *err)
 {
-    struct timespec until = {.tv_sec = (time_t)(deadline.at_ms / 1000), .tv_nsec = (long)(deadline.at_ms % 1000) * 1000000};
+    struct timespec until = {.tv_sec = (time_t)(deadline.at_ms / 1000),
+                             .tv_nsec = (long)(deadline.at_ms % 1000) * 1000000};
     enum resolve_outcome outcome = RESOLVE_UNANSWERED;
     int status = 0;
 

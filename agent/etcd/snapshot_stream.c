@@ -29,8 +29,9 @@ static uint64_t left_of(const json_t *result)
     return text != NULL ? strtoull(text, NULL, 10) : 0; /* for people alone: the checksum says whether all has come */
 }
 
-/* Decodes the blob and takes it out of the line, so that the JSON reader gets the few bytes around it: over the blob it takes 30 times as long as all the
- * rest together. Its letters need no escape. -1: not found as etcd writes it, and the line is as it was. */
+/* Decodes the blob and takes it out of the line, so that the JSON reader gets the few bytes around it: over the blob it
+ * takes 30 times as long as all the rest together. Its letters need no escape. -1: not found as etcd writes it, and the
+ * line is as it was. */
 static int cut_blob(char *line, size_t *length, unsigned char *out)
 {
     static const char key[] = "\"blob\":\"";
@@ -65,7 +66,8 @@ static bool take_line(struct snapshot_stream *stream, struct usher_error *err)
         usher_error_set(err, "the snapshot stream from etcd's JSON gateway contains invalid base64");
     } else if (trailing_sum_add(&stream->sum, stream->piece, (size_t)count, err)) {
         stream->left_bytes = left_of(result);
-        is_taken = count == 0 || stream->taker->take(stream->taker->self, stream->piece, (size_t)count, stream->left_bytes, err);
+        is_taken = count == 0 ||
+                   stream->taker->take(stream->taker->self, stream->piece, (size_t)count, stream->left_bytes, err);
     }
     json_decref(root);
     bounded_text_reset(&stream->line);
@@ -75,7 +77,8 @@ static bool take_line(struct snapshot_stream *stream, struct usher_error *err)
 static bool keep_part(struct snapshot_stream *stream, const char *text, size_t bytes, struct usher_error *err)
 {
     return bounded_text_add(&stream->line, text, bytes) ||
-           usher_error_set(err, "the response is not an etcd snapshot stream: a line exceeds %d bytes", SNAPSHOT_LINE_BYTES);
+           usher_error_set(err, "the response is not an etcd snapshot stream: a line exceeds %d bytes",
+                           SNAPSHOT_LINE_BYTES);
 }
 
 bool snapshot_stream_add(struct snapshot_stream *stream, const char *text, size_t bytes, struct usher_error *err)
@@ -100,6 +103,7 @@ bool snapshot_stream_end(struct snapshot_stream *stream, struct usher_error *err
         return usher_error_set(err, "the snapshot stream was interrupted after %llu bytes, with %llu bytes remaining",
                                (unsigned long long)stream->sum.bytes, (unsigned long long)stream->left_bytes);
     if (!trailing_sum_is_right(&stream->sum))
-        return usher_error_set(err, "snapshot checksum mismatch: the snapshot is truncated, or was corrupted in transit");
+        return usher_error_set(err,
+                               "snapshot checksum mismatch: the snapshot is truncated, or was corrupted in transit");
     return true;
 }

@@ -6,7 +6,9 @@
 static void take_keys(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     enum tri *has = self;
-    json_t *root = reply->outcome == HTTP_ANSWERED && reply->status == 200 ? json_loadb(reply->body, reply->body_bytes, 0, NULL) : NULL;
+    json_t *root = reply->outcome == HTTP_ANSWERED && reply->status == 200
+                       ? json_loadb(reply->body, reply->body_bytes, 0, NULL)
+                       : NULL;
     const json_t *node = json_object_get(root, "node");
 
     (void)batch;
@@ -18,7 +20,8 @@ static void take_keys(void *self, struct http_batch *batch, void *tag, const str
     json_decref(root);
 }
 
-enum tri etcd_has_v2_keys(struct etcd_client *client, const char *const *addresses, size_t count, struct deadline deadline)
+enum tri etcd_has_v2_keys(struct etcd_client *client, const char *const *addresses, size_t count,
+                          struct deadline deadline)
 {
     enum tri has = TRI_UNKNOWN;
     struct http_batch *batch;

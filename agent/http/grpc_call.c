@@ -79,7 +79,8 @@ bool grpc_read(struct grpc_reading *reading, const char *bytes, size_t count, st
 
 bool grpc_is_whole(const struct grpc_reading *reading)
 {
-    return !reading->is_broken && reading->frame.length_bytes == 0 && (reading->call->is_stream || reading->messages == 1);
+    return !reading->is_broken && reading->frame.length_bytes == 0 &&
+           (reading->call->is_stream || reading->messages == 1);
 }
 
 void grpc_write_refusal(long code, const char *words, struct bounded_text *out_text)

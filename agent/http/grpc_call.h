@@ -1,5 +1,5 @@
-/* gRPC, for the HTTP client alone: a call's message in its frame, and the frames of a reply as the text that a gateway would have written. No network,
- * and nothing of what stands in a message. */
+/* gRPC, for the HTTP client alone: a call's message in its frame, and the frames of a reply as the text that a gateway
+ * would have written. No network, and nothing of what stands in a message. */
 #ifndef USHER_HTTP_GRPC_CALL_H
 #define USHER_HTTP_GRPC_CALL_H
 
@@ -23,11 +23,13 @@ USHER_MUST_CHECK bool grpc_write(const struct http_grpc *call, const char *json,
 void grpc_reading_init(struct grpc_reading *reading, const struct http_grpc *call, size_t max_bytes);
 void grpc_reading_done(struct grpc_reading *reading);
 /* Bytes as they come, cut anywhere; the text of each whole message is appended. */
-USHER_MUST_CHECK bool grpc_read(struct grpc_reading *reading, const char *bytes, size_t count, struct bounded_text *out_text);
+USHER_MUST_CHECK bool grpc_read(struct grpc_reading *reading, const char *bytes, size_t count,
+                                struct bounded_text *out_text);
 /* Nothing more comes. The reply was whole: one message, or a stream of them, and nothing after the last. */
 bool grpc_is_whole(const struct grpc_reading *reading);
 
-/* The text of a refusal, in the place of what came before it. `words` as they stand in the header: %-encoded, may be NULL. */
+/* The text of a refusal, in the place of what came before it. `words` as they stand in the header: %-encoded, may be
+ * NULL. */
 void grpc_write_refusal(long code, const char *words, struct bounded_text *out_text);
 
 #endif

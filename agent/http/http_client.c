@@ -33,7 +33,8 @@ struct http_batch {
 static bool make_pool(struct http_client *client)
 {
     client->multi = curl_multi_init();
-    return client->multi != NULL && curl_multi_setopt(client->multi, CURLMOPT_MAXCONNECTS, (long)IDLE_CONNECTIONS_MAX) == CURLM_OK;
+    return client->multi != NULL &&
+           curl_multi_setopt(client->multi, CURLMOPT_MAXCONNECTS, (long)IDLE_CONNECTIONS_MAX) == CURLM_OK;
 }
 
 bool http_client_new(int wake_fd, struct http_client **out_client, struct usher_error *err)
@@ -107,7 +108,8 @@ static size_t take_body(char *data, size_t size, size_t count, void *self)
     return transfer->has_enough ? 0 : size * count;
 }
 
-/* libcurl before 8.20 may reuse a connection made with an older key (CVE-2026-8932): changed files mean a new pool. Only between batches. */
+/* libcurl before 8.20 may reuse a connection made with an older key (CVE-2026-8932): changed files mean a new pool.
+ * Only between batches. */
 static void renew_pool_if_rotated(struct http_client *client)
 {
     CURLM *old = client->multi;
@@ -139,8 +141,10 @@ void http_batch_add(struct http_batch *batch, const struct http_request *request
     if (transfer != NULL) {
         transfer->certificates = &client->certificates;
         transfer->tls = tls_memory_set(&client->tls, request);
-        transfer->uses_former = transfer->tls != NULL && tls_memory_prefers_former(&client->tls, transfer->tls, request->url);
-        transfer->speaks_grpc = request->grpc != NULL && (request->is_grpc_first || host_set_has(&client->grpc_hosts, request->url));
+        transfer->uses_former =
+            transfer->tls != NULL && tls_memory_prefers_former(&client->tls, transfer->tls, request->url);
+        transfer->speaks_grpc =
+            request->grpc != NULL && (request->is_grpc_first || host_set_has(&client->grpc_hosts, request->url));
         if (begin_transfer(transfer)) {
             batch->transfers[batch->count++] = transfer;
             batch->open++;
@@ -149,8 +153,9 @@ void http_batch_add(struct http_batch *batch, const struct http_request *request
         }
     }
     transfer_free(transfer);
-    batch->on_reply(batch->self, batch, request->tag,
-                    &(struct http_reply){.outcome = HTTP_NOT_SENT, .nothing_learnt = true, .problem = "cannot create the request"});
+    batch->on_reply(
+        batch->self, batch, request->tag,
+        &(struct http_reply){.outcome = HTTP_NOT_SENT, .nothing_learnt = true, .problem = "cannot create the request"});
 }
 
 void http_batch_end_by(struct http_batch *batch, struct deadline deadline)
@@ -165,7 +170,8 @@ static bool waits_for_name(CURL *easy)
     return curl_easy_getinfo(easy, CURLINFO_NAMELOOKUP_TIME_T, &looked_up_us) == CURLE_OK && looked_up_us == 0;
 }
 
-/* Not the time of the connect: of https, curl tells that only after the handshake, and a server whose certificate we refuse lives, too. */
+/* Not the time of the connect: of https, curl tells that only after the handshake, and a server whose certificate we
+ * refuse lives, too. */
 static bool is_accepted(const struct transfer *transfer)
 {
     long request_bytes = 0, local_port = 0;
@@ -206,7 +212,8 @@ int64_t http_reply_date_s(const struct http_reply *reply)
 }
 
 /* Why there was no answer, where that says something of the server. */
-static const char *judge_silence(struct transfer *transfer, enum ending ending, struct http_reply *reply, const char *problem)
+static const char *judge_silence(struct transfer *transfer, enum ending ending, struct http_reply *reply,
+                                 const char *problem)
 {
     long os_error = 0;
 
@@ -220,14 +227,16 @@ static const char *judge_silence(struct transfer *transfer, enum ending ending, 
     } else if (ending == CUT_OFF && !reply->tcp_accepted && waits_for_name(transfer->easy)) {
         reply->nothing_learnt = true;
         return "DNS lookup timed out";
-    } else if (ending == FAILED && !reply->tcp_accepted && os_error == 0) { /* "refused" and "no route" have an errno: the network's word */
+    } else if (ending == FAILED && !reply->tcp_accepted &&
+               os_error == 0) { /* "refused" and "no route" have an errno: the network's word */
         reply->nothing_learnt = true;
         return "a local error prevented the connection attempt";
     }
     return problem;
 }
 
-/* A certificate that was refused may be right in all but its dates: then no authority is to blame. Ours is read anew: it tells how it stands now. */
+/* A certificate that was refused may be right in all but its dates: then no authority is to blame. Ours is read anew:
+ * it tells how it stands now. */
 static bool is_out_of_time(const struct transfer *transfer, char out[CERTIFICATE_DATES_BYTES])
 {
     const struct server_certificate *theirs = server_certificate_of(transfer->certificates, transfer->request.url);
@@ -238,7 +247,8 @@ static bool is_out_of_time(const struct transfer *transfer, char out[CERTIFICATE
         memcpy(out, theirs->problem, CERTIFICATE_DATES_BYTES);
         return true;
     }
-    if (transfer->distrust != HTTP_THEY_DISTRUST || files == NULL || files->cert_file == NULL || files->cert_file[0] == '\0')
+    if (transfer->distrust != HTTP_THEY_DISTRUST || files == NULL || files->cert_file == NULL ||
+        files->cert_file[0] == '\0')
         return false;
     certificate_read(files->cert_file, "", &ours);
     return ours.state == CERTIFICATE_READ && !certificate_is_in_time(&ours.times, files->cert_file, out);
@@ -273,7 +283,8 @@ static void describe(struct transfer *transfer, enum ending ending, const char *
         reply->ours = ours != NULL ? ours : "";
     } else {
         /* Who does not trust our certificate has ended the handshake, and read nothing of what came behind it. */
-        reply->outcome = request_bytes > 0 && transfer->distrust == HTTP_DISTRUST_UNKNOWN ? HTTP_UNKNOWN : HTTP_NOT_SENT;
+        reply->outcome =
+            request_bytes > 0 && transfer->distrust == HTTP_DISTRUST_UNKNOWN ? HTTP_UNKNOWN : HTTP_NOT_SENT;
         reply->was_hung_up = reply->outcome == HTTP_UNKNOWN && ending == FAILED && reply->status == 0;
         reply->is_out_of_time = is_out_of_time(transfer, dates);
         snprintf(reply->problem, sizeof reply->problem, "%.200s",
@@ -283,7 +294,8 @@ static void describe(struct transfer *transfer, enum ending ending, const char *
     }
 }
 
-/* The server does not take the call as it is: once more as gRPC. What may have arrived is never said twice; the next call goes the right way. */
+/* The server does not take the call as it is: once more as gRPC. What may have arrived is never said twice; the next
+ * call goes the right way. */
 static bool try_grpc(struct transfer *transfer, struct http_reply *reply)
 {
     struct http_client *client = transfer->batch->client;
@@ -302,11 +314,13 @@ static bool try_grpc(struct transfer *transfer, struct http_reply *reply)
     bounded_text_init(&transfer->reply, transfer->request.max_body_bytes);
     if (curl_multi_remove_handle(client->multi, transfer->easy) == CURLM_OK && begin_transfer(transfer))
         return true;
-    *reply = (struct http_reply){.outcome = HTTP_NOT_SENT, .tcp_accepted = true, .problem = "cannot create the gRPC request"};
+    *reply = (struct http_reply){
+        .outcome = HTTP_NOT_SENT, .tcp_accepted = true, .problem = "cannot create the gRPC request"};
     return false;
 }
 
-/* Who answers so is asked so from now on. Where it was no gRPC after all, what was said first counts, unless this may have been a write that arrived. */
+/* Who answers so is asked so from now on. Where it was no gRPC after all, what was said first counts, unless this may
+ * have been a write that arrived. */
 static void judge_grpc(const struct transfer *transfer, enum ending ending, struct http_reply *reply)
 {
     struct host_set *hosts = &transfer->batch->client->grpc_hosts;
@@ -345,8 +359,9 @@ static void end_transfer(struct transfer *transfer, enum ending ending, const ch
 /* What plain HTTP meets at a TLS port, most often. */
 static const char *problem_of(CURLcode result)
 {
-    return result == CURLE_GOT_NOTHING ? "the server closed the connection without a response: it may have exited, or may require https"
-                                       : curl_easy_strerror(result);
+    return result == CURLE_GOT_NOTHING
+               ? "the server closed the connection without a response: it may have exited, or may require https"
+               : curl_easy_strerror(result);
 }
 
 /* By the code where there is one; TLS 1.3 tells the client of its refusal only when it reads, and then by an alert. */
@@ -356,7 +371,8 @@ static enum http_distrust distrust_of(CURLcode result, const char *problem)
         return HTTP_WE_DISTRUST;
     if (result == CURLE_SSL_CERTPROBLEM)
         return HTTP_THEY_DISTRUST;
-    if (strstr(problem, "alert") != NULL && (strstr(problem, "certificate") != NULL || strstr(problem, "unknown ca") != NULL))
+    if (strstr(problem, "alert") != NULL &&
+        (strstr(problem, "certificate") != NULL || strstr(problem, "unknown ca") != NULL))
         return HTTP_THEY_DISTRUST;
     return HTTP_DISTRUST_UNKNOWN;
 }
@@ -371,7 +387,8 @@ static bool try_other_certificates(struct transfer *transfer)
 {
     CURLM *multi = transfer->batch->client->multi;
 
-    if (transfer->tls == NULL || transfer->distrust == HTTP_DISTRUST_UNKNOWN || transfer->was_switched || !transfer->tls->former.has_worked)
+    if (transfer->tls == NULL || transfer->distrust == HTTP_DISTRUST_UNKNOWN || transfer->was_switched ||
+        !transfer->tls->former.has_worked)
         return false;
     transfer->was_switched = true;
     transfer->uses_former = !transfer->uses_former;
@@ -379,7 +396,8 @@ static bool try_other_certificates(struct transfer *transfer)
     transfer->problem[0] = '\0';
     bounded_text_reset(&transfer->reply);
     return curl_multi_remove_handle(multi, transfer->easy) == CURLM_OK &&
-           tls_memory_use(transfer->easy, transfer->tls, transfer->uses_former) && curl_multi_add_handle(multi, transfer->easy) == CURLM_OK;
+           tls_memory_use(transfer->easy, transfer->tls, transfer->uses_former) &&
+           curl_multi_add_handle(multi, transfer->easy) == CURLM_OK;
 }
 
 /* Of all batches: one that is run in steps gets its replies while another runs, too. */
@@ -392,8 +410,8 @@ static void collect(struct http_client *client)
         char *private = NULL;
         CURLcode result = message->data.result;
         struct transfer *transfer;
-        if (message->msg != CURLMSG_DONE || curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &private) != CURLE_OK ||
-            private == NULL)
+        if (message->msg != CURLMSG_DONE ||
+            curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &private) != CURLE_OK || private == NULL)
             continue;
         transfer = (struct transfer *)(void *)private;
         if (result == CURLE_GOT_NOTHING)
@@ -404,7 +422,8 @@ static void collect(struct http_client *client)
         if (try_other_certificates(transfer))
             continue;
         if (transfer->tls != NULL && ending_of(result, transfer->has_enough) == COMPLETE)
-            tls_memory_learn(&transfer->batch->client->tls, transfer->tls, transfer->request.url, transfer->uses_former);
+            tls_memory_learn(&transfer->batch->client->tls, transfer->tls, transfer->request.url,
+                             transfer->uses_former);
         else if (transfer->was_switched)
             memcpy(transfer->problem, transfer->first_problem, sizeof transfer->problem);
         end_transfer(transfer, ending_of(result, transfer->has_enough), problem_of(result));
@@ -427,7 +446,8 @@ static bool run_until(struct http_batch *batch, bool can_be_interrupted, struct 
         if (batch->open == 0 || left_ms == 0)
             break;
         wake.revents = 0;
-        if (curl_multi_poll(multi, &wake, can_be_interrupted && batch->client->wake_fd >= 0 ? 1 : 0, (int)left_ms, &ready) != CURLM_OK)
+        if (curl_multi_poll(multi, &wake, can_be_interrupted && batch->client->wake_fd >= 0 ? 1 : 0, (int)left_ms,
+                            &ready) != CURLM_OK)
             break;
         if (wake.revents != 0) {
             if (curl_multi_perform(multi, &running) == CURLM_OK) /* what came together with it counts */
@@ -443,7 +463,8 @@ static void end_batch(struct http_batch *batch, bool was_interrupted)
     for (size_t i = 0; i < batch->count; i++)
         if (batch->transfers[i] != NULL)
             end_transfer(batch->transfers[i], was_interrupted ? CUT_SHORT : CUT_OFF,
-                         was_interrupted ? "the request was interrupted before a response arrived" : "the request timed out");
+                         was_interrupted ? "the request was interrupted before a response arrived"
+                                         : "the request timed out");
     free(batch);
 }
 
@@ -465,7 +486,10 @@ bool http_batch_step(struct http_batch *batch, struct deadline until)
 }
 
 size_t http_client_former_hosts(const struct http_client *client) { return client->tls.hosts.count; }
-bool http_client_files_are_unusable(const struct http_client *client) { return tls_memory_files_are_unusable(&client->tls); }
+bool http_client_files_are_unusable(const struct http_client *client)
+{
+    return tls_memory_files_are_unusable(&client->tls);
+}
 
 struct certificate_times http_client_certificate_times(const struct http_client *client, const char *url)
 {
@@ -474,4 +498,7 @@ struct certificate_times http_client_certificate_times(const struct http_client 
     return certificate != NULL ? certificate->times : (struct certificate_times){0, 0};
 }
 
-bool http_client_speaks_grpc(const struct http_client *client, const char *url) { return host_set_has(&client->grpc_hosts, url); }
+bool http_client_speaks_grpc(const struct http_client *client, const char *url)
+{
+    return host_set_has(&client->grpc_hosts, url);
+}

@@ -25,7 +25,8 @@ static int verify(X509_STORE_CTX *store, void *self)
         out->times = (struct certificate_times){0, 0};
     if (error == X509_V_ERR_CERT_HAS_EXPIRED || error == X509_V_ERR_CERT_NOT_YET_VALID) {
         struct certificate_times times = {0, 0};
-        const char *whose = X509_STORE_CTX_get_error_depth(store) > 0 ? "the server's CA certificate" : "the server's certificate";
+        const char *whose =
+            X509_STORE_CTX_get_error_depth(store) > 0 ? "the server's CA certificate" : "the server's certificate";
         if (certificate_times_read(X509_STORE_CTX_get_current_cert(store), &times))
             (void)certificate_is_in_time(&times, whose, out->problem);
     }

@@ -1,4 +1,5 @@
-/* Until when the certificates of servers hold, for the HTTP client alone: OpenSSL says that one is out of date, and not since when. */
+/* Until when the certificates of servers hold, for the HTTP client alone: OpenSSL says that one is out of date, and not
+ * since when. */
 #ifndef USHER_HTTP_SERVER_CERTIFICATE_H
 #define USHER_HTTP_SERVER_CERTIFICATE_H
 
@@ -13,7 +14,8 @@ struct server_certificate {
     char problem[CERTIFICATE_DATES_BYTES]; /* a certificate of its chain holds no more, or not yet; "" = all do */
 };
 
-/* By host, of the last handshake with each; the oldest gives way. Lives longer than any connection: a server may ask for a new handshake at any time. */
+/* By host, of the last handshake with each; the oldest gives way. Lives longer than any connection: a server may ask
+ * for a new handshake at any time. */
 struct server_certificates {
     size_t count, next;
     struct server_certificate of[HOSTS_MAX];

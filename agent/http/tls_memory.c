@@ -17,8 +17,8 @@ static uint64_t stamp_of(const char *path)
 
     if (!is_set(path) || stat(path, &entry) != 0)
         return 0;
-    return (uint64_t)entry.st_ino * 31 + (uint64_t)entry.st_mtim.tv_sec * 1000000007ULL + (uint64_t)entry.st_mtim.tv_nsec +
-           (uint64_t)entry.st_size * 131;
+    return (uint64_t)entry.st_ino * 31 + (uint64_t)entry.st_mtim.tv_sec * 1000000007ULL +
+           (uint64_t)entry.st_mtim.tv_nsec + (uint64_t)entry.st_size * 131;
 }
 
 static uint64_t stamp_of_set(const struct http_tls *tls)
@@ -130,19 +130,22 @@ static bool set_blob(CURL *easy, CURLoption option, const struct bounded_text *t
     return text->length_bytes == 0 || curl_easy_setopt(easy, option, &blob) == CURLE_OK;
 }
 
-/* Both authorities: etcd reads its own certificate anew for each connection, and shows the new one while it trusts only the old. */
+/* Both authorities: etcd reads its own certificate anew for each connection, and shows the new one while it trusts only
+ * the old. */
 static bool use_former(CURL *easy, const struct tls_set *set)
 {
     struct bounded_text both;
     bool is_done;
 
     bounded_text_init(&both, 2 * PEM_BYTES + 1);
-    is_done = bounded_text_add(&both, bounded_text_c(&set->now.ca), set->now.ca.length_bytes) && bounded_text_add_c(&both, "\n") &&
+    is_done = bounded_text_add(&both, bounded_text_c(&set->now.ca), set->now.ca.length_bytes) &&
+              bounded_text_add_c(&both, "\n") &&
               bounded_text_add(&both, bounded_text_c(&set->former.ca), set->former.ca.length_bytes) &&
               (!is_set(set->files.ca_file) || set_blob(easy, CURLOPT_CAINFO_BLOB, &both)) &&
               curl_easy_setopt(easy, CURLOPT_SSLCERT, (const char *)NULL) == CURLE_OK &&
               curl_easy_setopt(easy, CURLOPT_SSLKEY, (const char *)NULL) == CURLE_OK &&
-              set_blob(easy, CURLOPT_SSLCERT_BLOB, &set->former.cert) && set_blob(easy, CURLOPT_SSLKEY_BLOB, &set->former.key);
+              set_blob(easy, CURLOPT_SSLCERT_BLOB, &set->former.cert) &&
+              set_blob(easy, CURLOPT_SSLKEY_BLOB, &set->former.key);
     bounded_text_done(&both);
     return is_done;
 }

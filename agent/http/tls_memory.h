@@ -1,5 +1,6 @@
-/* Which certificates the HTTP client used, for http_client.c alone. Files that are exchanged in place mean new connections; and an etcd that reads its
- * authority only when it starts goes on trusting the former ones: the last that worked are kept, in memory only, and tried with it. */
+/* Which certificates the HTTP client used, for http_client.c alone. Files that are exchanged in place mean new
+ * connections; and an etcd that reads its authority only when it starts goes on trusting the former ones: the last that
+ * worked are kept, in memory only, and tried with it. */
 #ifndef USHER_HTTP_TLS_MEMORY_H
 #define USHER_HTTP_TLS_MEMORY_H
 
@@ -19,7 +20,8 @@ struct tls_set {
     struct http_tls files;
     uint64_t stamp; /* of the files that the pool's connections were made with */
     struct tls_copy now, former;
-    int64_t unusable_since_ms; /* these files: somebody is about to exchange them, or the key is not the certificate's; 0 = they are good */
+    int64_t unusable_since_ms; /* these files: somebody is about to exchange them, or the key is not the certificate's;
+                                  0 = they are good */
 };
 
 struct tls_memory {

@@ -6,7 +6,8 @@
 #include <string.h>
 
 enum { GRPC_MARGIN_MS = 50, GRPC_REFUSED = 500 };
-/* libcurl 7.88 reads 32 KB at once; what does not fit into its buffer for us it forgets to hand on until something else happens. */
+/* libcurl 7.88 reads 32 KB at once; what does not fit into its buffer for us it forgets to hand on until something else
+ * happens. */
 enum { GRPC_PIECE_BYTES = 64 * 1024 };
 /* Pods come back at other addresses; libcurl would believe the old one for a minute. */
 enum { NAMES_KEPT_S = 1 };
@@ -104,11 +105,13 @@ static bool use_server_name(struct transfer *transfer, const char *url, const ch
     snprintf(rewritten, sizeof rewritten, "https://%s%s", server_name, port);
     snprintf(target, sizeof target, "::%.*s", (int)(path - host), host);
     transfer->connect_to = curl_slist_append(NULL, target);
-    return transfer->connect_to != NULL && curl_easy_setopt(transfer->easy, CURLOPT_CONNECT_TO, transfer->connect_to) == CURLE_OK &&
+    return transfer->connect_to != NULL &&
+           curl_easy_setopt(transfer->easy, CURLOPT_CONNECT_TO, transfer->connect_to) == CURLE_OK &&
            curl_easy_setopt(transfer->easy, CURLOPT_URL, rewritten) == CURLE_OK;
 }
 
-/* Called when the TCP connection stands. Newer versions of libcurl (8.x) tell of it in no other way while a handshake hangs. */
+/* Called when the TCP connection stands. Newer versions of libcurl (8.x) tell of it in no other way while a handshake
+ * hangs. */
 static CURLcode note_tls(CURL *easy, void *context, void *self)
 {
     struct transfer *transfer = self;
@@ -130,15 +133,18 @@ static bool set_tls(struct transfer *transfer, const char *url, const struct htt
         return false;
     if (tls == NULL)
         return true;
-    if (!tls_memory_use(easy, transfer->tls != NULL ? transfer->tls : &(struct tls_set){.files = *tls}, transfer->uses_former))
+    if (!tls_memory_use(easy, transfer->tls != NULL ? transfer->tls : &(struct tls_set){.files = *tls},
+                        transfer->uses_former))
         return false;
     if (curl_easy_setopt(easy, CURLOPT_SSLVERSION,
-                         (long)CURL_SSLVERSION_TLSv1_2 | (tls->hears_refusals ? (long)CURL_SSLVERSION_MAX_TLSv1_2 : 0L)) != CURLE_OK)
+                         (long)CURL_SSLVERSION_TLSv1_2 |
+                             (tls->hears_refusals ? (long)CURL_SSLVERSION_MAX_TLSv1_2 : 0L)) != CURLE_OK)
         return false;
     return !is_set(tls->server_name) || use_server_name(transfer, url, tls->server_name);
 }
 
-/* A call that may take minutes is silent until its answer: what stands in between must not forget the connection, and a machine that died has to show. */
+/* A call that may take minutes is silent until its answer: what stands in between must not forget the connection, and a
+ * machine that died has to show. */
 static bool keep_alive(CURL *easy, int64_t left_ms)
 {
     return left_ms < LONG_CALL_MS || (curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L) == CURLE_OK &&
@@ -174,7 +180,8 @@ static size_t give_body(char *to, size_t size, size_t count, void *self)
     return bytes;
 }
 
-/* A body that libcurl does not own it cannot send a second time, be it that a kept connection dies under it: then the call fails. */
+/* A body that libcurl does not own it cannot send a second time, be it that a kept connection dies under it: then the
+ * call fails. */
 static bool set_body(struct transfer *transfer)
 {
     CURL *easy = transfer->easy;
@@ -195,26 +202,31 @@ static bool set_question(struct transfer *transfer, int64_t left_ms)
     return curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) == CURLE_OK &&
            (!request->takes_gzip || take_gzip(easy)) &&
            (request->body == NULL ||
-            (add_header(transfer, "Content-Type: application/json") && add_header(transfer, "Expect:") && set_timeout(transfer, left_ms) &&
-             curl_easy_setopt(easy, CURLOPT_POST, 1L) == CURLE_OK && set_body(transfer) &&
+            (add_header(transfer, "Content-Type: application/json") && add_header(transfer, "Expect:") &&
+             set_timeout(transfer, left_ms) && curl_easy_setopt(easy, CURLOPT_POST, 1L) == CURLE_OK &&
+             set_body(transfer) &&
              (request->method == NULL || curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method) == CURLE_OK)));
 }
 
-/* Each call has a connection of its own: libcurl 7.88 breaks the second call over one of HTTP/2, and sends HTTP/2 down kept ones of HTTP/1.1. And a call
- * without an answer would end alone, and leave the connection to a machine that died for the next ones. */
+/* Each call has a connection of its own: libcurl 7.88 breaks the second call over one of HTTP/2, and sends HTTP/2 down
+ * kept ones of HTTP/1.1. And a call without an answer would end alone, and leave the connection to a machine that died
+ * for the next ones. */
 static bool set_grpc(struct transfer *transfer, int64_t left_ms)
 {
     const struct http_request *request = &transfer->request;
     CURL *easy = transfer->easy;
-    long version = strncmp(request->url, "https://", 8) == 0 ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE;
+    long version =
+        strncmp(request->url, "https://", 8) == 0 ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE;
 
     bounded_text_reset(&transfer->question);
     return grpc_write(request->grpc, request->body, &transfer->question) &&
            curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, version) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L) == CURLE_OK && curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, (long)GRPC_PIECE_BYTES) == CURLE_OK &&
            add_header(transfer, "Content-Type: application/grpc") && add_header(transfer, "TE: trailers") &&
-           add_header(transfer, "Expect:") && set_timeout(transfer, left_ms) && curl_easy_setopt(easy, CURLOPT_POST, 1L) == CURLE_OK &&
+           add_header(transfer, "Expect:") && set_timeout(transfer, left_ms) &&
+           curl_easy_setopt(easy, CURLOPT_POST, 1L) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)transfer->question.length_bytes) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_POSTFIELDS, transfer->question.data) == CURLE_OK;
 }
@@ -240,10 +252,10 @@ static bool set_url(struct transfer *transfer)
     int length = snprintf(url, sizeof url, "%s", request->url);
 
     if (transfer->speaks_grpc && host != NULL)
-        length =
-            snprintf(url, sizeof url, "%.*s%s", (int)(host + 3 + strcspn(host + 3, "/") - request->url), request->url, request->grpc->path);
-    return length > 0 && (size_t)length < sizeof url && curl_easy_setopt(transfer->easy, CURLOPT_URL, url) == CURLE_OK &&
-           set_tls(transfer, url, request->tls);
+        length = snprintf(url, sizeof url, "%.*s%s", (int)(host + 3 + strcspn(host + 3, "/") - request->url),
+                          request->url, request->grpc->path);
+    return length > 0 && (size_t)length < sizeof url &&
+           curl_easy_setopt(transfer->easy, CURLOPT_URL, url) == CURLE_OK && set_tls(transfer, url, request->tls);
 }
 
 /* A transfer that is set once more forgets what was set before. */
@@ -265,17 +277,19 @@ bool transfer_set(struct transfer *transfer, curl_write_callback take, int64_t l
     bool is_done;
 
     begin_anew(transfer);
-    is_done =
-        set_url(transfer) && curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK &&
-        curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK && curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
-        /* a resolver that hangs is left behind at the deadline, not waited for */
-        curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
-        curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, (long)NAMES_KEPT_S) == CURLE_OK &&
-        curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, transfer->request.is_write && !transfer->request.takes_kept ? 1L : 0L) == CURLE_OK &&
-        curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, transfer->problem) == CURLE_OK &&
-        curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take) == CURLE_OK &&
-        curl_easy_setopt(easy, CURLOPT_WRITEDATA, transfer) == CURLE_OK && curl_easy_setopt(easy, CURLOPT_PRIVATE, transfer) == CURLE_OK &&
-        keep_alive(easy, left_ms) && curl_easy_setopt(easy, CURLOPT_USERAGENT, "etcd-usher") == CURLE_OK;
+    is_done = set_url(transfer) && curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK &&
+              curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK &&
+              curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
+              /* a resolver that hangs is left behind at the deadline, not waited for */
+              curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
+              curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, (long)NAMES_KEPT_S) == CURLE_OK &&
+              curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT,
+                               transfer->request.is_write && !transfer->request.takes_kept ? 1L : 0L) == CURLE_OK &&
+              curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, transfer->problem) == CURLE_OK &&
+              curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take) == CURLE_OK &&
+              curl_easy_setopt(easy, CURLOPT_WRITEDATA, transfer) == CURLE_OK &&
+              curl_easy_setopt(easy, CURLOPT_PRIVATE, transfer) == CURLE_OK && keep_alive(easy, left_ms) &&
+              curl_easy_setopt(easy, CURLOPT_USERAGENT, "etcd-usher") == CURLE_OK;
     return is_done && (transfer->speaks_grpc ? set_grpc(transfer, left_ms) : set_question(transfer, left_ms)) &&
            (!is_set(transfer->request.authorization) || set_authorization(transfer)) &&
            (transfer->headers == NULL || curl_easy_setopt(easy, CURLOPT_HTTPHEADER, transfer->headers) == CURLE_OK);
@@ -286,7 +300,8 @@ static const char *last_word(CURL *easy, const char *name)
 {
     struct curl_header *header = NULL;
 
-    return curl_easy_header(easy, name, 0, CURLH_HEADER | CURLH_TRAILER, -1, &header) == CURLHE_OK ? header->value : NULL;
+    return curl_easy_header(easy, name, 0, CURLH_HEADER | CURLH_TRAILER, -1, &header) == CURLHE_OK ? header->value
+                                                                                                   : NULL;
 }
 
 bool transfer_end_grpc(struct transfer *transfer, long *status)

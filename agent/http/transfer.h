@@ -34,7 +34,8 @@ struct transfer {
 /* NULL: no memory. `easy` is there, and nothing of the request is set on it yet. */
 struct transfer *transfer_new(struct http_batch *batch, const struct http_request *request);
 void transfer_free(struct transfer *transfer); /* cleanses what may be secret; NULL is fine */
-/* All that libcurl has to know; the reply goes to `take`, with the transfer. Once more, it forgets what was set before. */
+/* All that libcurl has to know; the reply goes to `take`, with the transfer. Once more, it forgets what was set before.
+ */
 USHER_MUST_CHECK bool transfer_set(struct transfer *transfer, curl_write_callback take, int64_t left_ms);
 /* The whole reply to a call by gRPC has come: `reply` and *status become what a gateway says. False: it broke off. */
 USHER_MUST_CHECK bool transfer_end_grpc(struct transfer *transfer, long *status);

@@ -57,7 +57,8 @@ bool import_refuse(enum reason reason, const struct import_name *names, size_t c
 }
 
 /* Applies --dest-prefix. NULL without memory. */
-static char *rename_key(const struct settings *settings, const struct import_name *name, struct import_arena *arena, size_t *out_bytes)
+static char *rename_key(const struct settings *settings, const struct import_name *name, struct import_arena *arena,
+                        size_t *out_bytes)
 {
     bool is_renamed = settings->has_dest_prefix && import_is_below(name, settings->prefix);
     size_t cut = is_renamed ? strlen(settings->prefix) : 0, before = is_renamed ? strlen(settings->dest_prefix) : 0;
@@ -82,13 +83,15 @@ static const struct import_note *find_note(const struct import_notes *notes, con
     return notes->count > 0 ? bsearch(name, notes->notes, notes->count, sizeof *notes->notes, compare_with_note) : NULL;
 }
 
-bool import_add_key(struct import *import, const struct import_pair *pair, const struct import_node *node_or_null, struct usher_error *err)
+bool import_add_key(struct import *import, const struct import_pair *pair, const struct import_node *node_or_null,
+                    struct usher_error *err)
 {
     struct import_tree *tree = &import->tree;
-    struct import_key key = {.value_offset = UINT64_MAX,
-                             .value_bytes = pair->value_bytes,
-                             .ttl_s = node_or_null != NULL ? node_or_null->ttl_s : 0,
-                             .digest = import_digest(node_or_null != NULL ? node_or_null->end : 0, pair->value, pair->value_bytes)};
+    struct import_key key = {
+        .value_offset = UINT64_MAX,
+        .value_bytes = pair->value_bytes,
+        .ttl_s = node_or_null != NULL ? node_or_null->ttl_s : 0,
+        .digest = import_digest(node_or_null != NULL ? node_or_null->end : 0, pair->value, pair->value_bytes)};
     const struct import_note *note;
     struct import_key *grown;
 

@@ -18,16 +18,20 @@
 
 enum {
     MIB = 1024 * 1024,
-    RESERVED_BYTES = 16 * MIB, /* for the sidecar in the same container, this process's libraries, and one transaction */
-    ENTRY_BYTES = 176,         /* a key and a note, and a step for each if their names differ */
-    VALUE_COPIES = 10,         /* on the way through base64, JSON and gRPC */
+    RESERVED_BYTES =
+        16 * MIB,      /* for the sidecar in the same container, this process's libraries, and one transaction */
+    ENTRY_BYTES = 176, /* a key and a note, and a step for each if their names differ */
+    VALUE_COPIES = 10, /* on the way through base64, JSON and gRPC */
     PARSER_COPIES = 5,
     NODE_BYTES_MAX = 512 * MIB,
     BLOCK_BYTES = 64 * 1024,
-    SYNC_EVERY_BYTES = 8 * MIB, /* dirty pages count against the memory limit, and one large flush would delay etcd's fsync */
+    SYNC_EVERY_BYTES =
+        8 * MIB, /* dirty pages count against the memory limit, and one large flush would delay etcd's fsync */
 };
 
-/* --- the budget -------------------------------------------------------------------------------------------------------------------------- */
+/* --- the budget
+ * --------------------------------------------------------------------------------------------------------------------------
+ */
 static uint64_t budget_of(uint64_t limit_bytes)
 {
     return limit_bytes > 2 * (uint64_t)RESERVED_BYTES ? limit_bytes - RESERVED_BYTES : limit_bytes / 2;
@@ -39,8 +43,9 @@ uint64_t import_memory_limit(const char *root)
     uint64_t limit_bytes;
 
     if (!memory_limit_read(root, &limit_bytes, &err))
-        log_warn("cannot determine the cgroup memory limit, so a large import may be killed for exceeding it" TEXT_SEEN "%s" TEXT_NEXT
-                 "if there is a limit, state it with `ulimit -m` (in KiB) before the command, or import in parts with --prefix",
+        log_warn("cannot determine the cgroup memory limit, so a large import may be killed for exceeding it" TEXT_SEEN
+                 "%s" TEXT_NEXT "if there is a limit, state it with `ulimit -m` (in KiB) before the command, or import "
+                 "in parts with --prefix",
                  err.text);
     return limit_bytes;
 }
@@ -55,15 +60,18 @@ void import_usage_add(struct import_usage *usage, size_t name_bytes, size_t valu
 
 bool import_usage_fits(const struct import_usage *usage, uint64_t limit_bytes, struct usher_error *err)
 {
-    if (usage->entries * ENTRY_BYTES + 2 * usage->name_bytes + usage->largest_value_bytes * VALUE_COPIES + usage->file_bytes <=
+    if (usage->entries * ENTRY_BYTES + 2 * usage->name_bytes + usage->largest_value_bytes * VALUE_COPIES +
+            usage->file_bytes <=
         budget_of(limit_bytes))
         return true;
-    usher_error_set(err,
-                    "the import does not fit into the memory limit of %" PRIu64 " MiB" TEXT_SEEN "reading stopped at %" PRIu64
-                    " keys, with values of up to %" PRIu64 " kB%s" TEXT_NEXT
-                    "raise the container's memory limit, run the command on another machine, or import in parts with --prefix",
-                    limit_bytes / MIB, usage->entries, (usage->largest_value_bytes + 999) / 1000,
-                    usage->file_bytes > 0 ? "; all values are in memory, because TMPDIR is not a writable directory on a disk" : "");
+    usher_error_set(
+        err,
+        "the import does not fit into the memory limit of %" PRIu64 " MiB" TEXT_SEEN "reading stopped at %" PRIu64
+        " keys, with values of up to %" PRIu64 " kB%s" TEXT_NEXT
+        "raise the container's memory limit, run the command on another machine, or import in parts with --prefix",
+        limit_bytes / MIB, usage->entries, (usage->largest_value_bytes + 999) / 1000,
+        usage->file_bytes > 0 ? "; all values are in memory, because TMPDIR is not a writable directory on a disk"
+                              : "");
     err->exit = USHER_EXIT_REFUSED;
     return false;
 }
@@ -75,7 +83,9 @@ size_t import_largest_node_bytes(uint64_t limit_bytes)
     return bytes < NODE_BYTES_MAX ? (size_t)bytes : NODE_BYTES_MAX;
 }
 
-/* --- names ------------------------------------------------------------------------------------------------------------------------------- */
+/* --- names
+ * -------------------------------------------------------------------------------------------------------------------------------
+ */
 struct import_block {
     struct import_block *previous;
     size_t free_bytes;
@@ -85,7 +95,8 @@ struct import_block {
 char *import_arena_allocate(struct import_arena *arena, size_t bytes)
 {
     if (arena->last == NULL || arena->last->free_bytes < bytes) {
-        size_t size = bytes > BLOCK_BYTES / 16 ? bytes : BLOCK_BYTES; /* so at most a sixteenth of a block stays unused */
+        size_t size =
+            bytes > BLOCK_BYTES / 16 ? bytes : BLOCK_BYTES; /* so at most a sixteenth of a block stays unused */
         struct import_block *block = malloc(sizeof *block + size);
         if (block == NULL)
             return NULL;
@@ -106,7 +117,9 @@ void import_arena_done(struct import_arena *arena)
     }
 }
 
-/* --- temporary files --------------------------------------------------------------------------------------------------------------------- */
+/* --- temporary files
+ * ---------------------------------------------------------------------------------------------------------------------
+ */
 static int open_on_disk(const char *directory)
 {
     struct statfs volume;
@@ -158,7 +171,8 @@ static bool sync_if_due(struct import_spool *spool, struct usher_error *err)
     spool->synced_bytes = spool->bytes;
     if (fdatasync(spool->fd) != 0 || fstatfs(spool->fd, &volume) != 0)
         return cannot_write(spool, errno, err);
-    return (uint64_t)volume.f_bavail * (uint64_t)volume.f_frsize >= (uint64_t)WHOLE_FILE_SPARE_BYTES + SYNC_EVERY_BYTES ||
+    return (uint64_t)volume.f_bavail * (uint64_t)volume.f_frsize >=
+               (uint64_t)WHOLE_FILE_SPARE_BYTES + SYNC_EVERY_BYTES ||
            cannot_write(spool, ENOSPC, err);
 }
 
@@ -207,7 +221,10 @@ char *import_spool_read(const struct import_spool *spool, uint64_t offset, size_
     return copy;
 }
 
-uint64_t import_spool_memory_bytes(const struct import_spool *spool) { return spool->directory == NULL ? spool->bytes : 0; }
+uint64_t import_spool_memory_bytes(const struct import_spool *spool)
+{
+    return spool->directory == NULL ? spool->bytes : 0;
+}
 
 void import_spool_done(struct import_spool *spool)
 {

@@ -1,5 +1,5 @@
-/* What bounds the memory of `etcd-usher import-v2`: values go to a temporary file, names are packed, and the rest is checked against the
- * memory limit before anything is written to etcd. */
+/* What bounds the memory of `etcd-usher import-v2`: values go to a temporary file, names are packed, and the rest is
+ * checked against the memory limit before anything is written to etcd. */
 #ifndef USHER_IMPORT_IMPORT_MEMORY_H
 #define USHER_IMPORT_IMPORT_MEMORY_H
 
@@ -8,9 +8,11 @@
 
 #include "usher/util/error.h"
 
-/* --- the budget -------------------------------------------------------------------------------------------------------------------------- */
-/* What one list (keys, notes or nodes) stands for at the peak of a pass. The estimate for a key includes its note, and vice versa, so each
- * list is checked by itself. Starts zeroed. */
+/* --- the budget
+ * --------------------------------------------------------------------------------------------------------------------------
+ */
+/* What one list (keys, notes or nodes) stands for at the peak of a pass. The estimate for a key includes its note, and
+ * vice versa, so each list is checked by itself. Starts zeroed. */
 struct import_usage {
     uint64_t entries, name_bytes;
     uint64_t largest_value_bytes;
@@ -21,11 +23,14 @@ void import_usage_add(struct import_usage *usage, size_t name_bytes, size_t valu
 /* The lowest known limit (memory_limit.h). Logs a warning if the cgroup's limit cannot be read. */
 uint64_t import_memory_limit(const char *root);
 /* False, with exit REFUSED, if the usage does not fit into `limit_bytes` (memory_limit.h). */
-USHER_MUST_CHECK bool import_usage_fits(const struct import_usage *usage, uint64_t limit_bytes, struct usher_error *err);
+USHER_MUST_CHECK bool import_usage_fits(const struct import_usage *usage, uint64_t limit_bytes,
+                                        struct usher_error *err);
 /* The largest node that can be parsed, even if it is not imported. */
 size_t import_largest_node_bytes(uint64_t limit_bytes);
 
-/* --- names ------------------------------------------------------------------------------------------------------------------------------- */
+/* --- names
+ * -------------------------------------------------------------------------------------------------------------------------------
+ */
 /* An arena without a header per name. Starts zeroed. */
 struct import_arena {
     struct import_block *last;
@@ -35,9 +40,11 @@ struct import_arena {
 char *import_arena_allocate(struct import_arena *arena, size_t bytes);
 void import_arena_done(struct import_arena *arena);
 
-/* --- temporary files --------------------------------------------------------------------------------------------------------------------- */
-/* A file without a name, so it disappears with the process. It is in the first of $TMPDIR, /var/tmp, /tmp and $USHER_DATA_DIR that is
- * writable and on a disk; if none is, it is in memory. Starts zeroed. */
+/* --- temporary files
+ * ---------------------------------------------------------------------------------------------------------------------
+ */
+/* A file without a name, so it disappears with the process. It is in the first of $TMPDIR, /var/tmp, /tmp and
+ * $USHER_DATA_DIR that is writable and on a disk; if none is, it is in memory. Starts zeroed. */
 struct import_spool {
     bool is_open;
     int fd;
@@ -45,9 +52,12 @@ struct import_spool {
     uint64_t bytes, synced_bytes;
 };
 
-USHER_MUST_CHECK bool import_spool_open(struct import_spool *spool, struct usher_error *err); /* does nothing if it is open */
-/* Appends at offset spool->bytes, and opens the file if necessary. Refuses to leave less than WHOLE_FILE_SPARE_BYTES on the volume. */
-USHER_MUST_CHECK bool import_spool_add(struct import_spool *spool, const char *data, size_t bytes, struct usher_error *err);
+USHER_MUST_CHECK bool import_spool_open(struct import_spool *spool,
+                                        struct usher_error *err); /* does nothing if it is open */
+/* Appends at offset spool->bytes, and opens the file if necessary. Refuses to leave less than WHOLE_FILE_SPARE_BYTES on
+ * the volume. */
+USHER_MUST_CHECK bool import_spool_add(struct import_spool *spool, const char *data, size_t bytes,
+                                       struct usher_error *err);
 /* For a file that another process writes: updates spool->bytes, and checks the free space in the same way. */
 USHER_MUST_CHECK bool import_spool_refresh(struct import_spool *spool, struct usher_error *err);
 /* Returns a copy of that range, to be freed, or NULL with err set. */

@@ -1,5 +1,6 @@
-/* Shared by the files of `etcd-usher import-v2` alone: import_v2.c (the order), import_pass.c (what is to be done, and doing it), import_tree.c (what the v2 API
- * has), import_transform.c (what a person's own program makes of it), import_state.c and import_store.c (v3), import_keys.c (names and keys), import_memory.c. */
+/* Shared by the files of `etcd-usher import-v2` alone: import_v2.c (the order), import_pass.c (what is to be done, and
+ * doing it), import_tree.c (what the v2 API has), import_transform.c (what a person's own program makes of it),
+ * import_state.c and import_store.c (v3), import_keys.c (names and keys), import_memory.c. */
 #ifndef USHER_IMPORT_IMPORT_PARTS_H
 #define USHER_IMPORT_IMPORT_PARTS_H
 
@@ -9,10 +10,11 @@
 #include "usher/core/import/import_decision.h"
 #include "usher/operate/admin.h"
 
-/* Where the notes lie in v3, until the import has ended: this key says how it was begun, PLACE/KEY that a key was brought there, and how it was then. */
+/* Where the notes lie in v3, until the import has ended: this key says how it was begun, PLACE/KEY that a key was
+ * brought there, and how it was then. */
 #define IMPORT_PLACE "etcd-usher/import-v2"
-/* COMPLETED/DIGEST remains after an import has ended. DIGEST identifies its flags, and the value is the last index of the v2 API that it covers.
- * It sorts after the notes, because older releases reject unknown keys among those. */
+/* COMPLETED/DIGEST remains after an import has ended. DIGEST identifies its flags, and the value is the last index of
+ * the v2 API that it covers. It sorts after the notes, because older releases reject unknown keys among those. */
 #define IMPORT_COMPLETED "etcd-usher/imported-v2"
 enum { IMPORT_COMPLETED_KEY_BYTES = sizeof IMPORT_COMPLETED "/0123456789abcdef" };
 enum { IMPORT_HOW_BYTES = 4 * PATH_BYTES };
@@ -74,8 +76,9 @@ struct import {
     uint64_t memory_limit_bytes;
     struct import_tree tree;
     struct import_notes notes;
-    /* The revision of the key that says how, since this process wrote it. Whoever comes later writes it anew, and from then on nothing that this one does counts: what it read may be
-     * older than what the other one has written. 0 = not yet. */
+    /* The revision of the key that says how, since this process wrote it. Whoever comes later writes it anew, and from
+     * then on nothing that this one does counts: what it read may be older than what the other one has written. 0 = not
+     * yet. */
     uint64_t claim;
     uint64_t completed_index; /* not 0: an import with these flags has already ended, at this index of the v2 API */
 };
@@ -90,7 +93,8 @@ enum { IMPORT_NAMES_SHOWN = 3 };
 /* A reason's sentence, the names that it is about, and what to do: exit = REFUSED. Returns false. */
 bool import_refuse(enum reason reason, const struct import_name *names, size_t count, struct usher_error *err);
 
-/* The index of the last change, by a quorum read at this member, which has applied all before it from then on. False with exit REFUSED: it has no v2 API. */
+/* The index of the last change, by a quorum read at this member, which has applied all before it from then on. False
+ * with exit REFUSED: it has no v2 API. */
 USHER_MUST_CHECK bool import_read_index(const struct import *import, uint64_t *out_index, struct usher_error *err);
 /* `omits_noted`: see struct import_tree. */
 USHER_MUST_CHECK bool import_read_tree(struct import *import, bool omits_noted, struct usher_error *err);
@@ -105,9 +109,10 @@ struct import_node {
     uint64_t text_offset;
     size_t text_bytes;
 };
-/* Copies the pair into the tree, and applies --dest-prefix. Fails if the memory limit or the free disk space does not suffice. */
-USHER_MUST_CHECK bool import_add_key(struct import *import, const struct import_pair *pair, const struct import_node *node_or_null,
-                                     struct usher_error *err);
+/* Copies the pair into the tree, and applies --dest-prefix. Fails if the memory limit or the free disk space does not
+ * suffice. */
+USHER_MUST_CHECK bool import_add_key(struct import *import, const struct import_pair *pair,
+                                     const struct import_node *node_or_null, struct usher_error *err);
 
 /* The input of --transformer, with each directory before its children. */
 struct import_nodes {
@@ -119,15 +124,17 @@ struct import_nodes {
 /* Appends a node that is not imported, unless import_nodes_set() follows for *out_index. */
 USHER_MUST_CHECK bool import_nodes_reserve(const struct import *import, struct import_nodes *list, size_t *out_index,
                                            struct usher_error *err);
-USHER_MUST_CHECK bool import_nodes_set(const struct import *import, struct import_nodes *list, size_t index, const struct import_node *node,
-                                       const json_t *json, struct usher_error *err);
+USHER_MUST_CHECK bool import_nodes_set(const struct import *import, struct import_nodes *list, size_t index,
+                                       const struct import_node *node, const json_t *json, struct usher_error *err);
 void import_nodes_done(struct import_nodes *list);
-/* Runs --transformer, as `etcdctl migrate` does, and adds its output to the tree: the nodes go in as JSON, and key-values come out, each
- * after its length (8 bytes, little-endian). A key-value whose mod_revision is a node's modifiedIndex expires with that node.
- * Afterwards the list is good only for import_nodes_done(). */
+/* Runs --transformer, as `etcdctl migrate` does, and adds its output to the tree: the nodes go in as JSON, and
+ * key-values come out, each after its length (8 bytes, little-endian). A key-value whose mod_revision is a node's
+ * modifiedIndex expires with that node. Afterwards the list is good only for import_nodes_done(). */
 USHER_MUST_CHECK bool import_transform(struct import *import, struct import_nodes *list, struct usher_error *err);
 
-/* --- v3 ------------------------------------------------------------------------------------------------------------------------------------ */
+/* --- v3
+ * ------------------------------------------------------------------------------------------------------------------------------------
+ */
 /* One transaction, as the JSON of two lists. */
 struct import_batch {
     struct bounded_text conditions, steps;
@@ -144,19 +151,20 @@ void import_if_revision(struct import_batch *batch, bool is_note, const struct i
 void import_get(struct import_batch *batch, const struct import_name *name);
 void import_put(struct import_batch *batch, const struct import_pair *pair, int64_t lease);
 /* These two read the key's value from the tree's temporary file. */
-USHER_MUST_CHECK bool import_put_key(struct import_batch *batch, const struct import_tree *tree, const struct import_key *key,
-                                     int64_t lease, struct usher_error *err);
-USHER_MUST_CHECK bool import_if_value(struct import_batch *batch, const struct import_tree *tree, const struct import_key *key,
-                                      struct usher_error *err);
+USHER_MUST_CHECK bool import_put_key(struct import_batch *batch, const struct import_tree *tree,
+                                     const struct import_key *key, int64_t lease, struct usher_error *err);
+USHER_MUST_CHECK bool import_if_value(struct import_batch *batch, const struct import_tree *tree,
+                                      const struct import_key *key, struct usher_error *err);
 void import_put_note(struct import_batch *batch, const struct import_name *name, const char *text);
 void import_delete(struct import_batch *batch, bool is_note, const struct import_name *name);
 /* *out_is_done: all conditions held, and so the steps were taken. `out_reply_or_null`: json_decref() it. */
-USHER_MUST_CHECK bool import_run(const struct import *import, struct import_batch *batch, bool *out_is_done, json_t **out_reply_or_null,
-                                 struct usher_error *err);
+USHER_MUST_CHECK bool import_run(const struct import *import, struct import_batch *batch, bool *out_is_done,
+                                 json_t **out_reply_or_null, struct usher_error *err);
 USHER_MUST_CHECK bool import_ask(const struct import *import, const char *path, const char *body, json_t **out_reply,
                                  struct usher_error *err);
 /* A lease that ends in so many seconds, at the earliest. */
-USHER_MUST_CHECK bool import_grant(const struct import *import, int64_t ttl_s, int64_t *out_lease, struct usher_error *err);
+USHER_MUST_CHECK bool import_grant(const struct import *import, int64_t ttl_s, int64_t *out_lease,
+                                   struct usher_error *err);
 
 USHER_MUST_CHECK bool import_read_notes(struct import *import, struct usher_error *err);
 void import_completed_key(const char *how, char out[IMPORT_COMPLETED_KEY_BYTES]);
@@ -166,24 +174,30 @@ USHER_MUST_CHECK bool import_read_completed(struct import *import, const char *h
 void import_delete_notes(struct import_batch *batch);
 void import_notes_done(struct import_notes *notes);
 
-/* --- all of it ----------------------------------------------------------------------------------------------------------------------------- */
+/* --- all of it
+ * -----------------------------------------------------------------------------------------------------------------------------
+ */
 struct import_counts {
     size_t wanted; /* by the v2 API */
     size_t written, adopted, deleted;
     int64_t took_ms;
     size_t kept;         /* gone from the v2 API, and left in v3 */
     size_t theirs_kept;  /* the same, since v3's own clients wrote them */
-    size_t same, theirs; /* import_verify(): equal byte for byte; written or deleted by v3's own clients since it was brought there */
+    size_t same, theirs; /* import_verify(): equal byte for byte; written or deleted by v3's own clients since it was
+                            brought there */
     bool is_disturbed;   /* somebody wrote in between: some of it is still to do */
     bool is_taken_over;  /* another run has the claim, or has ended the import */
 };
 
-/* Brings v3 to what the v2 API has now; with --dry-run it only counts. Before anything is written, all of it is looked at. `how`: the flags that decide where keys go. */
-USHER_MUST_CHECK bool import_pass(struct import *import, const char *how, struct import_counts *out_counts, struct usher_error *err);
+/* Brings v3 to what the v2 API has now; with --dry-run it only counts. Before anything is written, all of it is looked
+ * at. `how`: the flags that decide where keys go. */
+USHER_MUST_CHECK bool import_pass(struct import *import, const char *how, struct import_counts *out_counts,
+                                  struct usher_error *err);
 /* Compares every key of the last pass. */
 USHER_MUST_CHECK bool import_verify(struct import *import, struct import_counts *out_counts, struct usher_error *err);
 /* Replaces all notes with the record of completion. *out_is_done false: another run has the claim. */
-USHER_MUST_CHECK bool import_end(const struct import *import, const char *how, bool *out_is_done, struct usher_error *err);
+USHER_MUST_CHECK bool import_end(const struct import *import, const char *how, bool *out_is_done,
+                                 struct usher_error *err);
 /* False: another run has the claim, or has ended the import. */
 bool import_is_ours(const struct import *import);
 

@@ -1,5 +1,5 @@
-/* One pass of `etcd-usher import-v2`: what the v2 API has, what v3 has, and what is missing between them. It remembers nothing: the first pass, one after a kill, and the last
- * one are the same. */
+/* One pass of `etcd-usher import-v2`: what the v2 API has, what v3 has, and what is missing between them. It remembers
+ * nothing: the first pass, one after a kill, and the last one are the same. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,8 +23,10 @@ struct steps {
     size_t count, capacity;
 };
 
-/* --- what is not as it should be ----------------------------------------------------------------------------------------------------------- */
-static bool add_step(struct steps *steps, const struct import_key *key, const struct import_note *note, struct usher_error *err)
+/* --- what is not as it should be
+ * ----------------------------------------------------------------------------------------------------------- */
+static bool add_step(struct steps *steps, const struct import_key *key, const struct import_note *note,
+                     struct usher_error *err)
 {
     struct step *grown = import_grow(steps->of, steps->count, &steps->capacity, sizeof *steps->of);
 
@@ -56,14 +58,16 @@ static bool find_steps(const struct import *import, bool wants_all, struct steps
     return true;
 }
 
-/* --- what v3 has --------------------------------------------------------------------------------------------------------------------------- */
+/* --- what v3 has
+ * ---------------------------------------------------------------------------------------------------------------------------
+ */
 static bool take_revisions(const json_t *reply, struct step *steps, size_t count, struct usher_error *err)
 {
     const json_t *responses = json_object_get(reply, "responses");
 
     if (json_array_size(responses) != count)
-        return usher_error_set(err, "etcd returned responses to %zu of the %zu requests in a transaction", json_array_size(responses),
-                               count);
+        return usher_error_set(err, "etcd returned responses to %zu of the %zu requests in a transaction",
+                               json_array_size(responses), count);
     for (size_t i = 0; i < count; i++) {
         const json_t *found = json_object_get(json_object_get(json_array_get(responses, i), "response_range"), "kvs");
         const char *revision = json_string_value(json_object_get(json_array_get(found, 0), "mod_revision"));
@@ -84,14 +88,16 @@ static bool read_revisions(const struct import *import, struct steps *steps, str
         json_t *reply = NULL;
         for (import_batch_reset(&batch); i < steps->count && !import_batch_is_full(&batch, 0); i++)
             import_get(&batch, steps->of[i].name);
-        is_read = import_run(import, &batch, &is_done, &reply, err) && take_revisions(reply, &steps->of[first], i - first, err);
+        is_read = import_run(import, &batch, &is_done, &reply, err) &&
+                  take_revisions(reply, &steps->of[first], i - first, err);
         json_decref(reply);
     }
     import_batch_done(&batch);
     return is_read;
 }
 
-static bool compare_one(const struct import *import, struct import_batch *batch, struct step *step, struct usher_error *err)
+static bool compare_one(const struct import *import, struct import_batch *batch, struct step *step,
+                        struct usher_error *err)
 {
     bool is_same = false;
 
@@ -102,7 +108,8 @@ static bool compare_one(const struct import *import, struct import_batch *batch,
     return true;
 }
 
-/* etcd compares, byte for byte: many at once, and one by one only where they are not all the same. `wants`: whose value is asked for. */
+/* etcd compares, byte for byte: many at once, and one by one only where they are not all the same. `wants`: whose value
+ * is asked for. */
 static bool compare_values(const struct import *import, struct steps *steps, bool (*wants)(const struct step *step),
                            struct usher_error *err)
 {
@@ -134,7 +141,9 @@ static bool compare_values(const struct import *import, struct steps *steps, boo
     return is_read;
 }
 
-/* --- what is to be done -------------------------------------------------------------------------------------------------------------------- */
+/* --- what is to be done
+ * --------------------------------------------------------------------------------------------------------------------
+ */
 static enum import_action decide(const struct step *step)
 {
     struct import_facts facts = {
@@ -166,7 +175,8 @@ static bool refuse_others(const struct steps *steps, struct usher_error *err)
     return count == 0 || import_refuse(REASON_IMPORT_OTHER_VALUE, names, count, err);
 }
 
-/* etcd looks at a request's size before it looks at the conditions: one that never hold shows whether the largest value fits. */
+/* etcd looks at a request's size before it looks at the conditions: one that never hold shows whether the largest value
+ * fits. */
 static bool try_largest(const struct import *import, const struct steps *steps, struct usher_error *err)
 {
     const struct import_name place = {IMPORT_PLACE, strlen(IMPORT_PLACE)};
@@ -175,7 +185,8 @@ static bool try_largest(const struct import *import, const struct steps *steps, 
     bool is_done = false, fits;
 
     for (size_t i = 0; i < steps->count; i++)
-        if (steps->of[i].action == IMPORT_WRITE && (largest == NULL || steps->of[i].key->value_bytes > largest->value_bytes))
+        if (steps->of[i].action == IMPORT_WRITE &&
+            (largest == NULL || steps->of[i].key->value_bytes > largest->value_bytes))
             largest = steps->of[i].key;
     if (largest == NULL)
         return true;
@@ -213,14 +224,17 @@ static bool spare_most(const struct import *import, struct steps *steps, size_t 
 
 static bool plan(const struct import *import, struct steps *steps, size_t *out_kept, struct usher_error *err)
 {
-    if (!find_steps(import, false, steps, err) || !read_revisions(import, steps, err) || !compare_values(import, steps, is_undecided, err))
+    if (!find_steps(import, false, steps, err) || !read_revisions(import, steps, err) ||
+        !compare_values(import, steps, is_undecided, err))
         return false;
     for (size_t i = 0; i < steps->count; i++)
         steps->of[i].action = decide(&steps->of[i]);
     return spare_most(import, steps, out_kept, err) && refuse_others(steps, err) && try_largest(import, steps, err);
 }
 
-/* --- doing it ------------------------------------------------------------------------------------------------------------------------------ */
+/* --- doing it
+ * ------------------------------------------------------------------------------------------------------------------------------
+ */
 /* Keys that end in the same second share a lease, for the length of a pass. */
 struct leases {
     struct {
@@ -229,7 +243,8 @@ struct leases {
     size_t count, capacity;
 };
 
-static bool lease_for(const struct import *import, struct leases *leases, int64_t ttl_s, int64_t *out_id, struct usher_error *err)
+static bool lease_for(const struct import *import, struct leases *leases, int64_t ttl_s, int64_t *out_id,
+                      struct usher_error *err)
 {
     const struct world *world = import->order->world;
     int64_t passed_s = (world->now_ms(world->self) - import->tree.read_at_ms) / 1000;
@@ -254,8 +269,8 @@ static bool lease_for(const struct import *import, struct leases *leases, int64_
     return true;
 }
 
-static bool add_to_batch(const struct import *import, struct import_batch *batch, struct leases *leases, const struct step *step,
-                         struct usher_error *err)
+static bool add_to_batch(const struct import *import, struct import_batch *batch, struct leases *leases,
+                         const struct step *step, struct usher_error *err)
 {
     char text[sizeof "0123456789abcdef" IMPORT_ADOPTED];
     int64_t lease = 0;
@@ -280,7 +295,8 @@ static bool add_to_batch(const struct import *import, struct import_batch *batch
 /* Writes the key that says how; all other writes have it as a condition. */
 static bool claim(struct import *import, const char *how, bool *out_is_done, struct usher_error *err)
 {
-    const struct import_pair key = {.name = {IMPORT_PLACE, strlen(IMPORT_PLACE)}, .value = how, .value_bytes = strlen(how)};
+    const struct import_pair key = {
+        .name = {IMPORT_PLACE, strlen(IMPORT_PLACE)}, .value = how, .value_bytes = strlen(how)};
     struct import_batch batch;
     json_t *reply = NULL;
     const char *revision;
@@ -306,7 +322,8 @@ static void count_step(struct import_counts *counts, const struct step *step)
     counts->theirs_kept += step->action == IMPORT_FORGET && step->revision > 0 ? 1 : 0;
 }
 
-static bool carry_out(struct import *import, const struct steps *steps, struct import_counts *counts, struct usher_error *err)
+static bool carry_out(struct import *import, const struct steps *steps, struct import_counts *counts,
+                      struct usher_error *err)
 {
     const struct import_name place = {IMPORT_PLACE, strlen(IMPORT_PLACE)};
     struct leases leases = {0};
@@ -344,7 +361,8 @@ static bool may_go_on(struct import *import, const char *how, struct import_coun
     if (begun != 0 && strcmp(import->notes.how, how) != 0) {
         usher_error_set(err,
                         "an import with different flags is in progress; nothing was written" TEXT_SEEN
-                        "etcd-usher import-v2%.1000s" TEXT_NEXT "finish that import first, or resume it with the same flags",
+                        "etcd-usher import-v2%.1000s" TEXT_NEXT
+                        "finish that import first, or resume it with the same flags",
                         import->notes.how);
         err->exit = USHER_EXIT_REFUSED;
         return false;
@@ -369,8 +387,8 @@ static bool write_all(struct import *import, const char *how, const struct steps
     return !is_claimed || carry_out(import, steps, counts, err);
 }
 
-/* While this run follows changes, only it writes notes. So it can read them first, and need not copy the unchanged values to disk in
- * every pass. The final comparison needs all values. */
+/* While this run follows changes, only it writes notes. So it can read them first, and need not copy the unchanged
+ * values to disk in every pass. The final comparison needs all values. */
 static bool read_tree_and_notes(struct import *import, struct usher_error *err)
 {
     if (import->claim != 0 && !import->order->settings->writers_moved)
@@ -391,7 +409,8 @@ bool import_pass(struct import *import, const char *how, struct import_counts *o
     out_counts->wanted = import->tree.count;
     if (import->claim == 0 && import->notes.begun == 0 && !import_read_completed(import, how, err))
         return false;
-    if (import->completed_index != 0) /* without the notes, a key that a v3 client deleted would look as if it had never been copied */
+    if (import->completed_index !=
+        0) /* without the notes, a key that a v3 client deleted would look as if it had never been copied */
         return true;
     if (!may_go_on(import, how, out_counts, err))
         return out_counts->is_disturbed || out_counts->is_taken_over;
@@ -405,7 +424,9 @@ bool import_pass(struct import *import, const char *how, struct import_counts *o
     return is_done;
 }
 
-/* --- the end ------------------------------------------------------------------------------------------------------------------------------- */
+/* --- the end
+ * -------------------------------------------------------------------------------------------------------------------------------
+ */
 static bool is_wanted(const struct step *step) { return step->key != NULL; }
 static bool is_other(const struct step *step) { return step->key != NULL && step->is_same == TRI_NO; }
 
@@ -444,11 +465,13 @@ bool import_end(const struct import *import, const char *how, bool *out_is_done,
     bool is_run;
 
     import_completed_key(how, key);
-    snprintf(index, sizeof index, "%" PRIu64, tree->last_write_index > tree->index ? tree->last_write_index : tree->index);
+    snprintf(index, sizeof index, "%" PRIu64,
+             tree->last_write_index > tree->index ? tree->last_write_index : tree->index);
     import_batch_init(&batch);
     import_if_revision(&batch, false, &place, import->claim);
     import_delete_notes(&batch);
-    import_put(&batch, &(struct import_pair){.name = {key, strlen(key)}, .value = index, .value_bytes = strlen(index)}, 0);
+    import_put(&batch, &(struct import_pair){.name = {key, strlen(key)}, .value = index, .value_bytes = strlen(index)},
+               0);
     is_run = import_run(import, &batch, out_is_done, NULL, err);
     import_batch_done(&batch);
     return is_run;

@@ -23,7 +23,9 @@ static char *decode(const json_t *value, size_t *out_bytes)
 {
     size_t length = json_string_length(value);
     char *bytes = malloc(length / 4 * 3 + 1);
-    int count = bytes == NULL ? -1 : base64_read(json_is_string(value) ? json_string_value(value) : "", length, (unsigned char *)bytes);
+    int count = bytes == NULL ? -1
+                              : base64_read(json_is_string(value) ? json_string_value(value) : "", length,
+                                            (unsigned char *)bytes);
 
     if (count < 0) {
         free(bytes);
@@ -59,8 +61,10 @@ static bool take(struct import_notes *notes, const char *key, size_t key_bytes, 
         return false;
     notes->notes = grown;
     memcpy(name.text, key + sizeof first_key, name.bytes + 1);
-    notes->notes[notes->count++] = (struct import_note){
-        .name = name, .digest = strtoull(value, NULL, 16), .revision = revision, .is_adopted = strstr(value, IMPORT_ADOPTED) != NULL};
+    notes->notes[notes->count++] = (struct import_note){.name = name,
+                                                        .digest = strtoull(value, NULL, 16),
+                                                        .revision = revision,
+                                                        .is_adopted = strstr(value, IMPORT_ADOPTED) != NULL};
     import_usage_add(&notes->usage, name.bytes, 0);
     return true;
 }
@@ -74,8 +78,10 @@ static bool take_page(struct import_notes *notes, const json_t *page)
     json_array_foreach(page, i, entry)
     {
         size_t key_bytes = 0, value_bytes = 0;
-        char *key = decode(json_object_get(entry, "key"), &key_bytes), *value = decode(json_object_get(entry, "value"), &value_bytes);
-        bool is_taken = key != NULL && value != NULL && take(notes, key, key_bytes, value, number_of(entry, "mod_revision"));
+        char *key = decode(json_object_get(entry, "key"), &key_bytes),
+             *value = decode(json_object_get(entry, "value"), &value_bytes);
+        bool is_taken =
+            key != NULL && value != NULL && take(notes, key, key_bytes, value, number_of(entry, "mod_revision"));
         free(key);
         free(value);
         if (!is_taken)
@@ -93,7 +99,8 @@ static bool write_question(const struct import_notes *notes, struct bounded_text
 
     bounded_text_init(&from, NAME_MOST_BYTES);
     is_written = bounded_text_add_c(&from, first_key) &&
-                 (last == NULL || (bounded_text_add_c(&from, "/") && bounded_text_add(&from, last->name.text, last->name.bytes + 1))) &&
+                 (last == NULL ||
+                  (bounded_text_add_c(&from, "/") && bounded_text_add(&from, last->name.text, last->name.bytes + 1))) &&
                  bounded_text_add_c(out, "{\"key\":\"") && base64_add(out, from.data, from.length_bytes) &&
                  bounded_text_add_c(out, "\",\"range_end\":\"") && base64_add(out, behind_all, strlen(behind_all)) &&
                  bounded_text_printf(out, "\",\"limit\":\"%d\"}", PAGE);
@@ -114,7 +121,8 @@ bool import_read_notes(struct import *import, struct usher_error *err)
         is_read = (write_question(&import->notes, &question) || usher_error_set(err, "out of memory")) &&
                   import_ask(import, "/v3/kv/range", bounded_text_c(&question), &reply, err) &&
                   (take_page(&import->notes, json_object_get(reply, "kvs")) ||
-                   usher_error_set(err, "a key under the reserved prefix " IMPORT_PLACE " is not an import-v2 progress record" TEXT_NEXT
+                   usher_error_set(err, "a key under the reserved prefix " IMPORT_PLACE
+                                        " is not an import-v2 progress record" TEXT_NEXT
                                         "delete the keys under that prefix that import-v2 did not write")) &&
                   import_usage_fits(&import->notes.usage, import->memory_limit_bytes, err);
         has_more = json_is_true(json_object_get(reply, "more"));
@@ -149,7 +157,8 @@ bool import_read_completed(struct import *import, const char *how, struct usher_
         size_t bytes;
         char *value = decode(json_object_get(entry, "value"), &bytes);
         import->completed_index = value != NULL ? strtoull(value, NULL, 10) : 0;
-        is_read = import->completed_index != 0 || usher_error_set(err, "the key %s does not contain an index of the v2 API", key);
+        is_read = import->completed_index != 0 ||
+                  usher_error_set(err, "the key %s does not contain an index of the v2 API", key);
         free(value);
     }
     json_decref(reply);

@@ -1,4 +1,5 @@
-/* The v3 side of `etcd-usher import-v2`: transactions in etcd's own JSON. All that is written here compares first, so that a call that is sent twice does no harm. */
+/* The v3 side of `etcd-usher import-v2`: transactions in etcd's own JSON. All that is written here compares first, so
+ * that a call that is sent twice does no harm. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,7 +10,8 @@
 
 enum { CALL_MS = 10 * 1000, BODY_BYTES = 32 * 1024 * 1024 };
 
-/* --- the words of a transaction ------------------------------------------------------------------------------------------------------------ */
+/* --- the words of a transaction
+ * ------------------------------------------------------------------------------------------------------------ */
 static void add_name(struct bounded_text *text, bool is_note, const struct import_name *name)
 {
     struct bounded_text whole;
@@ -35,7 +37,8 @@ void import_if_revision(struct import_batch *batch, bool is_note, const struct i
     (void)bounded_text_printf(&batch->conditions, "\",\"mod_revision\":\"%" PRIu64 "\"}", revision);
 }
 
-bool import_if_value(struct import_batch *batch, const struct import_tree *tree, const struct import_key *key, struct usher_error *err)
+bool import_if_value(struct import_batch *batch, const struct import_tree *tree, const struct import_key *key,
+                     struct usher_error *err)
 {
     char *value = import_spool_read(&tree->values, key->value_offset, key->value_bytes, err);
 
@@ -68,8 +71,8 @@ void import_put(struct import_batch *batch, const struct import_pair *pair, int6
     (void)bounded_text_printf(&batch->steps, "\",\"lease\":\"%" PRId64 "\"}}", lease);
 }
 
-bool import_put_key(struct import_batch *batch, const struct import_tree *tree, const struct import_key *key, int64_t lease,
-                    struct usher_error *err)
+bool import_put_key(struct import_batch *batch, const struct import_tree *tree, const struct import_key *key,
+                    int64_t lease, struct usher_error *err)
 {
     char *value = import_spool_read(&tree->values, key->value_offset, key->value_bytes, err);
 
@@ -96,7 +99,9 @@ void import_delete(struct import_batch *batch, bool is_note, const struct import
     (void)bounded_text_add_c(&batch->steps, "\"}}");
 }
 
-/* --- a transaction ------------------------------------------------------------------------------------------------------------------------- */
+/* --- a transaction
+ * -------------------------------------------------------------------------------------------------------------------------
+ */
 void import_batch_init(struct import_batch *batch)
 {
     *batch = (struct import_batch){0};
@@ -120,7 +125,8 @@ void import_batch_reset(struct import_batch *batch)
 bool import_batch_is_full(const struct import_batch *batch, size_t more_bytes)
 {
     return batch->count >= IMPORT_BATCH_KEYS ||
-           (batch->count > 0 && batch->conditions.length_bytes + batch->steps.length_bytes + more_bytes > IMPORT_BATCH_BYTES);
+           (batch->count > 0 &&
+            batch->conditions.length_bytes + batch->steps.length_bytes + more_bytes > IMPORT_BATCH_BYTES);
 }
 
 static bool refused(const struct plain_answer *answer, struct usher_error *err)
@@ -131,18 +137,21 @@ static bool refused(const struct plain_answer *answer, struct usher_error *err)
     if (answer->status == 0)
         usher_error_set(err, "etcd does not respond: %.200s", bounded_text_c(&answer->text));
     else
-        usher_error_set(err, "etcd rejected the request: %.200s", message != NULL ? message : bounded_text_c(&answer->text));
+        usher_error_set(err, "etcd rejected the request: %.200s",
+                        message != NULL ? message : bounded_text_c(&answer->text));
     json_decref(reply);
     return false;
 }
 
-bool import_ask(const struct import *import, const char *path, const char *body, json_t **out_reply, struct usher_error *err)
+bool import_ask(const struct import *import, const char *path, const char *body, json_t **out_reply,
+                struct usher_error *err)
 {
     const struct world *world = import->order->world;
     struct plain_answer answer = {0};
     json_t *reply;
 
-    world->ask(world->self, import->address, path, body, deadline_earlier(import->order->ends_by, deadline_in_ms(CALL_MS)), &answer);
+    world->ask(world->self, import->address, path, body,
+               deadline_earlier(import->order->ends_by, deadline_in_ms(CALL_MS)), &answer);
     reply = answer.status == 200 ? json_loadb(bounded_text_c(&answer.text), answer.text.length_bytes, 0, NULL) : NULL;
     if (answer.status != 200)
         (void)refused(&answer, err);
@@ -168,8 +177,8 @@ bool import_run(const struct import *import, struct import_batch *batch, bool *o
     is_whole = bounded_text_add_c(&body, "{\"compare\":[") &&
                bounded_text_add(&body, bounded_text_c(&batch->conditions), batch->conditions.length_bytes) &&
                bounded_text_add_c(&body, "],\"success\":[") &&
-               bounded_text_add(&body, bounded_text_c(&batch->steps), batch->steps.length_bytes) && bounded_text_add_c(&body, "]}") &&
-               !batch->conditions.overflowed && !batch->steps.overflowed;
+               bounded_text_add(&body, bounded_text_c(&batch->steps), batch->steps.length_bytes) &&
+               bounded_text_add_c(&body, "]}") && !batch->conditions.overflowed && !batch->steps.overflowed;
     is_answered = is_whole ? import_ask(import, "/v3/kv/txn", bounded_text_c(&body), &reply, err)
                            : usher_error_set(err, "not enough memory for one transaction");
     bounded_text_done(&body);
@@ -190,7 +199,8 @@ bool import_grant(const struct import *import, int64_t ttl_s, int64_t *out_lease
     snprintf(body, sizeof body, "{\"TTL\":\"%" PRId64 "\"}", ttl_s > 0 ? ttl_s : 1);
     if (!import_ask(import, "/v3/lease/grant", body, &reply, err))
         return false;
-    *out_lease = strtoll(json_is_string(json_object_get(reply, "ID")) ? json_string_value(json_object_get(reply, "ID")) : "0", NULL, 10);
+    *out_lease = strtoll(
+        json_is_string(json_object_get(reply, "ID")) ? json_string_value(json_object_get(reply, "ID")) : "0", NULL, 10);
     json_decref(reply);
     return *out_lease != 0 || usher_error_set(err, "etcd did not grant a lease");
 }

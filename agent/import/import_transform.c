@@ -1,4 +1,5 @@
-/* A person's own program, by the contract of `etcdctl migrate`. It gets all nodes each time, and what it makes of them counts only when it has ended well. */
+/* A person's own program, by the contract of `etcdctl migrate`. It gets all nodes each time, and what it makes of them
+ * counts only when it has ended well. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,8 +13,11 @@
 
 enum { PAIRS_BYTES = 1024 * 1024 * 1024, LOOK_MS = 20, LENGTH_BYTES = 8, SHOWN_BYTES = 500, LONG_MS = 10 * 1000 };
 
-/* --- what goes in -------------------------------------------------------------------------------------------------------------------------- */
-bool import_nodes_reserve(const struct import *import, struct import_nodes *list, size_t *out_index, struct usher_error *err)
+/* --- what goes in
+ * --------------------------------------------------------------------------------------------------------------------------
+ */
+bool import_nodes_reserve(const struct import *import, struct import_nodes *list, size_t *out_index,
+                          struct usher_error *err)
 {
     struct import_node *grown = import_grow(list->nodes, list->count, &list->capacity, sizeof *list->nodes);
 
@@ -37,8 +41,8 @@ static char *dump_node(const json_t *node)
     return text;
 }
 
-bool import_nodes_set(const struct import *import, struct import_nodes *list, size_t index, const struct import_node *node,
-                      const json_t *json, struct usher_error *err)
+bool import_nodes_set(const struct import *import, struct import_nodes *list, size_t index,
+                      const struct import_node *node, const json_t *json, struct usher_error *err)
 {
     char *text = dump_node(json);
     bool is_added;
@@ -62,7 +66,8 @@ void import_nodes_done(struct import_nodes *list)
     *list = (struct import_nodes){0};
 }
 
-/* A directory's JSON is complete only after its children, but the transformer expects it before them. Drops the unused entries. */
+/* A directory's JSON is complete only after its children, but the transformer expects it before them. Drops the unused
+ * entries. */
 static bool write_input(struct import_nodes *list, struct import_spool *input, struct usher_error *err)
 {
     bool is_written = import_spool_open(input, err);
@@ -80,10 +85,13 @@ static bool write_input(struct import_nodes *list, struct import_spool *input, s
     }
     list->count = kept;
     import_spool_done(&list->texts);
-    return is_written && (lseek(input->fd, 0, SEEK_SET) == 0 || usher_error_errno(err, errno, "cannot rewind a temporary file"));
+    return is_written &&
+           (lseek(input->fd, 0, SEEK_SET) == 0 || usher_error_errno(err, errno, "cannot rewind a temporary file"));
 }
 
-/* --- what comes out ------------------------------------------------------------------------------------------------------------------------ */
+/* --- what comes out
+ * ------------------------------------------------------------------------------------------------------------------------
+ */
 static int compare_nodes(const void *a, const void *b)
 {
     uint64_t x = ((const struct import_node *)a)->modified, y = ((const struct import_node *)b)->modified;
@@ -109,16 +117,20 @@ static size_t sort_nodes(struct import_node *nodes, size_t count)
 
 static bool malformed_output(struct usher_error *err)
 {
-    usher_error_set(err, "the transformer's output is truncated or is not a sequence of key-value pairs; nothing was written");
+    usher_error_set(
+        err, "the transformer's output is truncated or is not a sequence of key-value pairs; nothing was written");
     err->exit = USHER_EXIT_REFUSED;
     return false;
 }
 
-static bool take_pair(struct import *import, const struct import_nodes *list, const Etcdserverpb__KeyValue *parsed, struct usher_error *err)
+static bool take_pair(struct import *import, const struct import_nodes *list, const Etcdserverpb__KeyValue *parsed,
+                      struct usher_error *err)
 {
     struct import_node wanted = {.modified = (uint64_t)parsed->mod_revision};
     const struct import_node *node =
-        list->count > 0 && parsed->mod_revision > 0 ? bsearch(&wanted, list->nodes, list->count, sizeof *list->nodes, compare_nodes) : NULL;
+        list->count > 0 && parsed->mod_revision > 0
+            ? bsearch(&wanted, list->nodes, list->count, sizeof *list->nodes, compare_nodes)
+            : NULL;
     const struct import_pair pair = {.name = {parsed->key.len > 0 ? (char *)parsed->key.data : "", parsed->key.len},
                                      .value = parsed->value.len > 0 ? (const char *)parsed->value.data : "",
                                      .value_bytes = parsed->value.len};
@@ -127,8 +139,8 @@ static bool take_pair(struct import *import, const struct import_nodes *list, co
 }
 
 /* Checks that the key-value at `offset` is complete, and that it fits into memory. */
-static bool read_length(const struct import *import, const struct import_spool *output, uint64_t offset, size_t *out_length,
-                        struct usher_error *err)
+static bool read_length(const struct import *import, const struct import_spool *output, uint64_t offset,
+                        size_t *out_length, struct usher_error *err)
 {
     struct import_usage usage = import->tree.usage;
     uint64_t length = 0;
@@ -149,15 +161,17 @@ static bool read_length(const struct import *import, const struct import_spool *
     return import_usage_fits(&usage, import->memory_limit_bytes, err);
 }
 
-static bool read_pairs(struct import *import, const struct import_nodes *list, const struct import_spool *output, struct usher_error *err)
+static bool read_pairs(struct import *import, const struct import_nodes *list, const struct import_spool *output,
+                       struct usher_error *err)
 {
     bool is_taken = true;
     size_t length = 0;
 
     import->tree.usage.file_bytes += import_spool_memory_bytes(output);
     for (uint64_t offset = 0; offset < output->bytes && is_taken; offset += LENGTH_BYTES + length) {
-        char *bytes =
-            read_length(import, output, offset, &length, err) ? import_spool_read(output, offset + LENGTH_BYTES, length, err) : NULL;
+        char *bytes = read_length(import, output, offset, &length, err)
+                          ? import_spool_read(output, offset + LENGTH_BYTES, length, err)
+                          : NULL;
         Etcdserverpb__KeyValue *parsed;
         if (bytes == NULL)
             return false;
@@ -171,7 +185,9 @@ static bool read_pairs(struct import *import, const struct import_nodes *list, c
     return is_taken;
 }
 
-/* --- the program --------------------------------------------------------------------------------------------------------------------------- */
+/* --- the program
+ * ---------------------------------------------------------------------------------------------------------------------------
+ */
 static bool failed(const struct order *order, const struct child *child, struct usher_error *err)
 {
     size_t from = child->errors_bytes > SHOWN_BYTES ? child->errors_bytes - SHOWN_BYTES : 0;
@@ -186,7 +202,8 @@ static bool failed(const struct order *order, const struct child *child, struct 
     usher_error_set(err,
                     "the transformer failed; nothing was written" TEXT_SEEN "%.200s %s%s" TEXT_NEXT
                     "fix the transformer, and run the same command again",
-                    order->settings->transformer, child->errors_bytes > 0 ? "reported: " : "printed no error, or is not executable",
+                    order->settings->transformer,
+                    child->errors_bytes > 0 ? "reported: " : "printed no error, or is not executable",
                     child->errors + from);
     err->exit = USHER_EXIT_REFUSED;
     return false;
@@ -208,7 +225,8 @@ static bool output_fits(const struct import *import, struct transformer_files *f
 }
 
 /* False if its output does not fit; it has ended either way. */
-static bool await_end(const struct import *import, struct child *child, struct transformer_files *files, struct usher_error *err)
+static bool await_end(const struct import *import, struct child *child, struct transformer_files *files,
+                      struct usher_error *err)
 {
     const struct order *order = import->order;
     const struct world *world = order->world;
@@ -239,13 +257,14 @@ static bool run_program(const struct import *import, struct transformer_files *f
     snprintf(program, sizeof program, "%s", order->settings->transformer);
     if (child == NULL)
         return usher_error_set(err, "out of memory");
-    did_well = child_start_on(child, program, words, environ, &descriptors, order->ends_by, err) && await_end(import, child, files, err) &&
-               (child_did_well(child) || failed(order, child, err));
+    did_well = child_start_on(child, program, words, environ, &descriptors, order->ends_by, err) &&
+               await_end(import, child, files, err) && (child_did_well(child) || failed(order, child, err));
     free(child);
     return did_well;
 }
 
-/* A program that fails without a word has made nothing, too, and every key that it made before would be deleted in v3. */
+/* A program that fails without a word has made nothing, too, and every key that it made before would be deleted in v3.
+ */
 static bool has_made_keys(size_t values, const struct import_tree *tree, struct usher_error *err)
 {
     if (tree->count > 0 || values == 0)
@@ -261,7 +280,8 @@ static bool has_made_keys(size_t values, const struct import_tree *tree, struct 
 bool import_transform(struct import *import, struct import_nodes *list, struct usher_error *err)
 {
     struct transformer_files files = {0};
-    bool is_done = write_input(list, &files.input, err) && import_spool_open(&files.output, err) && run_program(import, &files, err);
+    bool is_done = write_input(list, &files.input, err) && import_spool_open(&files.output, err) &&
+                   run_program(import, &files, err);
 
     import_spool_done(&files.input);
     if (is_done) {

@@ -1,5 +1,5 @@
-/* What the v2 API has. It is read whole each time, and never by its watch: that keeps silent about a TTL that is refreshed, and has forgotten all but the last 1000
- * changes when somebody comes back late. */
+/* What the v2 API has. It is read whole each time, and never by its watch: that keeps silent about a TTL that is
+ * refreshed, and has forgotten all but the last 1000 changes when somebody comes back late. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,11 +10,15 @@
 
 enum { INDEX_MS = 10 * 1000, TREE_MS = 5 * 60 * 1000, SHOWN_NAME_BYTES = 201 };
 
-/* --- reading ------------------------------------------------------------------------------------------------------------------------------- */
-/* Its own words: {"errorCode":300,"message":"Raft Internal Error","cause":"etcdserver: request timed out","index":7}. */
+/* --- reading
+ * -------------------------------------------------------------------------------------------------------------------------------
+ */
+/* Its own words: {"errorCode":300,"message":"Raft Internal Error","cause":"etcdserver: request timed out","index":7}.
+ */
 static bool not_read(const struct plain_answer *answer, const json_t *reply, struct usher_error *err)
 {
-    const char *message = json_string_value(json_object_get(reply, "message")), *cause = json_string_value(json_object_get(reply, "cause"));
+    const char *message = json_string_value(json_object_get(reply, "message")),
+               *cause = json_string_value(json_object_get(reply, "cause"));
 
     if (answer->status == 404 && message == NULL) /* a path that nobody serves */
         return import_refuse(REASON_IMPORT_V2_OFF, NULL, 0, err);
@@ -41,7 +45,8 @@ bool import_read_index(const struct import *import, uint64_t *out_index, struct 
     world->ask(world->self, import->address, "/v2/keys/_etcd-usher-asks-for-the-index?quorum=true", NULL,
                deadline_earlier(import->order->ends_by, deadline_in_ms(INDEX_MS)), &answer);
     reply = answer.status == 0 ? NULL : json_loadb(bounded_text_c(&answer.text), answer.text.length_bytes, 0, NULL);
-    is_read = json_integer_value(json_object_get(reply, "errorCode")) == 100 && json_is_integer(json_object_get(reply, "index"));
+    is_read = json_integer_value(json_object_get(reply, "errorCode")) == 100 &&
+              json_is_integer(json_object_get(reply, "index"));
     if (is_read)
         *out_index = (uint64_t)json_integer_value(json_object_get(reply, "index"));
     else
@@ -51,7 +56,9 @@ bool import_read_index(const struct import *import, uint64_t *out_index, struct 
     return is_read;
 }
 
-/* --- from nodes to keys -------------------------------------------------------------------------------------------------------------------- */
+/* --- from nodes to keys
+ * --------------------------------------------------------------------------------------------------------------------
+ */
 /* The response is one consistent copy of the store, and is processed node by node while it arrives. */
 struct reading {
     struct import *import;
@@ -71,8 +78,9 @@ struct reading {
 /* A key goes with its directory: the first end counts. */
 static struct import_node describe(const json_t *json, const struct import_node *above)
 {
-    struct import_node node = {
-        .modified = (uint64_t)json_integer_value(json_object_get(json, "modifiedIndex")), .ttl_s = above->ttl_s, .end = above->end};
+    struct import_node node = {.modified = (uint64_t)json_integer_value(json_object_get(json, "modifiedIndex")),
+                               .ttl_s = above->ttl_s,
+                               .end = above->end};
     const json_t *expiration = json_object_get(json, "expiration");
     int64_t own_s = json_integer_value(json_object_get(json, "ttl"));
 
@@ -92,7 +100,8 @@ static bool has_lost_bytes(const char *text, size_t bytes)
 static struct import_pair pair_of(const json_t *json)
 {
     const json_t *key = json_object_get(json, "key"), *value = json_object_get(json, "value");
-    struct import_pair pair = {.name = {"/", 1}, .value = json_string_value(value), .value_bytes = json_string_length(value)};
+    struct import_pair pair = {
+        .name = {"/", 1}, .value = json_string_value(value), .value_bytes = json_string_length(value)};
 
     if (json_is_string(key))
         pair.name = (struct import_name){(char *)json_string_value(key), json_string_length(key)};
@@ -137,7 +146,9 @@ static bool visit(void *self, const json_t *json, bool was_entered)
     const struct import_node node = describe(json, &reading->directories[reading->depth].node);
 
     if (entered != NULL && (entered->ttl_s != node.ttl_s || entered->end != node.end)) /* its keys would never expire */
-        return usher_error_set(reading->err, "the v2 API sent the TTL of %.200s after its keys" TEXT_NEXT "connect to etcd without a proxy",
+        return usher_error_set(reading->err,
+                               "the v2 API sent the TTL of %.200s after its keys" TEXT_NEXT
+                               "connect to etcd without a proxy",
                                pair_of(json).name.text);
     return take_node(reading, json, &node, was_entered);
 }
@@ -190,25 +201,28 @@ static bool check_response(const struct reading *reading, const struct plain_ans
         return false;
     if (state == V2_STREAM_TOO_LARGE) {
         usher_error_set(err,
-                        "a value in the v2 API is too large for the available memory" TEXT_SEEN "its JSON exceeds %zu kB" TEXT_NEXT
+                        "a value in the v2 API is too large for the available memory" TEXT_SEEN
+                        "its JSON exceeds %zu kB" TEXT_NEXT
                         "raise the container's memory limit, or run the command on another machine",
                         import_largest_node_bytes(reading->import->memory_limit_bytes) / 1000);
         err->exit = USHER_EXIT_REFUSED;
         return false;
     }
     if (state == V2_STREAM_MALFORMED || answer->status == 200)
-        return state == V2_STREAM_COMPLETE || usher_error_set(err, "the response of the v2 API is malformed, or nested too deeply");
+        return state == V2_STREAM_COMPLETE ||
+               usher_error_set(err, "the response of the v2 API is malformed, or nested too deeply");
     reply = answer->status != 0 ? json_loadb(bounded_text_c(&answer->text), answer->text.length_bytes, 0, NULL) : NULL;
     (void)not_read(answer, reply, err);
     json_decref(reply);
     return false;
 }
 
-/* From this member's memory: what a quorum had a moment ago it has applied, too, and nobody else waits. The last time it is a quorum read, for which all members stop
- * for a moment: a proxy may lead each question to another member. */
+/* From this member's memory: what a quorum had a moment ago it has applied, too, and nobody else waits. The last time
+ * it is a quorum read, for which all members stop for a moment: a proxy may lead each question to another member. */
 static bool read_keys(struct reading *reading, struct usher_error *err)
 {
-    static const char path[] = "/v2/keys/?recursive=true&sorted=true", quorum_path[] = "/v2/keys/?recursive=true&sorted=true&quorum=true";
+    static const char path[] = "/v2/keys/?recursive=true&sorted=true",
+                      quorum_path[] = "/v2/keys/?recursive=true&sorted=true&quorum=true";
     struct import *import = reading->import;
     const struct world *world = import->order->world;
     struct plain_answer answer = {.take_piece = take_piece, .self = reading->stream};
@@ -234,9 +248,10 @@ bool import_read_tree(struct import *import, bool omits_noted, struct usher_erro
     reading->import = import;
     reading->err = err;
     reading->has_transformer = import->order->settings->transformer[0] != '\0';
-    reading->stream = v2_stream_new(&(struct v2_visitor){enter, visit, reading}, import_largest_node_bytes(import->memory_limit_bytes));
-    is_read = (reading->stream != NULL || usher_error_set(err, "out of memory")) && import_read_index(import, &import->tree.index, err) &&
-              read_keys(reading, err);
+    reading->stream = v2_stream_new(&(struct v2_visitor){enter, visit, reading},
+                                    import_largest_node_bytes(import->memory_limit_bytes));
+    is_read = (reading->stream != NULL || usher_error_set(err, "out of memory")) &&
+              import_read_index(import, &import->tree.index, err) && read_keys(reading, err);
     v2_stream_free(reading->stream);
     import_nodes_done(&reading->list);
     free(reading);

@@ -1,5 +1,6 @@
-/* `etcd-usher import-v2`: the keys of the old v2 API go into v3 while clients write. It begins when all members agree, follows until somebody says that no client writes
- * through v2 any more (--writers-moved), and then compares every key. */
+/* `etcd-usher import-v2`: the keys of the old v2 API go into v3 while clients write. It begins when all members agree,
+ * follows until somebody says that no client writes through v2 any more (--writers-moved), and then compares every key.
+ */
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,8 +13,13 @@
 enum { PAUSE_MS = 1000, PAUSE_TIMES = 3, SAY_EVERY_MS = 60 * 1000 };
 enum { MMAP_FROM_BYTES = 1024 * 1024 };
 
-/* --- whom to ask --------------------------------------------------------------------------------------------------------------------------- */
-static struct order_decision await_members(struct order *order, void *self) { return import_awaits(&order->usher.view, self); }
+/* --- whom to ask
+ * ---------------------------------------------------------------------------------------------------------------------------
+ */
+static struct order_decision await_members(struct order *order, void *self)
+{
+    return import_awaits(&order->usher.view, self);
+}
 
 /* Behind another address there may be several members. */
 static bool is_members_own(const struct cluster_view *view, const struct endpoint_view *endpoint)
@@ -52,7 +58,8 @@ static bool choose_member(struct import *import, struct usher_error *err)
     return err->text[0] != '\0' ? false : usher_error_set(err, "no member responds with a quorum");
 }
 
-/* --- a pass that is tried until it is done ------------------------------------------------------------------------------------------------- */
+/* --- a pass that is tried until it is done
+ * ------------------------------------------------------------------------------------------------- */
 struct patience {
     struct deadline by;
     char said[ERROR_TEXT_BYTES];
@@ -60,7 +67,8 @@ struct patience {
 
 static bool may_go_on(const struct order *order, const struct patience *patience)
 {
-    return !order->world->is_stopping(order->world->self) && !deadline_is_over(patience->by) && !deadline_is_over(order->ends_by);
+    return !order->world->is_stopping(order->world->self) && !deadline_is_over(patience->by) &&
+           !deadline_is_over(order->ends_by);
 }
 
 /* What failed may pass: another member is asked. False: nothing more is to be tried, and err says why. */
@@ -81,7 +89,8 @@ static bool try_elsewhere(struct import *import, struct patience *patience, stru
     return err->exit != USHER_EXIT_REFUSED;
 }
 
-static bool pass(struct import *import, const char *how, struct deadline by, struct import_counts *out_counts, struct usher_error *err)
+static bool pass(struct import *import, const char *how, struct deadline by, struct import_counts *out_counts,
+                 struct usher_error *err)
 {
     struct patience patience = {.by = by};
     struct import_counts now = {0};
@@ -101,10 +110,13 @@ static bool pass(struct import *import, const char *how, struct deadline by, str
         out_counts->took_ms = now.took_ms;
         out_counts->is_taken_over = now.is_taken_over;
     } while (now.is_disturbed && may_go_on(import->order, &patience));
-    return !now.is_disturbed || usher_error_set(err, "the import kept conflicting with other clients that write the same v3 keys");
+    return !now.is_disturbed ||
+           usher_error_set(err, "the import kept conflicting with other clients that write the same v3 keys");
 }
 
-/* --- following ----------------------------------------------------------------------------------------------------------------------------- */
+/* --- following
+ * -----------------------------------------------------------------------------------------------------------------------------
+ */
 static bool is_stopped(const struct order *order)
 {
     return order->world->is_stopping(order->world->self) || deadline_is_over(order->ends_by);
@@ -126,8 +138,9 @@ static enum usher_exit say_completed(const struct import *import, const char *ho
     }
     import_completed_key(how, key);
     usher_error_set(err,
-                    "this import is already complete, but a client has written through the v2 API since; nothing was written" TEXT_NEXT
-                    "switch that client to v3. To import again, which also brings back keys that v3 clients have deleted, first run "
+                    "this import is already complete, but a client has written through the v2 API since; nothing was "
+                    "written" TEXT_NEXT "switch that client to v3. To import again, which also brings back keys that "
+                    "v3 clients have deleted, first run "
                     "`ETCDCTL_API=3 etcdctl del %s`",
                     key);
     return err->exit = USHER_EXIT_REFUSED;
@@ -153,7 +166,8 @@ static enum usher_exit follow(struct import *import, const char *how, struct ush
     size_t written = 0, deleted = 0, kept = 0;
     int64_t say_at_ms = 0;
 
-    order_say(order, "following v2 changes. When no client writes through v2 any more, run the same command with --writers-moved: it "
+    order_say(order, "following v2 changes. When no client writes through v2 any more, run the same command with "
+                     "--writers-moved: it "
                      "compares every key, and this process then exits");
     while (!is_stopped(order)) {
         if (import->claim != 0 && !import_is_ours(import))
@@ -168,12 +182,14 @@ static enum usher_exit follow(struct import *import, const char *how, struct ush
             kept += counts.theirs_kept;
         }
         if (written + deleted + kept > 0 && world->now_ms(world->self) >= say_at_ms) {
-            order_say(order, "  %zu written, %zu deleted%s", written, deleted, kept > 0 ? "; keys that v3 clients wrote were kept" : "");
+            order_say(order, "  %zu written, %zu deleted%s", written, deleted,
+                      kept > 0 ? "; keys that v3 clients wrote were kept" : "");
             written = deleted = kept = 0;
             say_at_ms = world->now_ms(world->self) + SAY_EVERY_MS;
         }
         release_pass(import);
-        (void)world->wait(world->self, deadline_earlier(order->ends_by, deadline_in_ms(PAUSE_MS + PAUSE_TIMES * counts.took_ms)));
+        (void)world->wait(world->self,
+                          deadline_earlier(order->ends_by, deadline_in_ms(PAUSE_MS + PAUSE_TIMES * counts.took_ms)));
     }
     if (!is_stopped(order))
         return err->exit;
@@ -185,7 +201,8 @@ static enum usher_exit follow(struct import *import, const char *how, struct ush
 static enum usher_exit not_ended(bool is_taken_over, struct usher_error *err)
 {
     usher_error_set(err, "%s; the import is not complete" TEXT_NEXT "%s, and run the same command again",
-                    is_taken_over ? "other import-v2 processes keep taking over this import" : "a client still writes through the v2 API",
+                    is_taken_over ? "other import-v2 processes keep taking over this import"
+                                  : "a client still writes through the v2 API",
                     is_taken_over ? "stop those processes" : "switch that client to v3");
     return err->exit = USHER_EXIT_TIMEOUT;
 }
@@ -194,11 +211,13 @@ static void say_end(const struct order *order, const struct import_counts *found
 {
     if (kept > 0)
         order_say(order, "%zu keys disappeared from the v2 API, most of them at once; they were kept in v3", kept);
-    order_say(order, "compared all %zu v2 keys: %zu are identical in v3%s", found->wanted, found->same,
-              found->theirs == 0 ? "" : "; v3 clients have changed or deleted the others since, and those changes were kept");
+    order_say(
+        order, "compared all %zu v2 keys: %zu are identical in v3%s", found->wanted, found->same,
+        found->theirs == 0 ? "" : "; v3 clients have changed or deleted the others since, and those changes were kept");
 }
 
-/* Until a comparison of all keys has no change behind it. A run that follows and was begun after this one has the claim: it is taken back, and that one ends. */
+/* Until a comparison of all keys has no change behind it. A run that follows and was begun after this one has the
+ * claim: it is taken back, and that one ends. */
 static enum usher_exit finish(struct import *import, const char *how, struct usher_error *err)
 {
     struct order *order = import->order;
@@ -207,7 +226,8 @@ static enum usher_exit finish(struct import *import, const char *how, struct ush
     bool is_verified = false, is_ended = false, was_asked = false;
 
     while (pass(import, how, deadline_in_ms(ORDER_PATIENCE_MS), &changes, err)) {
-        bool is_quiet = is_verified && !changes.is_taken_over && changes.written + changes.deleted + changes.adopted == 0;
+        bool is_quiet =
+            is_verified && !changes.is_taken_over && changes.written + changes.deleted + changes.adopted == 0;
         if (import->completed_index != 0)
             return say_completed(import, how, err);
         if (is_quiet && import->claim != 0) {
@@ -215,7 +235,8 @@ static enum usher_exit finish(struct import *import, const char *how, struct ush
             if (!import_end(import, how, &is_ended, err) && !try_elsewhere(import, &patience, err))
                 break;
         }
-        if (is_ended || (is_quiet && import->claim == 0) || (was_asked && import->notes.begun == 0)) { /* the last: its answer was lost */
+        if (is_ended || (is_quiet && import->claim == 0) ||
+            (was_asked && import->notes.begun == 0)) { /* the last: its answer was lost */
             say_end(order, &found, changes.kept);
             return USHER_EXIT_DONE;
         }
@@ -232,15 +253,17 @@ static enum usher_exit finish(struct import *import, const char *how, struct ush
     return err->exit;
 }
 
-/* --- the order ----------------------------------------------------------------------------------------------------------------------------- */
+/* --- the order
+ * -----------------------------------------------------------------------------------------------------------------------------
+ */
 /* The flags that decide where keys go: with others it would be another import. */
 static void write_how(const struct settings *settings, char how[IMPORT_HOW_BYTES])
 {
     const char *prefix = settings->prefix, *transformer = settings->transformer;
 
     snprintf(how, IMPORT_HOW_BYTES, "%s%s%s%s%s%s", prefix[0] != '\0' ? " --prefix=" : "", prefix,
-             settings->has_dest_prefix ? " --dest-prefix=" : "", settings->dest_prefix, transformer[0] != '\0' ? " --transformer=" : "",
-             transformer);
+             settings->has_dest_prefix ? " --dest-prefix=" : "", settings->dest_prefix,
+             transformer[0] != '\0' ? " --transformer=" : "", transformer);
 }
 
 static enum usher_exit run_import(struct import *import, struct usher_error *err)
@@ -254,7 +277,8 @@ static enum usher_exit run_import(struct import *import, struct usher_error *err
         order_await(order, await_members, &index, deadline_earlier(order->ends_by, deadline_in_ms(ORDER_PATIENCE_MS)));
 
     if (awaited.action != ORDER_UNKNOWN)
-        return order_explain(order, &awaited, awaited.action == ORDER_REFUSE ? USHER_EXIT_REFUSED : USHER_EXIT_TIMEOUT, err);
+        return order_explain(order, &awaited, awaited.action == ORDER_REFUSE ? USHER_EXIT_REFUSED : USHER_EXIT_TIMEOUT,
+                             err);
     if (!choose_member(import, err))
         return err->exit;
     write_how(settings, how);
@@ -262,8 +286,11 @@ static enum usher_exit run_import(struct import *import, struct usher_error *err
         return err->exit;
     if (import->completed_index != 0)
         return say_completed(import, how, err);
-    order_say(order, "found %zu v2 keys to import: %zu %s, %zu already in v3 with the same value, %zu deleted from v2 since the last run",
-              counts.wanted, counts.written, settings->is_dry_run ? "would be written" : "written", counts.adopted, counts.deleted);
+    order_say(order,
+              "found %zu v2 keys to import: %zu %s, %zu already in v3 with the same value, %zu deleted from v2 since "
+              "the last run",
+              counts.wanted, counts.written, settings->is_dry_run ? "would be written" : "written", counts.adopted,
+              counts.deleted);
     if (settings->is_dry_run)
         return USHER_EXIT_DONE;
     if (counts.is_taken_over && !settings->writers_moved)
@@ -280,7 +307,8 @@ static enum usher_exit run(struct order *order, struct usher_error *err)
         usher_error_set(err, "out of memory");
         return USHER_EXIT_FAILED;
     }
-    /* By default glibc raises this threshold after the first pass, and the growing arrays of the next would fragment the heap. */
+    /* By default glibc raises this threshold after the first pass, and the growing arrays of the next would fragment
+     * the heap. */
     (void)mallopt(M_MMAP_THRESHOLD, MMAP_FROM_BYTES);
     import->memory_limit_bytes = import_memory_limit("");
     import->order = order;

@@ -1,5 +1,6 @@
 /* The response is {"action":"get","node":NODE}, and a NODE has scalar fields and at most one array: "nodes":[NODE,...].
- * `text` holds the open objects, outermost first. An object is parsed and cut off when it closes, so the arrays stay empty. */
+ * `text` holds the open objects, outermost first. An object is parsed and cut off when it closes, so the arrays stay
+ * empty. */
 #include "usher/import/v2_stream.h"
 
 #include <stdlib.h>
@@ -150,7 +151,8 @@ static bool add_outside_string(struct v2_stream *stream, char byte)
 
     if (stream->depth == 0)
         return is_space(byte) ||
-               (byte == '{' && stream->state == V2_STREAM_UNKNOWN ? open_object(stream) : fail(stream, V2_STREAM_MALFORMED));
+               (byte == '{' && stream->state == V2_STREAM_UNKNOWN ? open_object(stream)
+                                                                  : fail(stream, V2_STREAM_MALFORMED));
     object = &stream->open[stream->depth - 1];
     if (object->position != IN_FIELDS)
         return add_in_array(stream, object, byte);

@@ -1,5 +1,5 @@
-/* Applying the join decision: the data, the member list, the start. Founding and the set record are in apply_record.c, plans in apply_plan.c, what the
- * volume remembers in apply_notes.c. */
+/* Applying the join decision: the data, the member list, the start. Founding and the set record are in apply_record.c,
+ * plans in apply_plan.c, what the volume remembers in apply_notes.c. */
 #include "usher/join/apply.h"
 
 #include <stdio.h>
@@ -20,8 +20,8 @@ enum { AWAY_AFTER_MS = 8000, AWAY_EVERY_MS = 10000 };
 enum { RESTORE_STEP_AGAIN_MS = 250 };
 
 /* How a membership call ended, in the loop's words. `err` gets etcd's message. */
-static enum apply_result judge_answer(struct usher *usher, const struct etcd_answer *answer, const char *what, int64_t *out_again_in_ms,
-                                      struct usher_error *err)
+static enum apply_result judge_answer(struct usher *usher, const struct etcd_answer *answer, const char *what,
+                                      int64_t *out_again_in_ms, struct usher_error *err)
 {
     enum call_outcome outcome = answer->outcome;
 
@@ -33,7 +33,8 @@ static enum apply_result judge_answer(struct usher *usher, const struct etcd_ans
         return APPLY_DONE;
     }
     usher_error_set(err, "%s: %s", what, answer->message[0] != '\0' ? answer->message : "no response");
-    *out_again_in_ms = retry_delay_ms(retry_class_of(answer), usher->attempts, usher->world->random(usher->world->self));
+    *out_again_in_ms =
+        retry_delay_ms(retry_class_of(answer), usher->attempts, usher->world->random(usher->world->self));
     usher->attempts++;
     if (outcome == CALL_REFUSED)
         return APPLY_REFUSED;
@@ -62,10 +63,13 @@ static void wait_for_turn(struct usher *usher, struct usher_error *err)
     usher->learners_refused_at_ms = usher->world->now_ms(usher->world->self);
     usher_describe_learner(usher, text, sizeof text);
     if (text[0] != '\0')
-        usher_error_set(err, "member add failed: etcd has reached its learner limit (too many learner members)" TEXT_SEEN "%s", text);
+        usher_error_set(
+            err, "member add failed: etcd has reached its learner limit (too many learner members)" TEXT_SEEN "%s",
+            text);
 }
 
-/* A voter that restarts is back within seconds, and asking takes time. Later it is asked every ten seconds who it is. */
+/* A voter that restarts is back within seconds, and asking takes time. Later it is asked every ten seconds who it is.
+ */
 static void name_who_is_away(struct usher *usher, const char *address, struct usher_error *err)
 {
     int64_t now_ms = usher->world->now_ms(usher->world->self);
@@ -82,7 +86,8 @@ static void name_who_is_away(struct usher *usher, const char *address, struct us
     usher_error_set(err, "%s" TEXT_SEEN "%s", reason_sentence(REASON_VOTER_AWAY), usher->away);
 }
 
-/* The leader first. A voter refuses where it has no connection to another voter; one that has them all takes the learner. */
+/* The leader first. A voter refuses where it has no connection to another voter; one that has them all takes the
+ * learner. */
 static const char *whom_to_ask(const struct usher *usher)
 {
     const char *leader = usher_some_voter(usher, (struct member_id){0});
@@ -93,14 +98,16 @@ static const char *whom_to_ask(const struct usher *usher)
     turn = count > 0 ? turn % count : 0;
     for (size_t i = 0; turn > 0 && i < usher->view.endpoint_count; i++) {
         const struct endpoint_view *endpoint = &usher->view.endpoints[i];
-        bool may_serve = endpoint->state == ENDPOINT_SERVING && cluster_id_equals(endpoint->cluster, usher->view.cluster);
+        bool may_serve =
+            endpoint->state == ENDPOINT_SERVING && cluster_id_equals(endpoint->cluster, usher->view.cluster);
         if (may_serve && !url_equals(endpoint->address, leader) && --turn == 0)
             return endpoint->address;
     }
     return leader;
 }
 
-/* etcd answers an add with the list that it left: no barrier read could tell a newer one. After that of a voter there may be none, until our own etcd runs. */
+/* etcd answers an add with the list that it left: no barrier read could tell a newer one. After that of a voter there
+ * may be none, until our own etcd runs. */
 static void take_list(struct usher *usher, const struct member_list *list)
 {
     if (member_list_find(list, usher->added) == NULL)
@@ -109,7 +116,8 @@ static void take_list(struct usher *usher, const struct member_list *list)
     usher->list_is_told = true;
 }
 
-static void add(const struct usher *usher, const char *address, bool as_voter, struct etcd_answer *out, struct member_list *out_list)
+static void add(const struct usher *usher, const char *address, bool as_voter, struct etcd_answer *out,
+                struct member_list *out_list)
 {
     const struct url_list *urls = &usher->settings->join.peer_urls;
     struct deadline deadline = deadline_in_ms(WRITE_CALL_MS);
@@ -130,7 +138,8 @@ static enum apply_result add_us(struct usher *usher, bool as_voter, struct membe
 
     if (address == NULL)
         return no_voter(out_again_in_ms, err);
-    if (!usher_file_can_write(usher->settings->data_dir, err)) /* a volume that cannot keep the join record must not add */
+    if (!usher_file_can_write(usher->settings->data_dir,
+                              err)) /* a volume that cannot keep the join record must not add */
         return failed(out_again_in_ms);
     add(usher, address, as_voter, &answer, list);
     result = judge_answer(usher, &answer, "member add failed", out_again_in_ms, err);
@@ -150,18 +159,21 @@ static enum apply_result add_us(struct usher *usher, bool as_voter, struct membe
     usher->notes.left.cluster = (struct cluster_id){0}; /* that data is gone; a restore can bring its ID back */
     usher->notes.left.member = (struct member_id){0};
     apply_note_members(usher, answer.added); /* a learner's own etcd gives no list: whom its sidecar asks stands here */
-    if (!apply_notes(usher, err))            /* the entry is not ours without it: the next turn removes it (J11) and tries again */
+    if (!apply_notes(usher, err)) /* the entry is not ours without it: the next turn removes it (J11) and tries again */
         return failed(out_again_in_ms);
     if (!apply_record_adopt(usher, usher->view.cluster, answer.added, &usher->view.list, deadline_never(), err))
         log_warn("the set record was not updated and will be retried: %s", err->text);
     usher_event(usher, false, as_voter ? "VoterAdded" : "LearnerAdded",
-                as_voter ? "this pod was added to the cluster as a voter, because the cluster's etcd version does not support learners"
-                         : "this pod was added to the cluster as a learner"); /* last: an API that hangs delays no note */
+                as_voter
+                    ? "this pod was added to the cluster as a voter, because the cluster's etcd version does not "
+                      "support learners"
+                    : "this pod was added to the cluster as a learner"); /* last: an API that hangs delays no note */
     take_list(usher, list);
     return APPLY_DONE;
 }
 
-static enum apply_result apply_add(struct usher *usher, bool as_voter, int64_t *out_again_in_ms, struct usher_error *err)
+static enum apply_result apply_add(struct usher *usher, bool as_voter, int64_t *out_again_in_ms,
+                                   struct usher_error *err)
 {
     struct member_list *list = calloc(1, sizeof *list);
     enum apply_result result;
@@ -175,7 +187,8 @@ static enum apply_result apply_add(struct usher *usher, bool as_voter, int64_t *
     return result;
 }
 
-static enum apply_result apply_remove(struct usher *usher, struct member_id target, int64_t *out_again_in_ms, struct usher_error *err)
+static enum apply_result apply_remove(struct usher *usher, struct member_id target, int64_t *out_again_in_ms,
+                                      struct usher_error *err)
 {
     const struct world *world = usher->world;
     const char *address = usher_some_voter(usher, target);
@@ -184,7 +197,8 @@ static enum apply_result apply_remove(struct usher *usher, struct member_id targ
 
     if (address == NULL)
         return no_voter(out_again_in_ms, err);
-    if (usher->facts.wal.state == WAL_NONE) { /* whoever starts in our place before we are added again has to know that this volume joins */
+    if (usher->facts.wal.state ==
+        WAL_NONE) { /* whoever starts in our place before we are added again has to know that this volume joins */
         apply_note_members(usher, target);
         if (!apply_notes(usher, err))
             return failed(out_again_in_ms);
@@ -209,7 +223,8 @@ static bool forget_old_life(struct usher *usher, struct usher_error *err)
     usher->notes.join_record.member = (struct member_id){0};
     usher->notes.was_voter = false;
     usher->notes.registered = (struct url_list){0};
-    if (usher->facts.volume.is_another_slots == TRI_YES) { /* nor leads us to the cluster of those whose volume it was */
+    if (usher->facts.volume.is_another_slots ==
+        TRI_YES) { /* nor leads us to the cluster of those whose volume it was */
         usher->notes.cluster = (struct cluster_id){0};
         usher->notes.endpoint_count = usher->notes.voter_count = 0;
     }
@@ -234,8 +249,8 @@ static const char *archive_word(enum reason reason)
     }
 }
 
-static enum apply_result apply_set_aside(struct usher *usher, const struct join_decision *decision, int64_t *out_again_in_ms,
-                                         struct usher_error *err)
+static enum apply_result apply_set_aside(struct usher *usher, const struct join_decision *decision,
+                                         int64_t *out_again_in_ms, struct usher_error *err)
 {
     const struct settings *settings = usher->settings;
     char path[PATH_BYTES + 128] = "";
@@ -245,17 +260,21 @@ static enum apply_result apply_set_aside(struct usher *usher, const struct join_
 
     if (!apply_hold(usher, PLAN_HOLD, decision->reason, "the old data is being archived or deleted", err))
         return failed(out_again_in_ms);
-    if (names_slot && !apply_drop_permit(usher, permit, err)) /* first: the slot outlives this data, and must not be moved aside again */
+    if (names_slot &&
+        !apply_drop_permit(usher, permit,
+                           err)) /* first: the slot outlives this data, and must not be moved aside again */
         return failed(out_again_in_ms);
     if (decision->reason == REASON_ARCHIVE_REPLACED &&
-        cluster_id_is_known(decision->cluster)) /* that this volume was part of it is no trace which keeps it from founding */
+        cluster_id_is_known(
+            decision->cluster)) /* that this volume was part of it is no trace which keeps it from founding */
         usher->notes.cluster = decision->cluster;
-    /* Remains of our own aborted first start (J6) end no life: the claim's nonce or the join record is what the next try goes on with. */
+    /* Remains of our own aborted first start (J6) end no life: the claim's nonce or the join record is what the next
+     * try goes on with. */
     if (decision->action != JOIN_DELETE_REMAINS && !forget_old_life(usher, err))
         return failed(out_again_in_ms);
     if (decision->action == JOIN_ARCHIVE)
-        is_done = data_dir_archive(settings->data_dir, settings->wal_dir, archive_word(decision->reason), decision->target, path,
-                                   sizeof path, err);
+        is_done = data_dir_archive(settings->data_dir, settings->wal_dir, archive_word(decision->reason),
+                                   decision->target, path, sizeof path, err);
     else
         is_done = data_dir_delete_member(settings->data_dir, settings->wal_dir, decision->action == JOIN_DROP, err);
     if (!is_done)
@@ -278,11 +297,12 @@ static enum apply_result apply_mark_left(struct usher *usher, int64_t *out_again
     return apply_notes(usher, err) ? APPLY_DONE : failed(out_again_in_ms);
 }
 
-/* What a start leaves beside the data: whose it is, and that a founding is over once its WAL was seen. Best effort: a start never waits for
- * it, and the sidecar tries again. */
+/* What a start leaves beside the data: whose it is, and that a founding is over once its WAL was seen. Best effort: a
+ * start never waits for it, and the sidecar tries again. */
 static void keep_start_notes(struct usher *usher)
 {
-    bool has_new_wal = usher->facts.wal.state == WAL_IDS && usher->notes.nonce[0] != '\0' && !usher->notes.nonce_was_used;
+    bool has_new_wal =
+        usher->facts.wal.state == WAL_IDS && usher->notes.nonce[0] != '\0' && !usher->notes.nonce_was_used;
     struct usher_error err = {0};
 
     if (usher->notes_state == USHER_FILE_UNREADABLE ||
@@ -294,7 +314,8 @@ static void keep_start_notes(struct usher *usher)
         log_warn("cannot update the member state file usher.json; continuing: %s", err.text);
 }
 
-/* START and START_JOINING: a start= permit is taken out first, then the plan, then the set record (never delaying the start). */
+/* START and START_JOINING: a start= permit is taken out first, then the plan, then the set record (never delaying the
+ * start). */
 static bool apply_start(struct usher *usher, const struct join_decision *decision, struct usher_error *err)
 {
     struct usher_error record_error = {0};
@@ -304,13 +325,15 @@ static bool apply_start(struct usher *usher, const struct join_decision *decisio
     if (!apply_plan(usher, decision, err))
         return false;
     keep_start_notes(usher);
-    if (!apply_record_adopt(usher, decision->cluster, decision->target, usher->view.live == LIVE_REACHABLE ? &usher->view.list : NULL,
-                            usher->start_by, &record_error))
+    if (!apply_record_adopt(usher, decision->cluster, decision->target,
+                            usher->view.live == LIVE_REACHABLE ? &usher->view.list : NULL, usher->start_by,
+                            &record_error))
         log_warn("the set record was not updated and will be retried: %s", record_error.text);
     return true;
 }
 
-enum apply_result apply_join(struct usher *usher, const struct join_decision *decision, int64_t *out_again_in_ms, struct usher_error *err)
+enum apply_result apply_join(struct usher *usher, const struct join_decision *decision, int64_t *out_again_in_ms,
+                             struct usher_error *err)
 {
     enum apply_result result = APPLY_DONE;
 
@@ -320,7 +343,8 @@ enum apply_result apply_join(struct usher *usher, const struct join_decision *de
         return apply_add(usher, decision->reason == REASON_ADD_VOTER, out_again_in_ms, err);
     case JOIN_REMOVE:
         result = apply_remove(usher, decision->target, out_again_in_ms, err);
-        if (result == APPLY_DONE && decision->used_permit.kind != PERMIT_UNKNOWN && !apply_drop_permit(usher, &decision->used_permit, err))
+        if (result == APPLY_DONE && decision->used_permit.kind != PERMIT_UNKNOWN &&
+            !apply_drop_permit(usher, &decision->used_permit, err))
             log_warn("cannot remove the used permit (harmless: the member that it names is gone): %s", err->text);
         return result;
     case JOIN_MARK_LEFT:
@@ -353,7 +377,8 @@ enum apply_result apply_join(struct usher *usher, const struct join_decision *de
     case JOIN_REFUSE:
         return apply_plan(usher, decision, err) ? APPLY_DONE : failed(out_again_in_ms);
     case JOIN_KEEP:
-        return decision->reason != REASON_FOUNDING_PLANNED || apply_found_again(usher, err) ? APPLY_DONE : failed(out_again_in_ms);
+        return decision->reason != REASON_FOUNDING_PLANNED || apply_found_again(usher, err) ? APPLY_DONE
+                                                                                            : failed(out_again_in_ms);
     case JOIN_UNKNOWN:
         break;
     }
@@ -376,7 +401,8 @@ bool apply_take_back(struct usher *usher, struct deadline deadline, struct usher
     if (ours == NULL)
         return true;
     if (member_is_started(ours) || !ours->is_learner)
-        return usher_error_set(err, "the member has started or been promoted in the meantime, so it stays in the cluster");
+        return usher_error_set(err,
+                               "the member has started or been promoted in the meantime, so it stays in the cluster");
     address = usher_some_voter(usher, usher->added);
     if (address == NULL)
         return usher_error_set(err, "no voter is reachable");

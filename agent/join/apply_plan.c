@@ -28,15 +28,18 @@ static enum plan_state state_for(enum join_action action)
     }
 }
 
-/* The list that etcd is given. For data that exists it is ignored, and says `existing` with ourselves alone, so that an etcd whose WAL
- * vanished in between fails ("member count is unequal") rather than founds. */
-static bool fill_initial_cluster(const struct usher *usher, enum join_action action, struct member_id target, struct plan *plan)
+/* The list that etcd is given. For data that exists it is ignored, and says `existing` with ourselves alone, so that an
+ * etcd whose WAL vanished in between fails ("member count is unequal") rather than founds. */
+static bool fill_initial_cluster(const struct usher *usher, enum join_action action, struct member_id target,
+                                 struct plan *plan)
 {
     const struct join_settings *join = &usher->settings->join;
 
     if (action == JOIN_START_JOINING)
-        return initial_cluster_render(&usher->view.list, target, join->name, plan->initial_cluster, sizeof plan->initial_cluster);
-    return initial_cluster_render_alone(join->name, &join->peer_urls, plan->initial_cluster, sizeof plan->initial_cluster);
+        return initial_cluster_render(&usher->view.list, target, join->name, plan->initial_cluster,
+                                      sizeof plan->initial_cluster);
+    return initial_cluster_render_alone(join->name, &join->peer_urls, plan->initial_cluster,
+                                        sizeof plan->initial_cluster);
 }
 
 static bool write_plan(struct usher *usher, const struct plan *plan, struct usher_error *err)
@@ -51,7 +54,8 @@ static bool write_plan(struct usher *usher, const struct plan *plan, struct ushe
     return true;
 }
 
-bool apply_hold(struct usher *usher, enum plan_state state, enum reason reason, const char *message, struct usher_error *err)
+bool apply_hold(struct usher *usher, enum plan_state state, enum reason reason, const char *message,
+                struct usher_error *err)
 {
     struct plan *plan USHER_CLEANUP(plan_done) = calloc(1, sizeof *plan);
 
@@ -77,12 +81,16 @@ static void fill_restore(const struct usher *usher, struct plan *plan)
     const struct snapshot_file *snapshot = &usher->facts.snapshot;
 
     plan->restores = true;
-    plan->revision_bump = restore_revision_bump(snapshot, usher->record.restore.min_revision, usher->settings->restore_bump);
+    plan->revision_bump =
+        restore_revision_bump(snapshot, usher->record.restore.min_revision, usher->settings->restore_bump);
     memcpy(plan->snapshot_version, snapshot->version, sizeof plan->snapshot_version);
 }
 
 /* The launcher judges the quota of the etcd that it tries, too. */
-static bool is_for_trial(enum reason reason) { return reason == REASON_ETCD_IS_TRIED || reason == REASON_ETCD_CANNOT_START; }
+static bool is_for_trial(enum reason reason)
+{
+    return reason == REASON_ETCD_IS_TRIED || reason == REASON_ETCD_CANNOT_START;
+}
 
 bool apply_plan(struct usher *usher, const struct join_decision *decision, struct usher_error *err)
 {
@@ -96,20 +104,27 @@ bool apply_plan(struct usher *usher, const struct join_decision *decision, struc
     plan->is_new = decision->action == JOIN_FOUND;
     if (plan->is_new && decision->reason == REASON_FOUND_FROM_SNAPSHOT)
         fill_restore(usher, plan);
-    snprintf(plan->message, sizeof plan->message, "%s", usher->message[0] != '\0' ? usher->message : reason_sentence(decision->reason));
-    if (usher->settings->render_config && is_for_trial(decision->reason) && !plan_write_config_variables(usher->settings, environ, err))
+    snprintf(plan->message, sizeof plan->message, "%s",
+             usher->message[0] != '\0' ? usher->message : reason_sentence(decision->reason));
+    if (usher->settings->render_config && is_for_trial(decision->reason) &&
+        !plan_write_config_variables(usher->settings, environ, err))
         return false;
     if (plan->state == PLAN_START && !fill_initial_cluster(usher, decision->action, decision->target, plan))
-        return usher_error_set(err,
-                               "cannot build --initial-cluster: it exceeds %d bytes, this member is not listed, or a member's peer URL "
-                               "contains a comma (remove such a member by its ID)",
-                               INITIAL_CLUSTER_BYTES);
+        return usher_error_set(
+            err,
+            "cannot build --initial-cluster: it exceeds %d bytes, this member is not listed, or a member's peer URL "
+            "contains a comma (remove such a member by its ID)",
+            INITIAL_CLUSTER_BYTES);
     if ((usher->view.live == LIVE_REACHABLE || usher->facts.has_own_list) &&
-        (decision->action == JOIN_START_JOINING || (decision->action == JOIN_START && usher->facts.etcd_version[0] == '\0')))
+        (decision->action == JOIN_START_JOINING ||
+         (decision->action == JOIN_START && usher->facts.etcd_version[0] == '\0')))
         member_versions_text(&usher->view, plan->etcd_versions);
-    plan->database_bytes = plan->state == PLAN_START || is_for_trial(decision->reason) ? database_for_quota(usher, decision->action) : 0;
-    /* A token of its own for each founding: the same token and URLs give the same IDs, and then a second founding goes unnoticed. */
-    length = plan->is_new ? snprintf(plan->token, sizeof plan->token, "%s-%s", usher->settings->cluster_token, usher->notes.nonce)
+    plan->database_bytes =
+        plan->state == PLAN_START || is_for_trial(decision->reason) ? database_for_quota(usher, decision->action) : 0;
+    /* A token of its own for each founding: the same token and URLs give the same IDs, and then a second founding goes
+     * unnoticed. */
+    length = plan->is_new ? snprintf(plan->token, sizeof plan->token, "%s-%s", usher->settings->cluster_token,
+                                     usher->notes.nonce)
                           : snprintf(plan->token, sizeof plan->token, "%s", usher->settings->cluster_token);
     if (length < 0 || (size_t)length >= sizeof plan->token)
         return usher_error_set(err, "the cluster token is too long");

@@ -1,4 +1,5 @@
-/* The steps of a restore request that change the set record. Each is one compare-and-swap on the record that the decision was based on. */
+/* The steps of a restore request that change the set record. Each is one compare-and-swap on the record that the
+ * decision was based on. */
 #include <stdio.h>
 
 #include "usher/core/cluster/record_restore.h"
@@ -10,8 +11,9 @@
 
 enum { ASK_MS = 2000 };
 
-/* The order makes the confirmation true, and keeps it true. The launcher opens its stop socket and then reads the plan once more, so after
- * the hold is written, a closed socket means that no etcd starts. The note keeps the data down if the pod restarts without the record. */
+/* The order makes the confirmation true, and keeps it true. The launcher opens its stop socket and then reads the plan
+ * once more, so after the hold is written, a closed socket means that no etcd starts. The note keeps the data down if
+ * the pod restarts without the record. */
 static bool confirm_stop(struct usher *usher, const struct join_decision *decision, struct usher_error *err)
 {
     const struct settings *settings = usher->settings;
@@ -28,7 +30,8 @@ static bool confirm_stop(struct usher *usher, const struct join_decision *decisi
     }
     if (!set_record_note_stopped(apply_record_edit(usher), settings->join.slot_name,
                                  has_data ? data_newest_revision(settings->data_dir) : 0))
-        return usher_error_set(err, "cannot confirm the stop: the restore request already lists the maximum number of members");
+        return usher_error_set(
+            err, "cannot confirm the stop: the restore request already lists the maximum number of members");
     return apply_record_swap(usher, deadline_never(), err);
 }
 
@@ -44,7 +47,8 @@ static bool withdraw(struct usher *usher, const struct join_decision *decision, 
     return true;
 }
 
-/* This site may have missed a restore, so it takes over the other site's replaced clusters and its lower bound for revisions. */
+/* This site may have missed a restore, so it takes over the other site's replaced clusters and its lower bound for
+ * revisions. */
 static bool join_restored(struct usher *usher, struct set_record *record, struct usher_error *err)
 {
     const struct world *world = usher->world;
@@ -58,7 +62,8 @@ static bool join_restored(struct usher *usher, struct set_record *record, struct
     for (size_t i = 0; i < successor.replaced_count; i++)
         (void)set_record_note_replaced(record, successor.replaced[i]);
     return set_record_join_restored(record, successor.cluster, address, successor.min_revision) ||
-           usher_error_set(err, "cannot start the restore: the set record no longer has a request that this member can start; `etcd-usher "
+           usher_error_set(err, "cannot start the restore: the set record no longer has a request that this member can "
+                                "start; `etcd-usher "
                                 "status` shows the current state");
 }
 
@@ -70,13 +75,15 @@ static bool begin(struct usher *usher, struct usher_error *err)
         if (!join_restored(usher, record, err))
             return false;
     } else if (!set_record_begin_restore(record, usher->settings->restore_bump)) {
-        return usher_error_set(err, "cannot start the restore: the set record no longer has a request that this member can start; "
-                                    "`etcd-usher status` shows the current state");
+        return usher_error_set(
+            err, "cannot start the restore: the set record no longer has a request that this member can start; "
+                 "`etcd-usher status` shows the current state");
     }
     if (!apply_record_swap(usher, deadline_never(), err))
         return false;
     usher_event(usher, false, "RestoreStarted",
-                "all members have stopped: the restore replaces the cluster, and each member archives its old data on its volume");
+                "all members have stopped: the restore replaces the cluster, and each member archives its old data on "
+                "its volume");
     return true;
 }
 

@@ -15,7 +15,8 @@ static bool keep_unreadable(struct usher *usher, struct usher_error *err)
         return true;
     if (!usher_file_keep(usher->settings->data_dir, kept, sizeof kept, err))
         return false;
-    log_warn("the member state file usher.json is unreadable and is being recreated" TEXT_SEEN "%s; the old file is kept as %s" TEXT_NEXT
+    log_warn("the member state file usher.json is unreadable and is being recreated" TEXT_SEEN
+             "%s; the old file is kept as %s" TEXT_NEXT
              "if a newer version of etcd-usher wrote it, go back to that version",
              usher->notes_problem.text, kept);
     return true;
@@ -46,7 +47,8 @@ void apply_note_members(struct usher *usher, struct member_id ours)
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
         if (!member->is_learner) {
-            snprintf(notes->voter_urls[notes->voter_count], URL_BYTES, "%s", member->peer_urls.count > 0 ? member->peer_urls.url[0] : "");
+            snprintf(notes->voter_urls[notes->voter_count], URL_BYTES, "%s",
+                     member->peer_urls.count > 0 ? member->peer_urls.url[0] : "");
             notes->voters[notes->voter_count++] = member->id;
         }
         for (size_t k = 0; k < member->client_urls.count && notes->endpoint_count < REMEMBERED_MAX; k++)

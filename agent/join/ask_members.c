@@ -15,7 +15,8 @@ static void add(struct questions *questions, size_t member, const char *address)
     questions->members[questions->count++] = member;
 }
 
-/* Where it answered the look, which may be no URL of its own; then the first URL of everybody, the second, and so on. */
+/* Where it answered the look, which may be no URL of its own; then the first URL of everybody, the second, and so on.
+ */
 static void choose(const struct cluster_view *view, const bool wanted[MEMBERS_MAX], struct questions *out)
 {
     const struct member_list *list = &view->list;
@@ -34,8 +35,8 @@ static void choose(const struct cluster_view *view, const bool wanted[MEMBERS_MA
         }
 }
 
-void ask_members(const struct world *world, const struct cluster_view *view, const bool wanted[MEMBERS_MAX], struct deadline deadline,
-                 struct member_answers *out)
+void ask_members(const struct world *world, const struct cluster_view *view, const bool wanted[MEMBERS_MAX],
+                 struct deadline deadline, struct member_answers *out)
 {
     struct questions questions = {.count = 0};
     struct etcd_status answers[QUESTIONS_MAX];
@@ -48,7 +49,8 @@ void ask_members(const struct world *world, const struct cluster_view *view, con
         world->statuses(world->self, questions.addresses, questions.count, deadline, answers, has_answered);
     for (size_t k = 0; k < questions.count; k++) {
         size_t i = questions.members[k];
-        if (!has_answered[k] || out->address[i] != NULL || !member_id_equals(answers[k].member, view->list.members[i].id))
+        if (!has_answered[k] || out->address[i] != NULL ||
+            !member_id_equals(answers[k].member, view->list.members[i].id))
             continue;
         out->status[i] = answers[k];
         out->address[i] = questions.addresses[k];

@@ -1,4 +1,5 @@
-/* The kinds are those of etcd 3.4 to 3.7 (embed/config.go, etcdmain/config.go); tests/unit/etcd-settings holds them version by version. */
+/* The kinds are those of etcd 3.4 to 3.7 (embed/config.go, etcdmain/config.go); tests/unit/etcd-settings holds them
+ * version by version. */
 #include "config_settings.h"
 
 #include <errno.h>
@@ -23,47 +24,60 @@ enum { FLAG_BYTES = 96 };
 
 /* Blanks around each name, so that one search finds it. */
 static const char texts[] =
-    " listen-peer-urls listen-client-urls listen-client-http-urls listen-metrics-urls cors host-whitelist feature-gates auth-token "
+    " listen-peer-urls listen-client-urls listen-client-http-urls listen-metrics-urls cors host-whitelist "
+    "feature-gates auth-token "
     "auto-compaction-mode auto-compaction-retention backend-bbolt-freelist-type distributed-tracing-address "
     "distributed-tracing-instance-id "
-    "distributed-tracing-service-name experimental-distributed-tracing-address experimental-distributed-tracing-instance-id "
+    "distributed-tracing-service-name experimental-distributed-tracing-address "
+    "experimental-distributed-tracing-instance-id "
     "experimental-distributed-tracing-service-name experimental-enable-v2v3 log-format log-level log-package-levels "
     "log-rotation-config-json "
     "logger metrics tls-max-version tls-min-version v2-deprecation ";
-static const char numbers[] = " auth-token-ttl backend-batch-limit bcrypt-cost bootstrap-defrag-threshold-megabytes compaction-batch-limit "
-                              "distributed-tracing-sampling-rate "
-                              "election-timeout experimental-bootstrap-defrag-threshold-megabytes experimental-compaction-batch-limit "
-                              "experimental-distributed-tracing-sampling-rate experimental-snapshot-catchup-entries heartbeat-interval "
-                              "max-concurrent-streams max-learners "
-                              "max-request-bytes max-snapshots max-txn-ops max-wals quota-backend-bytes self-signed-cert-validity "
-                              "snapshot-catchup-entries snapshot-count ";
+static const char numbers[] =
+    " auth-token-ttl backend-batch-limit bcrypt-cost bootstrap-defrag-threshold-megabytes compaction-batch-limit "
+    "distributed-tracing-sampling-rate "
+    "election-timeout experimental-bootstrap-defrag-threshold-megabytes experimental-compaction-batch-limit "
+    "experimental-distributed-tracing-sampling-rate experimental-snapshot-catchup-entries heartbeat-interval "
+    "max-concurrent-streams max-learners "
+    "max-request-bytes max-snapshots max-txn-ops max-wals quota-backend-bytes self-signed-cert-validity "
+    "snapshot-catchup-entries snapshot-count ";
 static const char switches[] =
-    " debug enable-distributed-tracing enable-log-rotation enable-pprof enable-v2 experimental-compact-hash-check-enabled "
-    "experimental-enable-distributed-tracing experimental-enable-lease-checkpoint experimental-enable-lease-checkpoint-persist "
+    " debug enable-distributed-tracing enable-log-rotation enable-pprof enable-v2 "
+    "experimental-compact-hash-check-enabled "
+    "experimental-enable-distributed-tracing experimental-enable-lease-checkpoint "
+    "experimental-enable-lease-checkpoint-persist "
     "experimental-initial-corrupt-check experimental-memory-mlock experimental-stop-grpc-service-on-defrag "
-    "experimental-txn-mode-write-with-shared-buffer force-new-cluster initial-election-tick-advance memory-mlock pre-vote "
+    "experimental-txn-mode-write-with-shared-buffer force-new-cluster initial-election-tick-advance memory-mlock "
+    "pre-vote "
     "strict-reconfig-check "
     "unsafe-no-fsync ";
 static const char durations[] =
     " backend-batch-interval compact-hash-check-time compaction-sleep-interval corrupt-check-time downgrade-check-time "
     "experimental-compact-hash-check-time experimental-compaction-sleep-interval experimental-corrupt-check-time "
     "experimental-downgrade-check-time "
-    "experimental-warning-apply-duration experimental-warning-unary-request-duration experimental-watch-progress-notify-interval "
-    "grpc-keepalive-interval grpc-keepalive-min-time grpc-keepalive-timeout warning-apply-duration warning-unary-request-duration "
+    "experimental-warning-apply-duration experimental-warning-unary-request-duration "
+    "experimental-watch-progress-notify-interval "
+    "grpc-keepalive-interval grpc-keepalive-min-time grpc-keepalive-timeout warning-apply-duration "
+    "warning-unary-request-duration "
     "watch-progress-notify-interval ";
 static const char lists[] = " cipher-suites log-outputs ";
-static const char ours[] = " name data-dir wal-dir initial-cluster initial-cluster-state initial-cluster-token initial-advertise-peer-urls "
-                           "advertise-client-urls config-file "
-                           "enable-grpc-gateway version ";
+static const char ours[] =
+    " name data-dir wal-dir initial-cluster initial-cluster-state initial-cluster-token initial-advertise-peer-urls "
+    "advertise-client-urls config-file "
+    "enable-grpc-gateway version ";
 static const char no_key[] =
-    " client-crl-file peer-crl-file raft-read-timeout raft-write-timeout proxy proxy-dial-timeout proxy-failure-wait proxy-read-timeout "
-    "proxy-refresh-interval proxy-write-timeout discovery discovery-cacert discovery-cert discovery-dial-timeout discovery-endpoints "
+    " client-crl-file peer-crl-file raft-read-timeout raft-write-timeout proxy proxy-dial-timeout proxy-failure-wait "
+    "proxy-read-timeout "
+    "proxy-refresh-interval proxy-write-timeout discovery discovery-cacert discovery-cert discovery-dial-timeout "
+    "discovery-endpoints "
     "discovery-fallback discovery-insecure-skip-tls-verify discovery-insecure-transport discovery-keepalive-time "
     "discovery-keepalive-timeout "
-    "discovery-key discovery-password discovery-proxy discovery-request-timeout discovery-srv discovery-srv-name discovery-token "
+    "discovery-key discovery-password discovery-proxy discovery-request-timeout discovery-srv discovery-srv-name "
+    "discovery-token "
     "discovery-user ";
 
-/* What stands in a section of the file, or under another name; `since`: older ones drop the key in silence ({3, 5, 15} is 3.5.14, see version.h). */
+/* What stands in a section of the file, or under another name; `since`: older ones drop the key in silence ({3, 5, 15}
+ * is 3.5.14, see version.h). */
 static const struct {
     const char *flag, *section, *key;
     enum kind kind;
@@ -86,8 +100,16 @@ static const struct {
     {"peer-auto-tls", "peer-transport-security", "auto-tls", KIND_SWITCH, {0}},
     {"peer-cert-allowed-cn", "peer-transport-security", "allowed-cn", KIND_LIST, {3, 5, 15}},
     {"peer-cert-allowed-hostname", "peer-transport-security", "allowed-hostname", KIND_LIST, {3, 5, 15}},
-    {"peer-skip-client-san-verification", "peer-transport-security", "skip-client-san-verification", KIND_SWITCH, {3, 6, 0}},
-    {"experimental-peer-skip-client-san-verification", "peer-transport-security", "skip-client-san-verification", KIND_SWITCH, {3, 6, 0}},
+    {"peer-skip-client-san-verification",
+     "peer-transport-security",
+     "skip-client-san-verification",
+     KIND_SWITCH,
+     {3, 6, 0}},
+    {"experimental-peer-skip-client-san-verification",
+     "peer-transport-security",
+     "skip-client-san-verification",
+     KIND_SWITCH,
+     {3, 6, 0}},
     {"socket-reuse-port", "socket-options", "reuse-port", KIND_SWITCH, {0}},
     {"socket-reuse-address", "socket-options", "reuse-address", KIND_SWITCH, {0}},
     {"experimental-snapshot-catchup-entries", NULL, "experimental-snapshot-catch-up-entries", KIND_NUMBER, {0}},
@@ -123,7 +145,10 @@ static json_t *read_switch(const char *text)
 {
     static const char yes[] = " 1 t T TRUE true True ", no[] = " 0 f F FALSE false False ";
 
-    return text[0] == '\0' || strchr(text, ' ') != NULL ? NULL : holds(yes, text) ? json_true() : holds(no, text) ? json_false() : NULL;
+    return text[0] == '\0' || strchr(text, ' ') != NULL ? NULL
+           : holds(yes, text)                           ? json_true()
+           : holds(no, text)                            ? json_false()
+                                                        : NULL;
 }
 
 static json_t *read_number(const char *text)
@@ -153,7 +178,8 @@ static json_t *read_duration(const char *text)
         char *unit = NULL;
         double value = strtod(text, &unit);
         size_t length = strspn(unit, "nusmh"), i = 0;
-        while (i < sizeof units / sizeof units[0] && (strlen(units[i].name) != length || strncmp(units[i].name, unit, length) != 0))
+        while (i < sizeof units / sizeof units[0] &&
+               (strlen(units[i].name) != length || strncmp(units[i].name, unit, length) != 0))
             i++;
         if (unit == text || i == sizeof units / sizeof units[0])
             return NULL;
@@ -220,7 +246,8 @@ static bool is_older(struct etcd_version version, struct etcd_version since)
     return version.patch_and_one < since.patch_and_one; /* an unknown patch is no new one */
 }
 
-static enum config_field put(json_t *into, const char *key, enum kind kind, const char *variable, const char *text, struct usher_error *err)
+static enum config_field put(json_t *into, const char *key, enum kind kind, const char *variable, const char *text,
+                             struct usher_error *err)
 {
     const char *allowed = "text";
     json_t *value = read_value(kind, text, &allowed);
@@ -249,22 +276,25 @@ static bool misleads(const char *variable, const char *value)
     return etcd_variable_misleads(setting);
 }
 
-static enum config_field put_moved(json_t *root, size_t i, const char *variable, const char *value, struct etcd_version etcd,
-                                   struct usher_error *err)
+static enum config_field put_moved(json_t *root, size_t i, const char *variable, const char *value,
+                                   struct etcd_version etcd, struct usher_error *err)
 {
     char since[32], have[32];
 
     if (is_older(etcd, moved[i].since)) {
         version_text(moved[i].since, since, sizeof since);
         version_text(etcd, have, sizeof have);
-        usher_error_set(err, "%s: supported in a config file only from etcd %s; older versions silently ignore it (--etcd-version is %s)",
+        usher_error_set(err,
+                        "%s: supported in a config file only from etcd %s; older versions silently ignore it "
+                        "(--etcd-version is %s)",
                         variable, since, have[0] != '\0' ? have : "not set");
         return CONFIG_REFUSED;
     }
     return put(section_of(root, moved[i].section), moved[i].key, moved[i].kind, variable, value, err);
 }
 
-enum config_field config_put(json_t *root, const char *variable, const char *value, struct etcd_version etcd, struct usher_error *err)
+enum config_field config_put(json_t *root, const char *variable, const char *value, struct etcd_version etcd,
+                             struct usher_error *err)
 {
     char flag[FLAG_BYTES];
     size_t length = 0;
@@ -279,17 +309,18 @@ enum config_field config_put(json_t *root, const char *variable, const char *val
     if (strcmp(flag, "proxy") == 0 && strcmp(value, "off") == 0)
         return CONFIG_LEFT_OUT;
     if (misleads(variable, value)) {
-        usher_error_set(err, "%s: this would bootstrap or discover a cluster in conflict with the start plan; unset it", variable);
+        usher_error_set(err, "%s: this would bootstrap or discover a cluster in conflict with the start plan; unset it",
+                        variable);
         return CONFIG_REFUSED;
     }
     for (size_t i = 0; i < sizeof moved / sizeof moved[0]; i++)
         if (strcmp(moved[i].flag, flag) == 0)
             return put_moved(root, i, variable, value, etcd, err);
     if (kind == KIND_NO_KEY) {
-        usher_error_set(
-            err,
-            "%s: etcd's config file does not support this setting; start etcd through etcd-usher-exec instead of using --render-config",
-            variable);
+        usher_error_set(err,
+                        "%s: etcd's config file does not support this setting; start etcd through etcd-usher-exec "
+                        "instead of using --render-config",
+                        variable);
         return CONFIG_REFUSED;
     }
     return put(root, flag, kind, variable, value, err);

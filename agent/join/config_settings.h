@@ -13,9 +13,9 @@ enum config_field {
     CONFIG_WRITTEN,
 };
 
-/* Puts it into `root` in the form that etcd's file wants, which differs from the flag's. `etcd` is the version that will read it; zeroed = not
- * known. */
-USHER_MUST_CHECK enum config_field config_put(json_t *root, const char *variable, const char *value, struct etcd_version etcd,
-                                              struct usher_error *err);
+/* Puts it into `root` in the form that etcd's file wants, which differs from the flag's. `etcd` is the version that
+ * will read it; zeroed = not known. */
+USHER_MUST_CHECK enum config_field config_put(json_t *root, const char *variable, const char *value,
+                                              struct etcd_version etcd, struct usher_error *err);
 
 #endif

@@ -14,8 +14,8 @@ static void find_addresses(struct gauge_asked *asked, const struct world *world,
 
     for (size_t i = 0; i < asked->count; i++) {
         const struct member *voter = member_list_find(&view->list, asked->voters[i]);
-        bool is_wanted =
-            voter != NULL && voter->client_urls.count > 1 && cluster_view_who_answers_as(view, view->cluster, voter->id) == NULL;
+        bool is_wanted = voter != NULL && voter->client_urls.count > 1 &&
+                         cluster_view_who_answers_as(view, view->cluster, voter->id) == NULL;
         if (is_wanted)
             wanted[voter - view->list.members] = some_wanted = true;
     }
@@ -29,8 +29,8 @@ static void find_addresses(struct gauge_asked *asked, const struct world *world,
     }
 }
 
-enum gauge_verdict gauge_watch_read(struct gauge_watch *watch, const struct world *world, const struct cluster_view *view,
-                                    struct member_id target, struct deadline deadline)
+enum gauge_verdict gauge_watch_read(struct gauge_watch *watch, const struct world *world,
+                                    const struct cluster_view *view, struct member_id target, struct deadline deadline)
 {
     struct gauge_asked *asked = calloc(1, sizeof *asked);
     enum gauge_verdict verdict = GAUGE_UNKNOWN;

@@ -22,7 +22,8 @@ static bool read_json(const char *text, char out[LAST_WORDS_BYTES])
     const char *error = text_of(line, "error"), *message = text_of(line, "msg");
     bool is_line = message[0] != '\0';
 
-    if (error[0] != '\0' && strcmp(message, "discovery failed") == 0) /* so etcd 3.5 to 3.7 begins whatever ends its start */
+    if (error[0] != '\0' &&
+        strcmp(message, "discovery failed") == 0) /* so etcd 3.5 to 3.7 begins whatever ends its start */
         snprintf(out, LAST_WORDS_BYTES, "%.700s", error);
     else if (is_line)
         snprintf(out, LAST_WORDS_BYTES, "%.300s%s%.400s", message, error[0] != '\0' ? ": " : "", error);
@@ -41,7 +42,8 @@ static void read_plain(const char *text, char out[LAST_WORDS_BYTES])
     next = strstr(text, ". Next: ");
     seen = strstr(text, ". Seen: ");
     if (seen != NULL && (next == NULL || seen < next))
-        snprintf(out, LAST_WORDS_BYTES, "%.*s: %.*s", (int)(seen - text), text, next != NULL ? (int)(next - seen - 8) : 400, seen + 8);
+        snprintf(out, LAST_WORDS_BYTES, "%.*s: %.*s", (int)(seen - text), text,
+                 next != NULL ? (int)(next - seen - 8) : 400, seen + 8);
     else
         snprintf(out, LAST_WORDS_BYTES, "%.*s", next != NULL ? (int)(next - text) : 700, text);
 }

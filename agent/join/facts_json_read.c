@@ -31,7 +31,8 @@ static json_t *read_object(struct reading *reading, const json_t *object, const 
 }
 
 /* NULL also for an absent list. */
-static const json_t *read_list(struct reading *reading, const json_t *object, const char *key, size_t max, const char *of)
+static const json_t *read_list(struct reading *reading, const json_t *object, const char *key, size_t max,
+                               const char *of)
 {
     const json_t *value = json_object_get(object, key);
     char wanted[64];
@@ -53,7 +54,8 @@ static void bad_word(struct reading *reading, const char *key, const struct word
     bad(reading, key, wanted);
 }
 
-static int read_word_value(struct reading *reading, const json_t *value, const char *key, const struct word_table *table)
+static int read_word_value(struct reading *reading, const json_t *value, const char *key,
+                           const struct word_table *table)
 {
     for (size_t i = 0; json_is_string(value) && i < table->count; i++)
         if (strcmp(json_string_value(value), table->words[i]) == 0)
@@ -127,7 +129,8 @@ static void read_urls(struct reading *reading, const json_t *object, const char 
     }
 }
 
-static void read_permits(struct reading *reading, const json_t *object, const char *key, enum permit_source source, struct permit_list *out)
+static void read_permits(struct reading *reading, const json_t *object, const char *key, enum permit_source source,
+                         struct permit_list *out)
 {
     const json_t *array = read_list(reading, object, key, PERMITS_MAX, "permits"), *value;
     size_t i;
@@ -247,11 +250,14 @@ static void read_record(struct reading *reading, json_t *object, struct set_reco
     }
     (void)record_json_mark_slots(read_list(reading, object, "left", SLOTS_MAX, "slots"), true, out);
     (void)record_json_mark_slots(read_list(reading, object, "empty", SLOTS_MAX, "slots"), false, out);
-    out->endpoint_count = (size_t)read_number(reading, object, "endpoints", 0); /* how many; whose they were is not told */
+    out->endpoint_count =
+        (size_t)read_number(reading, object, "endpoints", 0); /* how many; whose they were is not told */
     if (out->endpoint_count > REMEMBERED_MAX)
         bad(reading, "endpoints", "a number within the limit on endpoints");
-    json_array_foreach(replaced, i, value) out->replaced[out->replaced_count++].value = read_hex_value(reading, value, "replaced");
-    json_array_foreach(forgotten, i, value) out->forgotten[out->forgotten_count++].value = read_hex_value(reading, value, "forgotten");
+    json_array_foreach(replaced, i, value) out->replaced[out->replaced_count++].value =
+        read_hex_value(reading, value, "replaced");
+    json_array_foreach(forgotten, i, value) out->forgotten[out->forgotten_count++].value =
+        read_hex_value(reading, value, "forgotten");
 }
 
 static void read_volume(struct reading *reading, const json_t *object, struct volume_facts *out)
@@ -320,7 +326,8 @@ static void read_holder(struct reading *reading, const json_t *object, struct ur
 
 static void read_ways(struct reading *reading, const json_t *object, struct way_facts *out)
 {
-    const json_t *ours = json_object_get(object, "ours"), *members = read_list(reading, object, "members", MEMBERS_MAX, "members"), *value;
+    const json_t *ours = json_object_get(object, "ours"),
+                 *members = read_list(reading, object, "members", MEMBERS_MAX, "members"), *value;
     size_t i;
 
     out->is_asked = object != NULL;
@@ -331,7 +338,8 @@ static void read_ways(struct reading *reading, const json_t *object, struct way_
     read_holder(reading, read_object(reading, object, "held-by"), &out->holder);
 }
 
-static size_t read_ids(struct reading *reading, const json_t *object, const char *key, size_t max, struct member_id *out)
+static size_t read_ids(struct reading *reading, const json_t *object, const char *key, size_t max,
+                       struct member_id *out)
 {
     const json_t *ids = read_list(reading, object, key, max, "member IDs"), *value;
     size_t i;
@@ -427,7 +435,8 @@ static void read_root(struct reading *reading, json_t *root, struct facts_storag
         bad(reading, "restore-facts", "in the format that etcd-usher writes");
 }
 
-bool facts_json_read(const char *text, size_t length_bytes, struct facts_storage *storage, struct join_facts *out, struct usher_error *err)
+bool facts_json_read(const char *text, size_t length_bytes, struct facts_storage *storage, struct join_facts *out,
+                     struct usher_error *err)
 {
     struct reading reading = {.err = err};
     json_error_t problem;
@@ -437,7 +446,8 @@ bool facts_json_read(const char *text, size_t length_bytes, struct facts_storage
     memset(out, 0, sizeof *out);
     if (!json_is_object(root)) {
         json_decref(root);
-        return usher_error_set(err, "invalid facts file: %s (line %d)", root == NULL ? problem.text : "not a JSON object", problem.line);
+        return usher_error_set(err, "invalid facts file: %s (line %d)",
+                               root == NULL ? problem.text : "not a JSON object", problem.line);
     }
     if (json_integer_value(json_object_get(root, "version")) != 1)
         bad(&reading, "version", "1");

@@ -17,11 +17,13 @@ void facts_json_put_restore(const struct join_facts *facts, json_t *root)
     id_to_hex(facts->restored.cluster.value, restored);
     json_object_set_new(root, "restore-facts",
                         json_pack("{s:o*, s:I, s:b, s:I, s:o, s:i, s:i, s:i, s:b, s:b, s:s*}", "request",
-                                  has_request ? restore_request_new(&record->restore) : NULL, "backup-time", (json_int_t)backup_at_s,
-                                  "stopped", (int)facts->volume.is_stopped_for_restore, "snapshot-bytes", (json_int_t)facts->snapshot.bytes,
-                                  "snapshot-version", foreign_text(facts->snapshot.version), "snapshot-auth", (int)facts->snapshot.has_auth,
-                                  "credentials", (int)facts->has_credentials, "tool", (int)facts->restore_tool, "cluster-is-restored",
-                                  (int)facts->is_cluster_restored, "record-is-denied", (int)facts->is_record_denied, "restored-cluster",
+                                  has_request ? restore_request_new(&record->restore) : NULL, "backup-time",
+                                  (json_int_t)backup_at_s, "stopped", (int)facts->volume.is_stopped_for_restore,
+                                  "snapshot-bytes", (json_int_t)facts->snapshot.bytes, "snapshot-version",
+                                  foreign_text(facts->snapshot.version), "snapshot-auth", (int)facts->snapshot.has_auth,
+                                  "credentials", (int)facts->has_credentials, "tool", (int)facts->restore_tool,
+                                  "cluster-is-restored", (int)facts->is_cluster_restored, "record-is-denied",
+                                  (int)facts->is_record_denied, "restored-cluster",
                                   cluster_id_is_known(facts->restored.cluster) ? restored : NULL));
 }
 

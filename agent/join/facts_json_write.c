@@ -42,19 +42,19 @@ static json_t *member(const struct member *member)
 {
     json_t *version = member->was_asked_version ? foreign_text(member->version) : json_null();
 
-    return json_pack("{s:o, s:o, s:b, s:o, s:o, s:o}", "id", hex(member->id.value), "name", foreign_text(member->name), "learner",
-                     (int)member->is_learner, "peer-urls", urls(&member->peer_urls), "client-urls", urls(&member->client_urls), "version",
-                     version);
+    return json_pack("{s:o, s:o, s:b, s:o, s:o, s:o}", "id", hex(member->id.value), "name", foreign_text(member->name),
+                     "learner", (int)member->is_learner, "peer-urls", urls(&member->peer_urls), "client-urls",
+                     urls(&member->client_urls), "version", version);
 }
 
 static json_t *endpoint(const struct endpoint_view *endpoint)
 {
-    return json_pack("{s:s, s:b, s:o, s:o, s:o, s:o, s:o, s:b, s:I, s:o, s:o}", "address", endpoint->address, "remembered",
-                     (int)endpoint->is_remembered, "state", word(&words_endpoint, (int)endpoint->state), "reach",
-                     word(&words_reach, (int)endpoint->reach), "cluster", hex(endpoint->cluster.value), "member",
-                     hex(endpoint->member.value), "leader", hex(endpoint->leader.value), "learner", (int)endpoint->is_learner,
-                     "db-size-bytes", (json_int_t)endpoint->db_size_bytes, "version", foreign_text(endpoint->version), "problem",
-                     foreign_text(endpoint->problem));
+    return json_pack("{s:s, s:b, s:o, s:o, s:o, s:o, s:o, s:b, s:I, s:o, s:o}", "address", endpoint->address,
+                     "remembered", (int)endpoint->is_remembered, "state", word(&words_endpoint, (int)endpoint->state),
+                     "reach", word(&words_reach, (int)endpoint->reach), "cluster", hex(endpoint->cluster.value),
+                     "member", hex(endpoint->member.value), "leader", hex(endpoint->leader.value), "learner",
+                     (int)endpoint->is_learner, "db-size-bytes", (json_int_t)endpoint->db_size_bytes, "version",
+                     foreign_text(endpoint->version), "problem", foreign_text(endpoint->problem));
 }
 
 static json_t *view_json(const struct cluster_view *view, bool has_list)
@@ -65,14 +65,15 @@ static json_t *view_json(const struct cluster_view *view, bool has_list)
         json_array_append_new(members, member(&view->list.members[i]));
     for (size_t i = 0; i < view->endpoint_count; i++)
         json_array_append_new(endpoints, endpoint(&view->endpoints[i]));
-    return json_pack("{s:o, s:o, s:o, s:i, s:s, s:o, s:o}", "live", word(&words_live, (int)view->live), "cluster", hex(view->cluster.value),
-                     "list-from", hex(view->list_from.value), "access", (int)view->access, "version", view->version, "members", members,
-                     "endpoints", endpoints);
+    return json_pack("{s:o, s:o, s:o, s:i, s:s, s:o, s:o}", "live", word(&words_live, (int)view->live), "cluster",
+                     hex(view->cluster.value), "list-from", hex(view->list_from.value), "access", (int)view->access,
+                     "version", view->version, "members", members, "endpoints", endpoints);
 }
 
 static json_t *record_json(const struct set_record *record)
 {
-    json_t *slots = json_object(), *forgotten = json_array(), *left = json_array(), *empty = json_array(), *replaced = json_array();
+    json_t *slots = json_object(), *forgotten = json_array(), *left = json_array(), *empty = json_array(),
+           *replaced = json_array();
 
     for (size_t i = 0; i < record->slot_count; i++) {
         if (member_id_is_known(record->slots[i].id))
@@ -86,31 +87,35 @@ static json_t *record_json(const struct set_record *record)
         json_array_append_new(forgotten, hex(record->forgotten[i].value));
     for (size_t i = 0; i < record->replaced_count; i++)
         json_array_append_new(replaced, hex(record->replaced[i].value));
-    return json_pack("{s:o, s:s, s:s, s:o, s:o, s:o, s:o, s:b, s:b, s:o, s:o, s:I, s:o}", "state", word(&words_record, (int)record->state),
-                     "claim-slot", record->claim.slot, "claim-nonce", record->claim.nonce, "cluster", hex(record->cluster.value), "slots",
-                     slots, "forgotten", forgotten, "permits", permits(&record->permits), "moved-away", (int)record->has_moved_away,
-                     "others", (int)record->has_others, "left", left, "empty", empty, "endpoints", (json_int_t)record->endpoint_count,
-                     "replaced", replaced);
+    return json_pack("{s:o, s:s, s:s, s:o, s:o, s:o, s:o, s:b, s:b, s:o, s:o, s:I, s:o}", "state",
+                     word(&words_record, (int)record->state), "claim-slot", record->claim.slot, "claim-nonce",
+                     record->claim.nonce, "cluster", hex(record->cluster.value), "slots", slots, "forgotten", forgotten,
+                     "permits", permits(&record->permits), "moved-away", (int)record->has_moved_away, "others",
+                     (int)record->has_others, "left", left, "empty", empty, "endpoints",
+                     (json_int_t)record->endpoint_count, "replaced", replaced);
 }
 
 static json_t *settings_json(const struct join_settings *settings)
 {
-    return json_pack("{s:s, s:s, s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:b}", "slot", settings->slot_name, "name", settings->name,
-                     "peer-urls", urls(&settings->peer_urls), "bootstrap", word(&words_bootstrap, (int)settings->bootstrap),
-                     "bootstrap-once-name", settings->bootstrap_once_name, "expected-cluster", hex(settings->expected_cluster.value),
-                     "rejoin", word(&words_rejoin, (int)settings->rejoin), "stale-data", word(&words_policy, (int)settings->stale_data),
-                     "lost-data", word(&words_policy, (int)settings->lost_data), "unreadable-data",
-                     word(&words_policy, (int)settings->unreadable_data), "has-set-record", (int)settings->has_set_record);
+    return json_pack(
+        "{s:s, s:s, s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:b}", "slot", settings->slot_name, "name", settings->name,
+        "peer-urls", urls(&settings->peer_urls), "bootstrap", word(&words_bootstrap, (int)settings->bootstrap),
+        "bootstrap-once-name", settings->bootstrap_once_name, "expected-cluster", hex(settings->expected_cluster.value),
+        "rejoin", word(&words_rejoin, (int)settings->rejoin), "stale-data",
+        word(&words_policy, (int)settings->stale_data), "lost-data", word(&words_policy, (int)settings->lost_data),
+        "unreadable-data", word(&words_policy, (int)settings->unreadable_data), "has-set-record",
+        (int)settings->has_set_record);
 }
 
 static json_t *volume_json(const struct volume_facts *volume)
 {
-    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:s, s:b, s:b}", "readable", word(&words_tri, (int)volume->is_readable),
-                     "another-slots", word(&words_tri, (int)volume->is_another_slots), "owner-slot", volume->owner_slot, "left-cluster",
-                     hex(volume->left.cluster.value), "left-member", hex(volume->left.member.value), "join-record-cluster",
-                     hex(volume->join_record.cluster.value), "join-record-member", hex(volume->join_record.member.value), "cluster",
-                     hex(volume->cluster.value), "nonce", volume->nonce, "nonce-used", (int)volume->nonce_was_used, "trace",
-                     (int)volume->has_trace);
+    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:s, s:b, s:b}", "readable",
+                     word(&words_tri, (int)volume->is_readable), "another-slots",
+                     word(&words_tri, (int)volume->is_another_slots), "owner-slot", volume->owner_slot, "left-cluster",
+                     hex(volume->left.cluster.value), "left-member", hex(volume->left.member.value),
+                     "join-record-cluster", hex(volume->join_record.cluster.value), "join-record-member",
+                     hex(volume->join_record.member.value), "cluster", hex(volume->cluster.value), "nonce",
+                     volume->nonce, "nonce-used", (int)volume->nonce_was_used, "trace", (int)volume->has_trace);
 }
 
 static json_t *reaches(const enum reach *ways, size_t count)
@@ -124,7 +129,8 @@ static json_t *reaches(const enum reach *ways, size_t count)
 
 static json_t *holder_json(const struct url_holder *holder)
 {
-    return json_pack("{s:o, s:s, s:s}", "member", hex(holder->member.value), "url", holder->url, "address", holder->address);
+    return json_pack("{s:o, s:s, s:s}", "member", hex(holder->member.value), "url", holder->url, "address",
+                     holder->address);
 }
 
 static json_t *ways_json(const struct join_facts *facts)
@@ -142,9 +148,9 @@ static json_t *ways_json(const struct join_facts *facts)
 
 static json_t *set_json(const struct stateful_set_facts *set)
 {
-    return json_pack("{s:s, s:b, s:b, s:I, s:I, s:I, s:I}", "name", set->name, "deleted", (int)set->is_deleted, "ordered",
-                     (int)set->is_ordered, "start", (json_int_t)set->start, "replicas", (json_int_t)set->replicas, "created",
-                     (json_int_t)set->created, "ready", (json_int_t)set->ready);
+    return json_pack("{s:s, s:b, s:b, s:I, s:I, s:I, s:I}", "name", set->name, "deleted", (int)set->is_deleted,
+                     "ordered", (int)set->is_ordered, "start", (json_int_t)set->start, "replicas",
+                     (json_int_t)set->replicas, "created", (json_int_t)set->created, "ready", (json_int_t)set->ready);
 }
 
 static json_t *ids(const struct member_id *members, size_t count)
@@ -158,21 +164,23 @@ static json_t *ids(const struct member_id *members, size_t count)
 
 static json_t *database_json(const struct database_facts *database)
 {
-    return json_pack("{s:I, s:I, s:o}", "applied", (json_int_t)database->applied_index, "members", (json_int_t)database->member_count,
-                     "known", ids(database->known, database->known_count));
+    return json_pack("{s:I, s:I, s:o}", "applied", (json_int_t)database->applied_index, "members",
+                     (json_int_t)database->member_count, "known", ids(database->known, database->known_count));
 }
 
 bool facts_json_write(const struct join_facts *facts, struct bounded_text *out_text, struct usher_error *err)
 {
-    json_t *root = json_pack(
-        "{s:i, s:o, s:b, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:s, s:I, s:I, s:I, s:I, s:o}", "version", 1, "etcd-lives",
-        word(&words_tri, (int)facts->etcd_lives_here), "has-plan", (int)facts->has_plan, "pod-was-removed", (int)facts->pod_turned_removed,
-        "data-place", word(&words_place, (int)facts->data_place), "wal", word(&words_wal, (int)facts->wal.state), "wal-cluster",
-        hex(facts->wal.cluster.value), "wal-member", hex(facts->wal.member.value), "volume", volume_json(&facts->volume), "our-gauge",
-        word(&words_gauge, (int)facts->our_gauge), "removal-keeps-quorum", "yes" /* for readers of before: a quorum answered without it */,
-        "looked-for-ms", (json_int_t)facts->looked_for_ms, "since-our-removal-ms", (json_int_t)facts->since_our_removal_ms,
-        "learners-refused", (json_int_t)facts->learners_refused, "free-bytes", (json_int_t)facts->free_bytes, "settings",
-        settings_json(&facts->settings));
+    json_t *root =
+        json_pack("{s:i, s:o, s:b, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:s, s:I, s:I, s:I, s:I, s:o}", "version", 1,
+                  "etcd-lives", word(&words_tri, (int)facts->etcd_lives_here), "has-plan", (int)facts->has_plan,
+                  "pod-was-removed", (int)facts->pod_turned_removed, "data-place",
+                  word(&words_place, (int)facts->data_place), "wal", word(&words_wal, (int)facts->wal.state),
+                  "wal-cluster", hex(facts->wal.cluster.value), "wal-member", hex(facts->wal.member.value), "volume",
+                  volume_json(&facts->volume), "our-gauge", word(&words_gauge, (int)facts->our_gauge),
+                  "removal-keeps-quorum", "yes" /* for readers of before: a quorum answered without it */,
+                  "looked-for-ms", (json_int_t)facts->looked_for_ms, "since-our-removal-ms",
+                  (json_int_t)facts->since_our_removal_ms, "learners-refused", (json_int_t)facts->learners_refused,
+                  "free-bytes", (json_int_t)facts->free_bytes, "settings", settings_json(&facts->settings));
     char *dump;
     bool is_added;
 
@@ -219,7 +227,8 @@ bool facts_json_write(const struct join_facts *facts, struct bounded_text *out_t
     if (facts->ways.is_asked)
         json_object_set_new(root, "ways", ways_json(facts));
     if (facts->view != NULL)
-        json_object_set_new(root, "view", view_json(facts->view, facts->view->live == LIVE_REACHABLE || facts->has_own_list));
+        json_object_set_new(root, "view",
+                            view_json(facts->view, facts->view->live == LIVE_REACHABLE || facts->has_own_list));
     facts_json_put_restore(facts, root);
     if (facts->record != NULL)
         json_object_set_new(root, "record", record_json(facts->record));

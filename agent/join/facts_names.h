@@ -9,8 +9,8 @@ struct word_table {
     const char *const *words;
 };
 
-#define USHER_WORDS(name, ...)                                                                                                             \
-    static const char *const name##_list[] = {__VA_ARGS__};                                                                                \
+#define USHER_WORDS(name, ...)                                                                                         \
+    static const char *const name##_list[] = {__VA_ARGS__};                                                            \
     static const struct word_table name = {sizeof name##_list / sizeof name##_list[0], name##_list}
 
 USHER_WORDS(words_tri, "unknown", "no", "yes");

@@ -42,14 +42,17 @@ static void save_facts(struct usher *usher, const struct join_decision *decision
 {
     struct usher_error err = {0};
 
-    if (usher->facts_saved_for == decision->reason || decision->action == JOIN_KEEP) /* etcd lives: nothing was looked at */
+    if (usher->facts_saved_for == decision->reason ||
+        decision->action == JOIN_KEEP) /* etcd lives: nothing was looked at */
         return;
     usher->facts_saved_for = decision->reason;
     if (!plan_save_facts(usher->settings, &usher->facts, &err))
-        log_warn("cannot save the facts of this decision for `etcd-usher explain`; continuing without them: %s", err.text);
+        log_warn("cannot save the facts of this decision for `etcd-usher explain`; continuing without them: %s",
+                 err.text);
 }
 
-/* J3 and J14 look for ten seconds, J13 at another address for minutes: the clock runs from the first of an unbroken row of such looks. */
+/* J3 and J14 look for ten seconds, J13 at another address for minutes: the clock runs from the first of an unbroken row
+ * of such looks. */
 static void keep_looking_clock(struct usher *usher, const struct join_decision *decision)
 {
     bool is_looking = decision->reason == REASON_COPY_CONNECTED_WAIT || decision->reason == REASON_LOST_UNPROVEN_WAIT ||
@@ -63,17 +66,19 @@ static void keep_looking_clock(struct usher *usher, const struct join_decision *
         usher->looking_since_ms = usher->world->now_ms(usher->world->self);
 }
 
-/* The cluster stands, and nothing outside the volumes remembers it: the word that founded it would found another one. */
+/* The cluster stands, and nothing outside the volumes remembers it: the word that founded it would found another one.
+ */
 static void warn_of_founder(const struct join_settings *settings)
 {
     if (settings->bootstrap == BOOTSTRAP_ONCE && !settings->has_set_record)
         log_warn("--bootstrap=once:%s is still set" TEXT_NEXT
-                 "change it to never: if that member loses its volume while all others are down, it would bootstrap a second cluster",
+                 "change it to never: if that member loses its volume while all others are down, it would bootstrap a "
+                 "second cluster",
                  settings->bootstrap_once_name);
 }
 
-/* Each decision once: while etcd's container is not there yet, a sidecar decides the same twice a second. A refusal is repeated once if it
- * can name a permit only later. */
+/* Each decision once: while etcd's container is not there yet, a sidecar decides the same twice a second. A refusal is
+ * repeated once if it can name a permit only later. */
 static void say_decision(struct usher *usher, const struct join_decision *decision)
 {
     enum log_level level = decision->action == JOIN_REFUSE ? LOG_LEVEL_ERROR : LOG_LEVEL_INFO;
@@ -106,7 +111,8 @@ static void say_wait(struct usher *usher, enum reason reason, const char *text)
         return;
     }
     usher->last_wait_line_ms = now_ms;
-    log_line(LOG_LEVEL_INFO, reason_name(reason), "waiting for %lld s: %s", (long long)((now_ms - usher->waiting_since_ms) / 1000), text);
+    log_line(LOG_LEVEL_INFO, reason_name(reason), "waiting for %lld s: %s",
+             (long long)((now_ms - usher->waiting_since_ms) / 1000), text);
 }
 
 /* A call that did not go through is what is waited for, and what a time-out has to say. */
@@ -119,7 +125,8 @@ static void say_unsettled(struct usher *usher, enum reason reason, const struct 
     usher->last_said = last_said; /* the same decision again is no news */
 }
 
-static bool settle_call(struct usher *usher, enum apply_result result, const struct join_decision *decision, const struct usher_error *err)
+static bool settle_call(struct usher *usher, enum apply_result result, const struct join_decision *decision,
+                        const struct usher_error *err)
 {
     if (result == APPLY_AMBIGUOUS)
         say_unsettled(usher, REASON_CALL_AMBIGUOUS, err);
@@ -160,9 +167,10 @@ bool join_turn(struct usher *usher, struct join_turn *out_turn, struct usher_err
     if (!is_wait && result == APPLY_DONE)
         usher->waiting_for = REASON_UNKNOWN;
     turn.is_refused = turn.decision.action == JOIN_REFUSE;
-    turn.is_finished = result == APPLY_DONE && (turn.decision.action == JOIN_START || turn.decision.action == JOIN_START_JOINING ||
-                                                turn.decision.action == JOIN_FOUND || turn.decision.action == JOIN_KEEP ||
-                                                turn.decision.action == JOIN_HOLD_REMOVED);
+    turn.is_finished =
+        result == APPLY_DONE && (turn.decision.action == JOIN_START || turn.decision.action == JOIN_START_JOINING ||
+                                 turn.decision.action == JOIN_FOUND || turn.decision.action == JOIN_KEEP ||
+                                 turn.decision.action == JOIN_HOLD_REMOVED);
     if (is_wait)
         turn.again_in_ms = turn.decision.again_in_ms;
     *out_turn = turn;

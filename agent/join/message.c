@@ -37,7 +37,8 @@ static const char *cost_of(const struct join_facts *facts, const struct join_dec
             return "restart the bootstrap and abandon any data on the lost volume";
         return facts->settings.restores
                    ? "permanently abandon that cluster and bootstrap a new one from the snapshot in --restore-from"
-                   : "permanently abandon that cluster and bootstrap a new, empty one; no volume in the set record still holds its data";
+                   : "permanently abandon that cluster and bootstrap a new, empty one; no volume in the set record "
+                     "still holds its data";
     case PERMIT_RESTORE:
     case PERMIT_RESCUE:
     case PERMIT_UNKNOWN:
@@ -46,14 +47,15 @@ static const char *cost_of(const struct join_facts *facts, const struct join_dec
     return "allow this step";
 }
 
-/* A pod's images need no shell: there it goes into the set record (as YAML: a JSON log would put a backslash before each quote, and a person copies
- * from there). The file serves wherever the data directory can be written. */
+/* A pod's images need no shell: there it goes into the set record (as YAML: a JSON log would put a backslash before
+ * each quote, and a person copies from there). The file serves wherever the data directory can be written. */
 static void add_permit(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
                        const struct message_details *details)
 {
     const struct permit *permit = &decision->would_help;
     static const char in_configmap[] = "configmap:";
-    const char *record = details->set_record != NULL ? details->set_record : "", *word = permit_word(permit->kind), *name = permit->name;
+    const char *record = details->set_record != NULL ? details->set_record : "", *word = permit_word(permit->kind),
+               *name = permit->name;
     char hex[ID_TEXT_BYTES];
 
     if (permit->kind == PERMIT_UNKNOWN || (permit->id == 0 && permit->name[0] == '\0'))
@@ -68,22 +70,25 @@ static void add_permit(struct bounded_text *text, const struct join_facts *facts
         whom_may_be_another(facts, decision, text);
     bounded_text_printf(text, "A permit (one-time approval) would %s. " TEXT_COMMAND, cost_of(facts, decision));
     if (strncmp(record, in_configmap, sizeof in_configmap - 1) == 0)
-        bounded_text_printf(text, "kubectl -n %s patch configmap %s --type=merge -p 'data: {permit: %s=%s}'", details->pod_namespace,
-                            record + sizeof in_configmap - 1, word, name);
+        bounded_text_printf(text, "kubectl -n %s patch configmap %s --type=merge -p 'data: {permit: %s=%s}'",
+                            details->pod_namespace, record + sizeof in_configmap - 1, word, name);
     else
         bounded_text_printf(text, "echo '%s=%s' > '%s/usher-permit'", word, name,
                             details->data_dir != NULL ? details->data_dir : "DATA-DIR");
 }
 
-/* The slots whose volumes may still hold the recorded cluster, with the IDs of their members or without. False: none is known. */
-static bool add_awaited_slots(struct bounded_text *text, const struct join_facts *facts, const char *before, bool with_ids)
+/* The slots whose volumes may still hold the recorded cluster, with the IDs of their members or without. False: none is
+ * known. */
+static bool add_awaited_slots(struct bounded_text *text, const struct join_facts *facts, const char *before,
+                              bool with_ids)
 {
     const struct record_slot *slot;
     size_t at = 0, count = 0;
 
     if (facts->record == NULL || facts->record->state != RECORD_CLUSTER)
         return false;
-    while ((slot = set_record_next_holder(facts->record, facts->settings.slot_name, &facts->file_permits, &at)) != NULL) {
+    while ((slot = set_record_next_holder(facts->record, facts->settings.slot_name, &facts->file_permits, &at)) !=
+           NULL) {
         bounded_text_printf(text, "%s%s", count++ == 0 ? before : ", ", slot->name);
         if (with_ids)
             message_add_hex(text, " = ", slot->id.value);
@@ -91,16 +96,20 @@ static bool add_awaited_slots(struct bounded_text *text, const struct join_facts
     return count > 0;
 }
 
-static void add_idle_permit(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision)
+static void add_idle_permit(struct bounded_text *text, const struct join_facts *facts,
+                            const struct join_decision *decision)
 {
     static const char *const uses[] = {
         [PERMIT_ARCHIVE] = "it only archives data that was refused or is unreadable",
         [PERMIT_REPLACE] = "it only applies to a member whose volume is lost",
-        [PERMIT_START] = "it only applies to a volume from another pod or machine, and never starts a second copy of a running member",
+        [PERMIT_START] = "it only applies to a volume from another pod or machine, and never starts a second copy of a "
+                         "running member",
         [PERMIT_DROP] = "it only deletes old data when there is no space to archive it",
-        [PERMIT_FORGET] = "it only applies to a recorded cluster or bootstrap claim whose data is on no remaining volume",
+        [PERMIT_FORGET] =
+            "it only applies to a recorded cluster or bootstrap claim whose data is on no remaining volume",
         [PERMIT_RESTORE] = "it must be in the set record and name the cluster that is recorded there",
-        [PERMIT_RESCUE] = "it is not implemented; to recover from a permanent loss of quorum, see docs/disaster-recovery.md",
+        [PERMIT_RESCUE] =
+            "it is not implemented; to recover from a permanent loss of quorum, see docs/disaster-recovery.md",
     };
     const struct permit *idle = idle_permit(facts, decision);
 
@@ -108,14 +117,18 @@ static void add_idle_permit(struct bounded_text *text, const struct join_facts *
         return;
     begin_sentence(text);
     if (idle->kind == PERMIT_FORGET &&
-        add_awaited_slots(text, facts, "The forget= permit is not used while the cluster's data may still be on the volumes of ", true))
+        add_awaited_slots(text, facts,
+                          "The forget= permit is not used while the cluster's data may still be on the volumes of ",
+                          true))
         bounded_text_add_c(text, "; for each volume that is permanently lost, add the permit replace=ID");
     else
         bounded_text_printf(text, "The permit %s=%.64s has no effect here: %s", permit_word(idle->kind), idle->name,
-                            idle->kind == decision->would_help.kind ? "it names a different ID or pod" : uses[idle->kind]);
+                            idle->kind == decision->would_help.kind ? "it names a different ID or pod"
+                                                                    : uses[idle->kind]);
 }
 
-/* The smallest change that gives a pod to each slot that may hold the data. False: enough are wanted, or it is not known. */
+/* The smallest change that gives a pod to each slot that may hold the data. False: enough are wanted, or it is not
+ * known. */
 static bool find_scale(const struct join_facts *facts, int64_t *out_start, int64_t *out_replicas)
 {
     const struct stateful_set_facts *set = &facts->set;
@@ -123,9 +136,11 @@ static bool find_scale(const struct join_facts *facts, int64_t *out_start, int64
     int64_t start = set->start, end = set->start + set->replicas;
     size_t at = 0;
 
-    if (set->answer != API_FOUND || set->replicas < 0 || facts->record == NULL || facts->record->state != RECORD_CLUSTER)
+    if (set->answer != API_FOUND || set->replicas < 0 || facts->record == NULL ||
+        facts->record->state != RECORD_CLUSTER)
         return false;
-    while ((slot = set_record_next_holder(facts->record, facts->settings.slot_name, &facts->file_permits, &at)) != NULL) {
+    while ((slot = set_record_next_holder(facts->record, facts->settings.slot_name, &facts->file_permits, &at)) !=
+           NULL) {
         int64_t ordinal = stateful_set_ordinal(set->name, slot->name);
         start = ordinal >= 0 && ordinal < start ? ordinal : start;
         end = ordinal >= end ? ordinal + 1 : end;
@@ -146,13 +161,16 @@ struct voter_names {
     char url[MEMBERS_MAX][URL_BYTES];
 };
 
-/* Members answer, and too few: does the set want the pods whose volumes hold the others? One member's own list names them. False: it does, or it is not
- * known. */
+/* Members answer, and too few: does the set want the pods whose volumes hold the others? One member's own list names
+ * them. False: it does, or it is not known. */
 static bool add_missing_seats(struct bounded_text *text, const struct join_facts *facts)
 {
     const struct url_list *ours = &facts->settings.peer_urls;
-    const struct seat_book book = {
-        .record = facts->record, .set = &facts->set, .peer_urls = ours, .view = facts->view, .cluster = facts->view->cluster};
+    const struct seat_book book = {.record = facts->record,
+                                   .set = &facts->set,
+                                   .peer_urls = ours,
+                                   .view = facts->view,
+                                   .cluster = facts->view->cluster};
     struct member_id voters[MEMBERS_MAX];
     struct voter_names names = {0};
     const struct voter_names *known = &names;
@@ -230,7 +248,9 @@ static void add_remedy(struct bounded_text *text, const struct join_facts *facts
         return;
     }
     if (reason == REASON_LEARNER_BEFORE_US && member_id_is_known(details->gone_learner)) {
-        message_add_hex(text, "start the learner's pod again or, if it is permanently gone, remove the learner: `etcd-usher remove-member ",
+        message_add_hex(text,
+                        "start the learner's pod again or, if it is permanently gone, remove the learner: `etcd-usher "
+                        "remove-member ",
                         details->gone_learner.value);
         bounded_text_add_c(text, "`");
         return;
@@ -244,7 +264,8 @@ static void add_remedy(struct bounded_text *text, const struct join_facts *facts
     if (waits_for_cluster(reason) && (add_who_has_to_come(text, facts) || decision->would_help.kind != PERMIT_UNKNOWN))
         return; /* where a permit helps, nobody is left to come up */
     if (strcmp(reason_remedy(reason), "nothing") != 0)
-        bounded_text_add_c(text, facts->view == NULL ? reason_remedy(reason) : cluster_view_remedy(facts->view, reason));
+        bounded_text_add_c(text,
+                           facts->view == NULL ? reason_remedy(reason) : cluster_view_remedy(facts->view, reason));
 }
 
 /* The pods that it waits for may wait for this one. */
@@ -255,16 +276,19 @@ static void add_order(struct bounded_text *text, const struct join_facts *facts,
     if (!waits_for_voters || decision->would_help.kind != PERMIT_UNKNOWN || !stateful_set_waits_for_us(&facts->set))
         return;
     begin_sentence(text);
-    bounded_text_printf(text, "Note: %s; %s", reason_sentence(REASON_PODS_WAIT_FOR_US), reason_remedy(REASON_PODS_WAIT_FOR_US));
+    bounded_text_printf(text, "Note: %s; %s", reason_sentence(REASON_PODS_WAIT_FOR_US),
+                        reason_remedy(REASON_PODS_WAIT_FOR_US));
 }
 
-static void add_what_to_do(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
-                           const struct message_details *details)
+static void add_what_to_do(struct bounded_text *text, const struct join_facts *facts,
+                           const struct join_decision *decision, const struct message_details *details)
 {
-    bool is_kept_out = decision->action != JOIN_HOLD_REMOVED && facts->view != NULL && facts->view->access != REASON_UNKNOWN;
+    bool is_kept_out =
+        decision->action != JOIN_HOLD_REMOVED && facts->view != NULL && facts->view->access != REASON_UNKNOWN;
 
     if (is_kept_out)
-        bounded_text_printf(text, "%s%s", reason_remedy(facts->view->access), decision->action == JOIN_REFUSE ? ". Also: " : "");
+        bounded_text_printf(text, "%s%s", reason_remedy(facts->view->access),
+                            decision->action == JOIN_REFUSE ? ". Also: " : "");
     if (!is_kept_out || decision->action == JOIN_REFUSE) { /* who only waits needs nothing else */
         add_remedy(text, facts, decision, details);
         add_order(text, facts, decision);
@@ -279,7 +303,8 @@ static void add_what_to_do(struct bounded_text *text, const struct join_facts *f
 static void add_next(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
                      const struct message_details *details)
 {
-    bool needs_person = decision->action == JOIN_REFUSE || decision->action == JOIN_WAIT || decision->action == JOIN_HOLD_REMOVED;
+    bool needs_person =
+        decision->action == JOIN_REFUSE || decision->action == JOIN_WAIT || decision->action == JOIN_HOLD_REMOVED;
 
     if (needs_person)
         add_what_to_do(text, facts, decision, details);
@@ -290,8 +315,8 @@ static void add_next(struct bounded_text *text, const struct join_facts *facts, 
         text->data[0] = (char)tolower((unsigned char)text->data[0]);
 }
 
-void message_for_join(const struct join_facts *facts, const struct join_decision *decision, const struct message_details *details,
-                      char *out_text, size_t out_bytes)
+void message_for_join(const struct join_facts *facts, const struct join_decision *decision,
+                      const struct message_details *details, char *out_text, size_t out_bytes)
 {
     struct bounded_text seen, next, whole;
 

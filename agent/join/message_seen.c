@@ -64,7 +64,8 @@ void message_add_endpoints(struct bounded_text *text, const struct cluster_view 
     }
 }
 
-static void add_seen_disk(struct bounded_text *text, const struct join_facts *facts, const struct message_details *details)
+static void add_seen_disk(struct bounded_text *text, const struct join_facts *facts,
+                          const struct message_details *details)
 {
     if (text->length_bytes > 0)
         bounded_text_add_c(text, "; ");
@@ -74,7 +75,9 @@ static void add_seen_disk(struct bounded_text *text, const struct join_facts *fa
         message_add_hex(text, " of cluster ", facts->wal.cluster.value);
         break;
     case WAL_NONE:
-        bounded_text_add_c(text, details->place_detail != NULL && details->place_detail[0] != '\0' ? "no data" : "an empty data directory");
+        bounded_text_add_c(text, details->place_detail != NULL && details->place_detail[0] != '\0'
+                                     ? "no data"
+                                     : "an empty data directory");
         break;
     case WAL_REMAINS:
         bounded_text_add_c(text, "member/snap without a WAL");
@@ -93,14 +96,16 @@ static void add_seen_disk(struct bounded_text *text, const struct join_facts *fa
         bounded_text_printf(text, " (%s)", details->place_detail);
 }
 
-static void add_seen_record(struct bounded_text *text, const struct join_facts *facts, const struct message_details *details)
+static void add_seen_record(struct bounded_text *text, const struct join_facts *facts,
+                            const struct message_details *details)
 {
     const struct set_record *record = facts->record;
 
     if (record == NULL || record->state == RECORD_NOT_CONFIGURED)
         return;
     if (record->state == RECORD_UNREADABLE)
-        bounded_text_printf(text, "; the set record cannot be read (%s)", details->record_problem != NULL ? details->record_problem : "?");
+        bounded_text_printf(text, "; the set record cannot be read (%s)",
+                            details->record_problem != NULL ? details->record_problem : "?");
     else if (record->state == RECORD_CLAIMED)
         bounded_text_printf(text, "; the set record has a bootstrap claim by \"%s\" (nonce %s%s%s)", record->claim.slot,
                             record->claim.nonce, record->claim.time[0] != '\0' ? ", " : "", record->claim.time);
@@ -114,15 +119,17 @@ static void add_gauge(struct bounded_text *text, enum reason reason, enum gauge_
 {
     if (reason != REASON_LOST_UNPROVEN && reason != REASON_LOST_UNPROVEN_WAIT)
         return;
-    bounded_text_printf(text, ". State of that member: %s",
-                        gauge == GAUGE_CONNECTED ? "a voter still reports a peer connection to it"
-                        : gauge == GAUGE_DOWN
-                            ? "a quorum of voters reports it as disconnected, but the set record does not assign it to this pod"
-                            : "the peer connection metrics of a quorum of voters could not be read twice");
+    bounded_text_printf(
+        text, ". State of that member: %s",
+        gauge == GAUGE_CONNECTED ? "a voter still reports a peer connection to it"
+        : gauge == GAUGE_DOWN
+            ? "a quorum of voters reports it as disconnected, but the set record does not assign it to this pod"
+            : "the peer connection metrics of a quorum of voters could not be read twice");
 }
 
 /* What speaks against a start, by address: a person has to go there. */
-static void add_living_copy(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision)
+static void add_living_copy(struct bounded_text *text, const struct join_facts *facts,
+                            const struct join_decision *decision)
 {
     const struct endpoint_view *copy = NULL;
     const struct member *listed = NULL;
@@ -134,13 +141,15 @@ static void add_living_copy(struct bounded_text *text, const struct join_facts *
         listed = member_list_find(&facts->view->list, facts->wal.member);
     if (copy != NULL)
         bounded_text_printf(text, "; that member is running at %s", copy->address);
-    else if ((decision->reason == REASON_ENTRY_ELSEWHERE || decision->reason == REASON_COPY_CONNECTED) && listed != NULL &&
-             listed->peer_urls.count > 0)
+    else if ((decision->reason == REASON_ENTRY_ELSEWHERE || decision->reason == REASON_COPY_CONNECTED) &&
+             listed != NULL && listed->peer_urls.count > 0)
         bounded_text_printf(text, "; the member list has it at %s", listed->peer_urls.url[0]);
 }
 
-/* The first newer member is the moment to know it: the cluster takes on the newer version when the last older member has left. */
-static void add_newer_version(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision)
+/* The first newer member is the moment to know it: the cluster takes on the newer version when the last older member
+ * has left. */
+static void add_newer_version(struct bounded_text *text, const struct join_facts *facts,
+                              const struct join_decision *decision)
 {
     struct version_range members;
     char theirs[VERSION_BYTES];
@@ -151,10 +160,10 @@ static void add_newer_version(struct bounded_text *text, const struct join_facts
     if (!version_is_known(members.lowest) || version_parse(facts->etcd_version).minor <= members.lowest.minor)
         return;
     version_text(members.lowest, theirs, sizeof theirs);
-    bounded_text_printf(
-        text,
-        "; this pod runs etcd %.32s and another member runs %s: the upgrade cannot be rolled back once the last older member has left",
-        facts->etcd_version, theirs);
+    bounded_text_printf(text,
+                        "; this pod runs etcd %.32s and another member runs %s: the upgrade cannot be rolled back once "
+                        "the last older member has left",
+                        facts->etcd_version, theirs);
 }
 
 /* Who founds, and by what one can tell. Of a name a capital letter is enough to make another one. */
@@ -163,10 +172,11 @@ static void add_founder(struct bounded_text *text, const struct join_facts *fact
     if (facts->founding.founder[0] != '\0')
         bounded_text_printf(text, "; %s comes before this member in --endpoints", facts->founding.founder);
     else if (facts->settings.bootstrap == BOOTSTRAP_ONCE)
-        bounded_text_printf(text, "; the bootstrap member is \"%s\", and this member is \"%s\"", facts->settings.bootstrap_once_name,
-                            facts->settings.name);
+        bounded_text_printf(text, "; the bootstrap member is \"%s\", and this member is \"%s\"",
+                            facts->settings.bootstrap_once_name, facts->settings.name);
     else
-        bounded_text_printf(text, "; the first pod, %s-%lld, bootstraps the cluster", facts->set.name, (long long)facts->set.start);
+        bounded_text_printf(text, "; the first pod, %s-%lld, bootstraps the cluster", facts->set.name,
+                            (long long)facts->set.start);
 }
 
 void message_add_seen(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
@@ -181,15 +191,18 @@ void message_add_seen(struct bounded_text *text, const struct join_facts *facts,
     message_add_hex(text, "; --expect-cluster-id is ", facts->settings.expected_cluster.value);
     message_add_hex(text, "; another member's volume holds cluster ", facts->founding.remembered.value);
     if (facts->founding.silent[0] != '\0')
-        bounded_text_printf(text, "; the agent port of %s accepted a connection but did not respond", facts->founding.silent);
+        bounded_text_printf(text, "; the agent port of %s accepted a connection but did not respond",
+                            facts->founding.silent);
     if (facts->founding.has_elder)
-        bounded_text_printf(text, "; the volume of %s-%lld is older than this pod's, and its agent has not reported what it holds",
-                            facts->set.name, (long long)facts->founding.elder);
+        bounded_text_printf(
+            text, "; the volume of %s-%lld is older than this pod's, and its agent has not reported what it holds",
+            facts->set.name, (long long)facts->founding.elder);
     if (facts->founding.rival[0] != '\0')
         bounded_text_printf(text, "; the agent at %s would also bootstrap a cluster", facts->founding.rival);
     add_living_copy(text, facts, decision);
     if (facts->etcd_lives_here == TRI_UNKNOWN)
-        bounded_text_add_c(text, "; cannot determine whether etcd is running at --local-endpoint (does its name resolve?)");
+        bounded_text_add_c(text,
+                           "; cannot determine whether etcd is running at --local-endpoint (does its name resolve?)");
     if (facts->view != NULL) {
         bounded_text_printf(text, "; %s%s", live_word(facts->view), facts->view->endpoint_count > 0 ? " [" : "");
         message_add_endpoints(text, facts->view);
@@ -202,12 +215,14 @@ void message_add_seen(struct bounded_text *text, const struct join_facts *facts,
         decision->reason == REASON_VERSION_TOO_OLD)
         bounded_text_printf(text, "; this pod runs etcd %.32s", facts->etcd_version);
     if (decision->reason == REASON_VERSION_TOO_NEW)
-        bounded_text_printf(text, ", which requires all members to run 3.%u or later", version_parse(facts->etcd_version).minor - 1);
+        bounded_text_printf(text, ", which requires all members to run 3.%u or later",
+                            version_parse(facts->etcd_version).minor - 1);
     if (decision->reason == REASON_NOT_THE_ONE)
         add_founder(text, facts);
     add_newer_version(text, facts, decision);
     if (decision->reason == REASON_ADD_VOTER) /* an even number bears no more than the odd one before it */
-        bounded_text_printf(text, "; %zu of the voters may fail after this change", member_list_voter_count(&facts->view->list) / 2);
+        bounded_text_printf(text, "; %zu of the voters may fail after this change",
+                            member_list_voter_count(&facts->view->list) / 2);
     if (details->notes_problem != NULL && details->notes_problem[0] != '\0')
         bounded_text_printf(text, ". usher.json: %s", details->notes_problem);
 }

@@ -1,5 +1,6 @@
-/* Nobody of a cluster answers, and this volume is empty: what do the etcd-ushers beside the other machines know? Their word stands in the place of an etcd that is
- * down, and of a port that takes every connection for it (a container's port mapping, a balancer). */
+/* Nobody of a cluster answers, and this volume is empty: what do the etcd-ushers beside the other machines know? Their
+ * word stands in the place of an etcd that is down, and of a port that takes every connection for it (a container's
+ * port mapping, a balancer). */
 #include <stdio.h>
 #include <string.h>
 
@@ -23,7 +24,8 @@ static void ask_neighbours(const struct usher *usher, struct neighbour out_neigh
     world->neighbours(world->self, urls, count, deadline_in_ms(WAYS_MS), answers);
     for (size_t i = 0; i < count; i++) {
         out_neighbours[index_of[i]] = answers[i];
-        if (url_list_contains(&usher->settings->client_urls, answers[i].client_url)) /* ourselves, through a balancer or localhost */
+        if (url_list_contains(&usher->settings->client_urls,
+                              answers[i].client_url)) /* ourselves, through a balancer or localhost */
             out_neighbours[index_of[i]].stands_first = TRI_NO;
     }
 }
@@ -61,7 +63,8 @@ static bool would_found(const struct join_facts *facts)
 {
     struct join_decision decision = join_decide(facts);
 
-    return decision.action == JOIN_FOUND || decision.reason == REASON_SNAPSHOT_COMES || decision.reason == REASON_RESTORE_UNSAID;
+    return decision.action == JOIN_FOUND || decision.reason == REASON_SNAPSHOT_COMES ||
+           decision.reason == REASON_RESTORE_UNSAID;
 }
 
 /* Who does not find its own URL there has nobody before it. */
@@ -76,8 +79,8 @@ static size_t find_before_us(const struct usher *usher, const char *out_before_u
     return count;
 }
 
-/* What no record and no ready pod tells any more, an older volume may still hold. Only pods whose sidecar does the work of init can say it while they
- * wait, and the others' are as ours. */
+/* What no record and no ready pod tells any more, an older volume may still hold. Only pods whose sidecar does the work
+ * of init can say it while they wait, and the others' are as ours. */
 static void hear_elders(struct usher *usher, const struct neighbour *neighbours_or_null)
 {
     const struct world *world = usher->world;
@@ -87,13 +90,14 @@ static void hear_elders(struct usher *usher, const struct neighbour *neighbours_
     if (world->elder_volumes == NULL || facts->set.answer != API_FOUND || !usher->settings->with_init)
         return;
     if (world->elder_volumes(world->self, &facts->set, deadline_in_ms(CLAIMS_READ_MS), &elders))
-        facts->founding.has_elder = founding_misses_an_elder(facts, neighbours_or_null, &elders, &facts->founding.elder);
+        facts->founding.has_elder =
+            founding_misses_an_elder(facts, neighbours_or_null, &elders, &facts->founding.elder);
     else
         facts->set.answer = API_UNKNOWN; /* half an answer is none */
 }
 
-/* Who may found by the record stands beside it, and tells so. Read after the neighbours spoke: who reads the same one had signed there before. NULL: this one did
- * not, and a record that it cannot write lets nobody found. */
+/* Who may found by the record stands beside it, and tells so. Read after the neighbours spoke: who reads the same one
+ * had signed there before. NULL: this one did not, and a record that it cannot write lets nobody found. */
 static const struct record_readers *sign_record(struct usher *usher, struct record_readers *out)
 {
     const struct record_store *store = &usher->record_store;
@@ -104,7 +108,8 @@ static const struct record_readers *sign_record(struct usher *usher, struct reco
         return NULL;
     }
     if (!out->know_ours)
-        snprintf(usher->reader, sizeof usher->reader, "%016llx", (unsigned long long)usher->world->random(usher->world->self));
+        snprintf(usher->reader, sizeof usher->reader, "%016llx",
+                 (unsigned long long)usher->world->random(usher->world->self));
     if (store->readers(store->self, usher->reader, deadline_in_ms(RECORD_READ_MS), out->ids, &usher->record_problem))
         return out;
     usher->record = (struct set_record){.state = RECORD_UNREADABLE};
@@ -124,15 +129,18 @@ static void hear_neighbours(struct usher *usher, bool is_unclear, const char *co
         ask_neighbours(usher, neighbours);
     if (is_unclear)
         founding_believe_the_empty(&usher->view, neighbours);
-    facts->founding = founding_hear(facts, has_neighbours ? neighbours : NULL, sign_record(usher, &readers), before_us, count);
+    facts->founding =
+        founding_hear(facts, has_neighbours ? neighbours : NULL, sign_record(usher, &readers), before_us, count);
     hear_elders(usher, has_neighbours ? neighbours : NULL);
-    usher->stands_first = facts->founding.founder[0] == '\0' ? TRI_YES : TRI_NO; /* who has another name does not count */
+    usher->stands_first =
+        facts->founding.founder[0] == '\0' ? TRI_YES : TRI_NO; /* who has another name does not count */
 }
 
 void observe_founding(struct usher *usher)
 {
     const struct join_facts *facts = &usher->facts;
-    bool is_unclear = facts->wal.state == WAL_NONE && usher->view.live == LIVE_NO_QUORUM && !founding_etcd_has_spoken(&usher->view);
+    bool is_unclear =
+        facts->wal.state == WAL_NONE && usher->view.live == LIVE_NO_QUORUM && !founding_etcd_has_spoken(&usher->view);
     const char *before_us[ENDPOINT_TEXTS_MAX];
     size_t count;
 

@@ -1,5 +1,6 @@
-/* A member's client URL may lead nowhere from here: old machines advertise localhost, other networks their own names. Whoever answers nobody here may live
- * all the same, and the leader knows: it hears every member that lives many times a second. */
+/* A member's client URL may lead nowhere from here: old machines advertise localhost, other networks their own names.
+ * Whoever answers nobody here may live all the same, and the leader knows: it hears every member that lives many times
+ * a second. */
 #include "usher/join/observe.h"
 
 enum { HEARD_MS = 1000, HEARD_EVERY_MS = 50, HEARD_TWICE = 2 };
@@ -31,8 +32,8 @@ static struct gauge_reading read_about(const struct usher *usher, const char *ad
     return reading;
 }
 
-/* Connected, by a gauge that can leak, and heard from twice since: once may be the last words of an etcd that has just ended. A dead member's gauge is
- * down, and costs one read. */
+/* Connected, by a gauge that can leak, and heard from twice since: once may be the last words of an etcd that has just
+ * ended. A dead member's gauge is down, and costs one read. */
 static bool is_heard(const struct usher *usher, const char *address, struct member_id id)
 {
     const struct world *world = usher->world;
@@ -40,7 +41,8 @@ static bool is_heard(const struct usher *usher, const char *address, struct memb
     struct deadline until = deadline_in_ms(HEARD_MS);
     unsigned heard = 0;
 
-    while (next.was_read && next.shows_connected && next.has_received_bytes && heard < HEARD_TWICE && deadline_left_ms(until) > 0) {
+    while (next.was_read && next.shows_connected && next.has_received_bytes && heard < HEARD_TWICE &&
+           deadline_left_ms(until) > 0) {
         uint64_t received_bytes = next.received_bytes;
         (void)world->wait(world->self, deadline_in_ms(HEARD_EVERY_MS));
         next = read_about(usher, address, id);

@@ -1,4 +1,5 @@
-/* Can the peer URLs that are about to stand in the member list, and in our etcd's --initial-cluster, be reached from here at all? */
+/* Can the peer URLs that are about to stand in the member list, and in our etcd's --initial-cluster, be reached from
+ * here at all? */
 #include "usher/join/observe.h"
 
 #include <stdlib.h>
@@ -40,7 +41,8 @@ void observe_reach(struct usher *usher, struct deadline deadline)
 }
 
 /* Ours, then each peer URL of the list, as url_holder.h wants them; NULL: nobody can say. The caller frees them. */
-static struct url_place *find_places(const struct usher *usher, const struct member_list *list, struct deadline deadline)
+static struct url_place *find_places(const struct usher *usher, const struct member_list *list,
+                                     struct deadline deadline)
 {
     const struct url_list *ours = &usher->settings->join.peer_urls;
     const struct world *world = usher->world;
@@ -104,7 +106,8 @@ static bool somebody_listens_here(const struct usher *usher)
     return is_accepted;
 }
 
-/* In Kubernetes an address goes from one pod to the next, and each has a name of its own: there only our own data's entry is looked at. */
+/* In Kubernetes an address goes from one pod to the next, and each has a name of its own: there only our own data's
+ * entry is looked at. */
 void observe_here(struct usher *usher)
 {
     const struct join_facts *facts = &usher->facts;
@@ -113,7 +116,8 @@ void observe_here(struct usher *usher)
     const struct member *entry = facts->wal.state == WAL_IDS ? member_list_find(list, facts->wal.member) : NULL;
     bool has_list = usher->view.live == LIVE_REACHABLE || facts->has_own_list;
     bool may_be_here = entry != NULL || (facts->wal.state == WAL_NONE && !usher->settings->in_kubernetes);
-    bool is_to_the_letter = entry != NULL ? url_list_overlaps(&entry->peer_urls, ours) : member_list_find_by_peer_url(list, ours) != NULL;
+    bool is_to_the_letter =
+        entry != NULL ? url_list_overlaps(&entry->peer_urls, ours) : member_list_find_by_peer_url(list, ours) != NULL;
     struct url_place *places = NULL;
 
     usher->facts.here = (struct members_here){0};
@@ -126,7 +130,8 @@ void observe_here(struct usher *usher)
     free(places);
 }
 
-/* Our etcd does not run: whoever knows the cluster's members at our own URL is one of them, by whatever way it leads there. */
+/* Our etcd does not run: whoever knows the cluster's members at our own URL is one of them, by whatever way it leads
+ * there. */
 static void ask_who_answers(struct usher *usher, struct deadline deadline)
 {
     const struct url_list *ours = &usher->settings->join.peer_urls;
@@ -134,14 +139,16 @@ static void ask_who_answers(struct usher *usher, struct deadline deadline)
     struct way_facts *ways = &usher->facts.ways;
 
     for (size_t i = 0; !ways->holder.is_held && i < ours->count; i++) {
-        if (ways->ours[i] != REACH_ACCEPTS || !world->knows_members(world->self, ours->url[i], &usher->view.list, deadline))
+        if (ways->ours[i] != REACH_ACCEPTS ||
+            !world->knows_members(world->self, ours->url[i], &usher->view.list, deadline))
             continue;
         ways->holder.is_held = true;
         memcpy(ways->holder.url, ours->url[i], sizeof ways->holder.url);
     }
 }
 
-/* The one voter dials its second one again and again, by whatever it finds in the list. Not asked where we were added by ourselves: then clients wait. */
+/* The one voter dials its second one again and again, by whatever it finds in the list. Not asked where we were added
+ * by ourselves: then clients wait. */
 static void observe_calls(struct usher *usher, const struct join_decision *decision)
 {
     const struct url_list *ours = &usher->settings->join.peer_urls;
@@ -165,7 +172,8 @@ void observe_ways(struct usher *usher)
         usher->ways_asked_since_ms = -1;
         return;
     }
-    observe_reach(usher, deadline_earlier(usher->start_by, deadline_in_ms(WAYS_MS))); /* data on disk starts by its own */
+    observe_reach(usher,
+                  deadline_earlier(usher->start_by, deadline_in_ms(WAYS_MS))); /* data on disk starts by its own */
     now_ms = usher->world->now_ms(usher->world->self);
     if (usher->ways_asked_since_ms < 0)
         usher->ways_asked_since_ms = now_ms;

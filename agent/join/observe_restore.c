@@ -1,4 +1,5 @@
-/* The facts of a restore. A snapshot is fetched and read only where everything else says that this member bootstraps from it. */
+/* The facts of a restore. A snapshot is fetched and read only where everything else says that this member bootstraps
+ * from it. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -66,7 +67,8 @@ static enum tri has_credentials(const struct tls_settings *tls, const char *path
 void observe_snapshot_file(struct usher *usher, const char *path)
 {
     snapshot_file_read(path, &usher->facts.snapshot);
-    usher->facts.has_credentials = usher->facts.snapshot.has_auth == TRI_YES ? has_credentials(&usher->settings->tls, path) : TRI_UNKNOWN;
+    usher->facts.has_credentials =
+        usher->facts.snapshot.has_auth == TRI_YES ? has_credentials(&usher->settings->tls, path) : TRI_UNKNOWN;
     observe_limits(usher);
 }
 
@@ -156,8 +158,10 @@ void observe_restored_cluster(struct usher *usher)
 
     facts->restored.cluster = (struct cluster_id){0};
     facts->is_cluster_restored = usher->record.state == RECORD_UNREADABLE && cluster_view_was_restored(&usher->view);
-    facts->is_record_denied = usher->record.state == RECORD_UNREADABLE && usher->record_problem.exit == USHER_EXIT_REFUSED;
-    if (set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING && restore_request_joins(&usher->record.restore))
+    facts->is_record_denied =
+        usher->record.state == RECORD_UNREADABLE && usher->record_problem.exit == USHER_EXIT_REFUSED;
+    if (set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING &&
+        restore_request_joins(&usher->record.restore))
         find_successor(usher, usher->record.cluster);
     else if (usher->record.state == RECORD_UNREADABLE && another_cluster_answers(usher, facts->wal.cluster))
         find_successor(usher, facts->wal.cluster);
@@ -188,8 +192,8 @@ static void observe_staged(struct usher *usher)
     describe_snapshot(usher);
 }
 
-/* For the permit restore=, right before the record gives the cluster up. Silence on the network is no proof, and the API keeps the pods of a
- * node that is cut off until they are known to have terminated. */
+/* For the permit restore=, right before the record gives the cluster up. Silence on the network is no proof, and the
+ * API keeps the pods of a node that is cut off until they are known to have terminated. */
 static bool others_may_run(const struct usher *usher)
 {
     const struct world *world = usher->world;
@@ -218,7 +222,9 @@ static void observe_configured(struct usher *usher)
         enum restore_objection objection;
         observe_snapshot_file(usher, path);
         objection = restore_object(facts);
-        facts->restore = objection == OBJECTION_NONE ? RESTORE_READY : objection == OBJECTION_TOO_NEW ? RESTORE_TOO_NEW : RESTORE_FAILED;
+        facts->restore = objection == OBJECTION_NONE      ? RESTORE_READY
+                         : objection == OBJECTION_TOO_NEW ? RESTORE_TOO_NEW
+                                                          : RESTORE_FAILED;
         describe_snapshot(usher);
     } else if (usher->world->fetch != NULL) {
         facts->restore = usher->world->fetch(usher->world->self, path, usher->restore_words);

@@ -1,5 +1,5 @@
-/* Where etcd knows no learners we would be a voter from our ADD on: how many of the others are in sync? Asked for that alone, and of all of them: a look stops at the first that
- * answers for a quorum. */
+/* Where etcd knows no learners we would be a voter from our ADD on: how many of the others are in sync? Asked for that
+ * alone, and of all of them: a look stops at the first that answers for a quorum. */
 #include "usher/join/ask_members.h"
 #include "usher/join/observe.h"
 

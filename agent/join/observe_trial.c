@@ -1,4 +1,5 @@
-/* Can the etcd that will run here start at all? Asked of the launcher beside it, which lets it start alone, only where this pod is about to be registered. */
+/* Can the etcd that will run here start at all? Asked of the launcher beside it, which lets it start alone, only where
+ * this pod is about to be registered. */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -32,11 +33,15 @@ static bool read_verdict(struct usher *usher)
     words = line + strcspn(line, "\n");
     if (*words == '\n')
         *words++ = '\0';
-    usher->facts.etcd_starts = strcmp(line, ETCD_TRIAL_WORKS) == 0 ? TRI_YES : strcmp(line, ETCD_TRIAL_FAILS) == 0 ? TRI_NO : TRI_UNKNOWN;
+    usher->facts.etcd_starts = strcmp(line, ETCD_TRIAL_WORKS) == 0   ? TRI_YES
+                               : strcmp(line, ETCD_TRIAL_FAILS) == 0 ? TRI_NO
+                                                                     : TRI_UNKNOWN;
     if (usher->facts.etcd_starts == TRI_NO) {
         last_words_read_line(words, said);
         snprintf(usher->etcd_words, sizeof usher->etcd_words, "%.600s%s", said,
-                 usher->settings->with_init ? "" : " (in the test start by `etcd-usher-exec ask-version`, which the systemd unit runs)");
+                 usher->settings->with_init
+                     ? ""
+                     : " (in the test start by `etcd-usher-exec ask-version`, which the systemd unit runs)");
     }
     return is_there;
 }
@@ -61,15 +66,15 @@ static void judge_own_variables(struct usher *usher)
             continue;
         usher->facts.etcd_starts = TRI_NO;
         snprintf(usher->etcd_words, sizeof usher->etcd_words,
-                 "%.*s is set: etcd would bootstrap or discover a cluster in conflict with the start plan", (int)strcspn(*variable, "="),
-                 *variable);
+                 "%.*s is set: etcd would bootstrap or discover a cluster in conflict with the start plan",
+                 (int)strcspn(*variable, "="), *variable);
     }
     if (usher->facts.etcd_starts == TRI_NO || config == NULL || config[0] == '\0' ||
         etcd_config_is_planned(config, usher->settings->plan_dir))
         return;
     usher->facts.etcd_starts = TRI_NO;
-    snprintf(usher->etcd_words, sizeof usher->etcd_words, "with ETCD_CONFIG_FILE=%.300s, etcd ignores all flags and environment variables",
-             config);
+    snprintf(usher->etcd_words, sizeof usher->etcd_words,
+             "with ETCD_CONFIG_FILE=%.300s, etcd ignores all flags and environment variables", config);
 }
 
 /* A native sidecar comes before etcd's container, which the kubelet starts when a plan is there, whatever that says. */
@@ -78,7 +83,8 @@ static bool launcher_comes(const struct usher *usher, int64_t waited_ms)
     return usher->settings->with_init && (usher->has_launcher || waited_ms < LAUNCHER_COMES_MS);
 }
 
-/* In small steps, so that the trial costs the join no more than it takes. The next turn reads it, and looks at everything else anew. */
+/* In small steps, so that the trial costs the join no more than it takes. The next turn reads it, and looks at
+ * everything else anew. */
 static void wait_for_verdict(struct usher *usher)
 {
     const struct world *world = usher->world;

@@ -37,7 +37,10 @@ static void add_one_line(struct bounded_text *text, const char *value)
         bounded_text_add(text, *value == '\n' || *value == '\r' ? " " : value, 1);
 }
 
-static const char *state_of_cluster(const struct plan *plan) { return plan->is_new && !plan->restores ? "new" : "existing"; }
+static const char *state_of_cluster(const struct plan *plan)
+{
+    return plan->is_new && !plan->restores ? "new" : "existing";
+}
 
 static void render_restore(struct bounded_text *text, const struct settings *settings, const struct plan *plan)
 {
@@ -51,8 +54,8 @@ static void render_launch(struct bounded_text *text, const struct settings *sett
 {
     const char *quota = getenv("ETCD_QUOTA_BACKEND_BYTES"); /* a number, or plan_check_etcd_config() had refused it */
 
-    bounded_text_printf(text, "format=%d\nstate=%s\nreason=%s\nmessage=", plan->restores ? 2 : 1, plan_state_word(plan->state),
-                        plan->reason);
+    bounded_text_printf(text, "format=%d\nstate=%s\nreason=%s\nmessage=", plan->restores ? 2 : 1,
+                        plan_state_word(plan->state), plan->reason);
     add_one_line(text, plan->message);
     bounded_text_add_c(text, "\n");
     if (plan->state == PLAN_START) {
@@ -60,8 +63,8 @@ static void render_launch(struct bounded_text *text, const struct settings *sett
         bounded_text_printf(text, "initial-cluster-state=%s\n", state_of_cluster(plan));
         bounded_text_printf(text, "initial-cluster-token=%s\n", plan->token);
     }
-    bounded_text_printf(text, "name=%s\ndata-dir=%s\nwal-dir=%s\ninitial-advertise-peer-urls=", settings->join.name, settings->data_dir,
-                        settings->wal_dir);
+    bounded_text_printf(text, "name=%s\ndata-dir=%s\nwal-dir=%s\ninitial-advertise-peer-urls=", settings->join.name,
+                        settings->data_dir, settings->wal_dir);
     add_urls(text, &settings->join.peer_urls);
     bounded_text_add_c(text, "\nadvertise-client-urls=");
     add_urls(text, &settings->client_urls);
@@ -114,7 +117,8 @@ static bool write_if_changed(const char *path, const struct bounded_text *text, 
     if (text->overflowed)
         return usher_error_set(err, "the start plan is longer than %d bytes: %s", PLAN_FILE_BYTES, path);
     bounded_text_init(&old, PLAN_FILE_BYTES);
-    is_same = text_file_read(path, PLAN_FILE_BYTES, &old, NULL) == TEXT_FILE_READ && old.length_bytes == text->length_bytes &&
+    is_same = text_file_read(path, PLAN_FILE_BYTES, &old, NULL) == TEXT_FILE_READ &&
+              old.length_bytes == text->length_bytes &&
               memcmp(bounded_text_c(&old), bounded_text_c(text), text->length_bytes) == 0;
     bounded_text_done(&old);
     /* Not fsynced: the plan directory is this pod's own and goes with it; after a power failure init writes it anew. */
@@ -126,9 +130,10 @@ static bool write_plan_json(const struct settings *settings, const struct plan *
     char path[PATH_BYTES + 32];
     struct bounded_text text;
     json_t *root =
-        json_pack("{s:i, s:s, s:s, s:o, s:s, s:s, s:s, s:s}", "version", 1, "state", plan_state_word(plan->state), "reason", plan->reason,
-                  "message", foreign_text(plan->message), "name", settings->join.name, "initial-cluster", plan->initial_cluster,
-                  "initial-cluster-state", plan->state == PLAN_START ? state_of_cluster(plan) : "", "initial-cluster-token", plan->token);
+        json_pack("{s:i, s:s, s:s, s:o, s:s, s:s, s:s, s:s}", "version", 1, "state", plan_state_word(plan->state),
+                  "reason", plan->reason, "message", foreign_text(plan->message), "name", settings->join.name,
+                  "initial-cluster", plan->initial_cluster, "initial-cluster-state",
+                  plan->state == PLAN_START ? state_of_cluster(plan) : "", "initial-cluster-token", plan->token);
     char *dump = root == NULL ? NULL : json_dumps(root, JSON_INDENT(2));
     bool is_written;
 
@@ -154,11 +159,12 @@ static bool urls_are_lines(const struct url_list *urls)
     return true;
 }
 
-/* The launcher and systemd read lines: a value that holds the end of one would smuggle in the next setting. What people set and what etcd's
- * list holds is refused earlier for the same reason; this is the last gate. */
+/* The launcher and systemd read lines: a value that holds the end of one would smuggle in the next setting. What people
+ * set and what etcd's list holds is refused earlier for the same reason; this is the last gate. */
 static bool values_are_lines(const struct settings *settings, const struct plan *plan)
 {
-    const char *const values[] = {plan->initial_cluster, plan->token, settings->join.name, settings->data_dir, settings->wal_dir};
+    const char *const values[] = {plan->initial_cluster, plan->token, settings->join.name, settings->data_dir,
+                                  settings->wal_dir};
 
     for (size_t i = 0; i < sizeof values / sizeof values[0]; i++)
         if (strpbrk(values[i], "\n\r") != NULL)
@@ -176,7 +182,8 @@ bool plan_write(const struct settings *settings, const struct plan *plan, struct
         !path_in_plan_dir(settings, "etcd.json", config_path))
         return usher_error_set(err, "--plan-dir is too long");
     if (!values_are_lines(settings, plan))
-        return usher_error_set(err, "cannot write the start plan: a value contains a line break and would be read as two settings");
+        return usher_error_set(
+            err, "cannot write the start plan: a value contains a line break and would be read as two settings");
     bounded_text_init(&text, PLAN_FILE_BYTES);
     if (plan->state == PLAN_START) {
         render_env(&text, settings, plan);
@@ -190,8 +197,9 @@ bool plan_write(const struct settings *settings, const struct plan *plan, struct
     is_written = is_written && write_if_changed(launch_path, &text, err);
     bounded_text_done(&text);
     if (!is_written)
-        return usher_error_wrap(err, "cannot write the start plan in %s (the agent needs write permission there; etcd waits for the plan)",
-                                settings->plan_dir);
+        return usher_error_wrap(
+            err, "cannot write the start plan in %s (the agent needs write permission there; etcd waits for the plan)",
+            settings->plan_dir);
     return true;
 }
 
@@ -212,11 +220,12 @@ static bool is_same_directory(const char *a, const char *b)
 {
     struct stat first, second;
 
-    return strcmp(a, b) == 0 ||
-           (stat(a, &first) == 0 && stat(b, &second) == 0 && first.st_dev == second.st_dev && first.st_ino == second.st_ino);
+    return strcmp(a, b) == 0 || (stat(a, &first) == 0 && stat(b, &second) == 0 && first.st_dev == second.st_dev &&
+                                 first.st_ino == second.st_ino);
 }
 
-/* The plan that stands there is of another member, whose etcd runs: its plan would be ours from now on, and `leave` in its place would take us out. */
+/* The plan that stands there is of another member, whose etcd runs: its plan would be ours from now on, and `leave` in
+ * its place would take us out. */
 static bool is_anothers(const struct settings *settings, char out_data_dir[PATH_BYTES])
 {
     static const char key[] = "\ndata-dir=";
@@ -225,12 +234,14 @@ static bool is_anothers(const struct settings *settings, char out_data_dir[PATH_
     const char *at = NULL;
 
     bounded_text_init(&text, PLAN_FILE_BYTES);
-    if (path_in_plan_dir(settings, "launch", path) && text_file_read(path, PLAN_FILE_BYTES, &text, NULL) == TEXT_FILE_READ)
+    if (path_in_plan_dir(settings, "launch", path) &&
+        text_file_read(path, PLAN_FILE_BYTES, &text, NULL) == TEXT_FILE_READ)
         at = strstr(bounded_text_c(&text), key);
     if (at != NULL)
         snprintf(out_data_dir, PATH_BYTES, "%.*s", (int)strcspn(at + strlen(key), "\n"), at + strlen(key));
     bounded_text_done(&text);
-    return at != NULL && !is_same_directory(out_data_dir, settings->data_dir) && wal_etcd_holds_lock(out_data_dir) == TRI_YES;
+    return at != NULL && !is_same_directory(out_data_dir, settings->data_dir) &&
+           wal_etcd_holds_lock(out_data_dir) == TRI_YES;
 }
 
 bool plan_dir_prepare(const struct settings *settings, struct usher_error *err)
@@ -240,13 +251,15 @@ bool plan_dir_prepare(const struct settings *settings, struct usher_error *err)
     if ((mkdir(settings->plan_dir, 0755) == 0 || errno == EEXIST) && access(settings->plan_dir, W_OK | X_OK) == 0) {
         if (!is_anothers(settings, other))
             return true;
-        usher_error_set(err, "--plan-dir=%s is in use by the member with the data directory %s: give each member its own directory",
-                        settings->plan_dir, other);
+        usher_error_set(
+            err, "--plan-dir=%s is in use by the member with the data directory %s: give each member its own directory",
+            settings->plan_dir, other);
         if (err != NULL)
             err->exit = USHER_EXIT_USAGE;
         return false;
     }
-    usher_error_errno(err, errno, "cannot write to --plan-dir=%s, which the agent shares with etcd", settings->plan_dir);
+    usher_error_errno(err, errno, "cannot write to --plan-dir=%s, which the agent shares with etcd",
+                      settings->plan_dir);
     if (err != NULL)
         err->exit = USHER_EXIT_USAGE;
     return false;
@@ -272,7 +285,8 @@ bool plan_restores(const struct settings *settings)
     bool is_found;
 
     bounded_text_init(&text, PLAN_FILE_BYTES);
-    is_found = path_in_plan_dir(settings, "launch", path) && text_file_read(path, PLAN_FILE_BYTES, &text, NULL) == TEXT_FILE_READ &&
+    is_found = path_in_plan_dir(settings, "launch", path) &&
+               text_file_read(path, PLAN_FILE_BYTES, &text, NULL) == TEXT_FILE_READ &&
                strstr(bounded_text_c(&text), restores) != NULL;
     bounded_text_done(&text);
     return is_found;
@@ -303,10 +317,15 @@ enum plan_file_state plan_read(const struct settings *settings, enum plan_state 
         state = TEXT_FILE_UNREADABLE;
     }
     bounded_text_done(&text);
-    return state == TEXT_FILE_READ ? PLAN_FILE_READ : state == TEXT_FILE_ABSENT ? PLAN_FILE_ABSENT : PLAN_FILE_UNREADABLE;
+    return state == TEXT_FILE_READ     ? PLAN_FILE_READ
+           : state == TEXT_FILE_ABSENT ? PLAN_FILE_ABSENT
+                                       : PLAN_FILE_UNREADABLE;
 }
 
-static const char *pod_uid(const struct settings *settings) { return settings->pod_uid[0] != '\0' ? settings->pod_uid : "-"; }
+static const char *pod_uid(const struct settings *settings)
+{
+    return settings->pod_uid[0] != '\0' ? settings->pod_uid : "-";
+}
 
 bool plan_remember_removed(const struct settings *settings, struct usher_error *err)
 {
@@ -326,7 +345,8 @@ bool plan_was_removed(const struct settings *settings)
     if (!path_in_plan_dir(settings, "removed", path))
         return false;
     bounded_text_init(&text, NAME_BYTES);
-    was_removed = text_file_read(path, NAME_BYTES, &text, NULL) == TEXT_FILE_READ && strcmp(bounded_text_c(&text), pod_uid(settings)) == 0;
+    was_removed = text_file_read(path, NAME_BYTES, &text, NULL) == TEXT_FILE_READ &&
+                  strcmp(bounded_text_c(&text), pod_uid(settings)) == 0;
     bounded_text_done(&text);
     return was_removed;
 }

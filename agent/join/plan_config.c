@@ -1,5 +1,6 @@
-/* --render-config: a complete etcd config file. With a config file etcd ignores flags and environment, so a partial one would silently drop
- * TLS: every ETCD_* setting of this container's environment goes in, and one that we do not know how to write is refused. */
+/* --render-config: a complete etcd config file. With a config file etcd ignores flags and environment, so a partial one
+ * would silently drop TLS: every ETCD_* setting of this container's environment goes in, and one that we do not know
+ * how to write is refused. */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,9 +13,10 @@
 
 enum { VARIABLE_BYTES = 128, CONFIG_MODE = 0640, VARIABLES_BYTES = 60 * 1024 };
 
-/* Reports all problems at once. `out_used_or_null` receives the variables that went into `root`, each followed by a zero byte. */
-static bool put_environment(json_t *root, const struct settings *settings, char *const environment[], struct bounded_text *out_used_or_null,
-                            struct usher_error *err)
+/* Reports all problems at once. `out_used_or_null` receives the variables that went into `root`, each followed by a
+ * zero byte. */
+static bool put_environment(json_t *root, const struct settings *settings, char *const environment[],
+                            struct bounded_text *out_used_or_null, struct usher_error *err)
 {
     struct etcd_version etcd = version_parse(settings->etcd_version);
     struct usher_error problem, problems = {0};
@@ -30,9 +32,11 @@ static bool put_environment(json_t *root, const struct settings *settings, char 
         problem = (struct usher_error){0};
         field = config_put(root, variable, equals + 1, etcd, &problem);
         if (field == CONFIG_WRITTEN && out_used_or_null != NULL)
-            (void)bounded_text_add(out_used_or_null, *environment, strlen(*environment) + 1); /* the caller checks for an overflow */
+            (void)bounded_text_add(out_used_or_null, *environment,
+                                   strlen(*environment) + 1); /* the caller checks for an overflow */
         if (field == CONFIG_REFUSED && length + 1 < sizeof problems.text)
-            length += (size_t)snprintf(problems.text + length, sizeof problems.text - length, "%s%s", length > 0 ? "\n" : "", problem.text);
+            length += (size_t)snprintf(problems.text + length, sizeof problems.text - length, "%s%s",
+                                       length > 0 ? "\n" : "", problem.text);
     }
     if (length == 0)
         return true;
@@ -62,9 +66,10 @@ bool plan_write_config_variables(const struct settings *settings, char *const en
         return usher_error_set(err, "out of memory");
     snprintf(path, sizeof path, "%s/" ETCD_CONFIG_VARIABLES_FILE, settings->plan_dir);
     bounded_text_init(&used, VARIABLES_BYTES);
-    is_done = put_environment(root, settings, environment, &used, err) &&
-              (used.overflowed ? text_file_remove(path, err)
-                               : text_file_write(path, bounded_text_c(&used), used.length_bytes, CONFIG_MODE, false, err));
+    is_done =
+        put_environment(root, settings, environment, &used, err) &&
+        (used.overflowed ? text_file_remove(path, err)
+                         : text_file_write(path, bounded_text_c(&used), used.length_bytes, CONFIG_MODE, false, err));
     bounded_text_done(&used);
     json_decref(root);
     return is_done;
@@ -82,12 +87,13 @@ static void put_urls(json_t *root, const char *key, const struct url_list *urls)
     bounded_text_done(&text);
 }
 
-bool plan_write_etcd_config(const struct settings *settings, const struct plan *plan, char *const environment[], struct usher_error *err)
+bool plan_write_etcd_config(const struct settings *settings, const struct plan *plan, char *const environment[],
+                            struct usher_error *err)
 {
-    json_t *root =
-        json_pack("{s:s, s:s, s:s, s:s, s:s, s:b}", "name", settings->join.name, "data-dir", settings->data_dir, "initial-cluster",
-                  plan->initial_cluster, "initial-cluster-state", plan->is_new && !plan->restores ? "new" : "existing",
-                  "initial-cluster-token", plan->token, "enable-grpc-gateway", 1);
+    json_t *root = json_pack("{s:s, s:s, s:s, s:s, s:s, s:b}", "name", settings->join.name, "data-dir",
+                             settings->data_dir, "initial-cluster", plan->initial_cluster, "initial-cluster-state",
+                             plan->is_new && !plan->restores ? "new" : "existing", "initial-cluster-token", plan->token,
+                             "enable-grpc-gateway", 1);
     char path[PATH_BYTES + 32];
     char *dump;
     bool is_written;

@@ -19,7 +19,8 @@ static const char *path_of(const struct settings *settings, char out[QUESTION_PA
 static bool offered_permit(const struct join_decision *decision, char out[PERMIT_TEXT_BYTES])
 {
     const struct permit *permit = &decision->would_help;
-    bool needs_person = decision->action == JOIN_REFUSE || decision->action == JOIN_WAIT || decision->action == JOIN_HOLD_REMOVED;
+    bool needs_person =
+        decision->action == JOIN_REFUSE || decision->action == JOIN_WAIT || decision->action == JOIN_HOLD_REMOVED;
     char hex[ID_TEXT_BYTES];
 
     if (!needs_person || permit->kind == PERMIT_UNKNOWN || (permit->id == 0 && permit->name[0] == '\0'))
@@ -53,12 +54,16 @@ static bool write_question(const struct settings *settings, const struct join_de
                            struct usher_error *err)
 {
     const struct text_parts parts = text_parts_read(message);
-    json_t *question = json_pack("{ss so so so}", "reason", reason_name(decision->reason), "message", part_json(&parts.headline), "seen",
-                                 part_json(&parts.seen), "next", part_json(&parts.next));
-    char *text = json_object_update_new(question, question_fields(settings, decision)) == 0 ? json_dumps(question, JSON_COMPACT) : NULL;
+    json_t *question =
+        json_pack("{ss so so so}", "reason", reason_name(decision->reason), "message", part_json(&parts.headline),
+                  "seen", part_json(&parts.seen), "next", part_json(&parts.next));
+    char *text = json_object_update_new(question, question_fields(settings, decision)) == 0
+                     ? json_dumps(question, JSON_COMPACT)
+                     : NULL;
     char path[QUESTION_PATH_BYTES];
-    bool is_written = text != NULL ? text_file_write(path_of(settings, path), text, strlen(text), QUESTION_MODE, false, err)
-                                   : usher_error_set(err, "out of memory");
+    bool is_written = text != NULL
+                          ? text_file_write(path_of(settings, path), text, strlen(text), QUESTION_MODE, false, err)
+                          : usher_error_set(err, "out of memory");
 
     free(text);
     json_decref(question);
@@ -76,7 +81,8 @@ void question_publish(struct usher *usher, const struct join_decision *decision,
     if (strcmp(key, usher->question) == 0)
         return;
     /* The old one goes first: on a full disk it would otherwise outlive its decision. */
-    if (text_file_remove(path_of(usher->settings, path), &err) && (!asks || write_question(usher->settings, decision, message, &err))) {
+    if (text_file_remove(path_of(usher->settings, path), &err) &&
+        (!asks || write_question(usher->settings, decision, message, &err))) {
         memcpy(usher->question, key, sizeof key);
         return;
     }
@@ -86,7 +92,8 @@ void question_publish(struct usher *usher, const struct join_decision *decision,
 
 void question_withdraw(struct usher *usher) { question_publish(usher, &(struct join_decision){0}, ""); }
 
-enum text_file_state question_read(const struct settings *settings, struct bounded_text *out_text, struct usher_error *err)
+enum text_file_state question_read(const struct settings *settings, struct bounded_text *out_text,
+                                   struct usher_error *err)
 {
     char path[QUESTION_PATH_BYTES];
 

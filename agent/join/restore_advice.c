@@ -30,17 +30,22 @@ static void add_quoted(struct bounded_text *text, const char *word)
     bounded_text_add_c(text, is_plain ? "" : "'");
 }
 
-static bool uses_plugin(const struct settings *settings) { return strncmp(settings->set_record, "configmap:", 10) == 0; }
+static bool uses_plugin(const struct settings *settings)
+{
+    return strncmp(settings->set_record, "configmap:", 10) == 0;
+}
 
 static void end_command(struct bounded_text *text, const struct settings *settings)
 {
     if (uses_plugin(settings))
-        bounded_text_printf(text, " -n %s --set %s", settings->pod_namespace, stateful_set_named(settings->join.slot_name).name);
+        bounded_text_printf(text, " -n %s --set %s", settings->pod_namespace,
+                            stateful_set_named(settings->join.slot_name).name);
     bounded_text_add_c(text, "`");
 }
 
 /* Without --gone: the command itself names the members that it has to be told about, and what that means. */
-void restore_add_command(struct bounded_text *text, const struct settings *settings, const struct restore_source *source)
+void restore_add_command(struct bounded_text *text, const struct settings *settings,
+                         const struct restore_source *source)
 {
     bool has_plugin = uses_plugin(settings);
 
@@ -75,7 +80,8 @@ static void write_advice(struct usher *usher, const struct survey *survey)
     bounded_text_init(&text, sizeof usher->advice - 1);
     bounded_text_printf(&text, "the newest known data is %s", source);
     if (unknown > 0)
-        bounded_text_printf(&text, "; %zu volume%s not reported, and may be newer", unknown, unknown == 1 ? " has" : "s have");
+        bounded_text_printf(&text, "; %zu volume%s not reported, and may be newer", unknown,
+                            unknown == 1 ? " has" : "s have");
     bounded_text_add_c(&text, ". If the missing members cannot be brought back, run ");
     restore_add_command(&text, usher->settings, newest);
     if (!text.overflowed) /* half a command is worse than none */
@@ -95,8 +101,10 @@ static bool write_advice_to_join(struct usher *usher, const struct asked_volumes
         return false;
     bounded_text_init(&text, sizeof usher->advice - 1);
     bounded_text_printf(&text,
-                        "a restore at another site (%s) has replaced this cluster. To archive the data here and join the new one, run %s",
-                        asked->urls[at], uses_plugin(usher->settings) ? "`kubectl usher restore --join" : "`etcd-usher restore --join");
+                        "a restore at another site (%s) has replaced this cluster. To archive the data here and join "
+                        "the new one, run %s",
+                        asked->urls[at],
+                        uses_plugin(usher->settings) ? "`kubectl usher restore --join" : "`etcd-usher restore --join");
     end_command(&text, usher->settings);
     snprintf(usher->advice, sizeof usher->advice, "%s", text.overflowed ? "" : bounded_text_c(&text));
     bounded_text_done(&text);
@@ -129,11 +137,13 @@ const char *restore_advice(struct usher *usher)
 const char *restore_advise_in_outage(struct usher *usher, int64_t outage_ms, int64_t *line_at_ms)
 {
     int64_t now_ms = usher->world->now_ms(usher->world->self);
-    const char *advice = outage_ms < ADVISE_AFTER_MS || set_record_is_restoring(&usher->record) ? "" : restore_advice(usher);
+    const char *advice =
+        outage_ms < ADVISE_AFTER_MS || set_record_is_restoring(&usher->record) ? "" : restore_advice(usher);
 
     if (advice[0] != '\0' && now_ms >= *line_at_ms) {
         *line_at_ms = now_ms + ADVICE_LINE_EVERY_MS;
-        log_line(LOG_LEVEL_WARN, reason_name(REASON_RESTORE_ADVICE), "%s" TEXT_NEXT "%s", reason_sentence(REASON_RESTORE_ADVICE), advice);
+        log_line(LOG_LEVEL_WARN, reason_name(REASON_RESTORE_ADVICE), "%s" TEXT_NEXT "%s",
+                 reason_sentence(REASON_RESTORE_ADVICE), advice);
     }
     return advice;
 }

@@ -15,7 +15,8 @@ static const char *describe_volume(const struct join_facts *facts)
         return "permission denied on the data directory: run etcd-usher as the user that owns it";
     if (facts->volume.is_readable != TRI_YES)
         return "usher.json in the data directory cannot be read";
-    return "this volume holds the data of another cluster or pod: restore on another member (the plugin skips a pod named by --gone)";
+    return "this volume holds the data of another cluster or pod: restore on another member (the plugin skips a pod "
+           "named by --gone)";
 }
 
 void restore_describe_objection(const struct join_facts *facts, char *out, size_t out_bytes)
@@ -24,11 +25,13 @@ void restore_describe_objection(const struct join_facts *facts, char *out, size_
 
     switch (restore_object(facts)) {
     case OBJECTION_TOO_NEW:
-        snprintf(out, out_bytes, "the snapshot is from etcd %s, but this pod runs %s", facts->snapshot.version, facts->etcd_version);
+        snprintf(out, out_bytes, "the snapshot is from etcd %s, but this pod runs %s", facts->snapshot.version,
+                 facts->etcd_version);
         return;
     case OBJECTION_QUOTA:
         snprintf(out, out_bytes,
-                 "the snapshot is %" PRId64 " MB, and etcd's quota here is %" PRId64 " MB: raise --quota-backend-bytes on all members",
+                 "the snapshot is %" PRId64 " MB, and etcd's quota here is %" PRId64
+                 " MB: raise --quota-backend-bytes on all members",
                  facts->snapshot.bytes / MB, facts->quota_bytes / MB);
         return;
     case OBJECTION_SPACE:
@@ -41,10 +44,12 @@ void restore_describe_objection(const struct join_facts *facts, char *out, size_
         text = "the verified snapshot is no longer on this volume";
         break;
     case OBJECTION_NO_TOOL:
-        text = "the etcd image has no etcdutl next to etcd (up to etcd 3.5, etcdctl also works): use an image that includes it";
+        text = "the etcd image has no etcdutl next to etcd (up to etcd 3.5, etcdctl also works): use an image that "
+               "includes it";
         break;
     case OBJECTION_CREDENTIALS:
-        text = "authentication is enabled in the snapshot, and it does not accept etcd-usher's credentials: set --user and --password-file "
+        text = "authentication is enabled in the snapshot, and it does not accept etcd-usher's credentials: set --user "
+               "and --password-file "
                "(chart: auth.*) to the root password that was valid when the snapshot was taken";
         break;
     case OBJECTION_VOLUME:
@@ -66,10 +71,12 @@ static void describe_stopping(const struct usher *usher, char *out, size_t out_b
     }
     for (size_t i = 0; i < usher->view.endpoint_count; i++)
         if (cluster_id_equals(usher->view.endpoints[i].cluster, usher->record.cluster))
-            snprintf(out, out_bytes, "a member of the old cluster still responds at %s", usher->view.endpoints[i].address);
+            snprintf(out, out_bytes, "a member of the old cluster still responds at %s",
+                     usher->view.endpoints[i].address);
 }
 
-void restore_describe_decision(const struct usher *usher, const struct join_decision *decision, char *out, size_t out_bytes)
+void restore_describe_decision(const struct usher *usher, const struct join_decision *decision, char *out,
+                               size_t out_bytes)
 {
     const struct restore_request *request = &usher->record.restore;
 

@@ -4,7 +4,8 @@
 
 #include "usher/util/log.h"
 
-void usher_init(struct usher *usher, const struct settings *settings, const struct world *world, const struct record_store *store_or_null)
+void usher_init(struct usher *usher, const struct settings *settings, const struct world *world,
+                const struct record_store *store_or_null)
 {
     usher->settings = settings;
     usher->world = world;
@@ -42,7 +43,8 @@ void usher_watch_learner(struct usher *usher, struct member_id ours)
         return;
     }
     if (!member_id_equals(learner->id, usher->other_learner.id))
-        usher->other_learner = (struct learner_watch){.id = learner->id, .since_ms = usher->world->now_ms(usher->world->self)};
+        usher->other_learner =
+            (struct learner_watch){.id = learner->id, .since_ms = usher->world->now_ms(usher->world->self)};
     usher->other_learner.is_started = member_is_started(learner);
 }
 
@@ -50,14 +52,16 @@ int64_t usher_learner_gone_ms(const struct usher *usher)
 {
     const struct learner_watch *watch = &usher->other_learner;
 
-    if (watch->gone_since_ms == 0 || usher->world->now_ms(usher->world->self) - watch->asked_at_ms >= LEARNER_GONE_KEPT_MS)
+    if (watch->gone_since_ms == 0 ||
+        usher->world->now_ms(usher->world->self) - watch->asked_at_ms >= LEARNER_GONE_KEPT_MS)
         return 0;
     return watch->asked_at_ms - watch->gone_since_ms;
 }
 
 const char *usher_name_of(const struct usher *usher, const struct member *member)
 {
-    const struct record_slot *slot = usher->record.state == RECORD_CLUSTER ? set_record_find(&usher->record, member->id) : NULL;
+    const struct record_slot *slot =
+        usher->record.state == RECORD_CLUSTER ? set_record_find(&usher->record, member->id) : NULL;
 
     if (slot != NULL)
         return slot->name;

@@ -40,7 +40,8 @@ static void describe_holder(const struct usher *usher, const struct member *memb
         snprintf(out, out_bytes, "peer URL %s resolves to the local host on every member; %s uses it too", holder->url,
                  member_text(usher, member, text));
     else
-        snprintf(out, out_bytes, "%s resolves to %s, the address of %s", holder->url, holder->address, member_text(usher, member, text));
+        snprintf(out, out_bytes, "%s resolves to %s, the address of %s", holder->url, holder->address,
+                 member_text(usher, member, text));
 }
 
 /* By what it is taken for ours: two machines may have one URL, or, with one set record, one name. */
@@ -69,7 +70,8 @@ static void add_missing_voters(const struct usher *usher, char *out, size_t out_
         return;
     bounded_text_init(&text, 4096);
     for (size_t i = 0; i < view->list.count; i++)
-        if (!view->list.members[i].is_learner && cluster_view_who_answers_as(view, view->cluster, view->list.members[i].id) == NULL)
+        if (!view->list.members[i].is_learner &&
+            cluster_view_who_answers_as(view, view->cluster, view->list.members[i].id) == NULL)
             bounded_text_printf(&text, "%s%s", text.length_bytes > 0 ? ", " : "no response from ",
                                 member_text(usher, &view->list.members[i], member));
     text_parts_fit(bounded_text_c(&text), out, out_bytes);
@@ -89,7 +91,8 @@ void whom_describe(const struct usher *usher, const struct join_decision *decisi
         break;
     case REASON_VOLUME_TOO_SMALL:
         snprintf(out, out_bytes, "the database is %lld MB, and %lld MB are free after reserving space for the WAL",
-                 (long long)(join_size_to_come(&usher->view) / MB), (long long)(join_room_for_database(&usher->facts) / MB));
+                 (long long)(join_size_to_come(&usher->view) / MB),
+                 (long long)(join_room_for_database(&usher->facts) / MB));
         break;
     case REASON_QUOTA_TOO_SMALL:
         snprintf(out, out_bytes, "the database is %lld MB, and etcd's quota here is %lld MB",
@@ -128,7 +131,8 @@ void whom_describe(const struct usher *usher, const struct join_decision *decisi
         if (member != NULL)
             snprintf(out, out_bytes, "%s runs etcd %.32s", member_text(usher, member, text), member->version);
         else if (usher->view.version[0] != '\0')
-            snprintf(out, out_bytes, "an unreachable member may run etcd %.32s, which is still the cluster version", usher->view.version);
+            snprintf(out, out_bytes, "an unreachable member may run etcd %.32s, which is still the cluster version",
+                     usher->view.version);
         break;
     case REASON_DOWNGRADE_IS_ON:
         snprintf(out, out_bytes, "the downgrade target is etcd %.32s", usher->facts.downgrade_to);
@@ -146,8 +150,8 @@ void whom_describe(const struct usher *usher, const struct join_decision *decisi
     }
 }
 
-/* Its client URL may lead nowhere from here, and no leader could be asked whom it hears: then who refused us tells to whom it is connected. Nobody is told to
- * remove a member that lives. */
+/* Its client URL may lead nowhere from here, and no leader could be asked whom it hears: then who refused us tells to
+ * whom it is connected. Nobody is told to remove a member that lives. */
 static bool lives_elsewhere(const struct usher *usher, const char *address, struct member_id id)
 {
     const struct world *world = usher->world;
@@ -159,13 +163,15 @@ static bool lives_elsewhere(const struct usher *usher, const char *address, stru
     return reading.was_read && reading.shows_connected;
 }
 
-/* `etcd-usher retire` works in this pod, which has no etcd yet, but only if it reaches the living members at their client URLs. */
+/* `etcd-usher retire` works in this pod, which has no etcd yet, but only if it reaches the living members at their
+ * client URLs. */
 static void add_removal(const char *hex, const char *endpoint_or_null, struct bounded_text *next)
 {
     if (endpoint_or_null == NULL)
         bounded_text_printf(next, "`etcd-usher remove-member %s`", hex);
     else
-        bounded_text_printf(next, "`etcdctl member remove %s --endpoints=%s` on a host of the cluster", hex, endpoint_or_null);
+        bounded_text_printf(next, "`etcdctl member remove %s --endpoints=%s` on a host of the cluster", hex,
+                            endpoint_or_null);
 }
 
 /* Voters that answer nobody, with both ways out. False: there are none. */
@@ -192,7 +198,9 @@ static bool add_silent_voters(const struct usher *usher, const char *address, st
         id_to_hex(list->members[i].id.value, hex);
         bounded_text_printf(text, "%s%s %s", count > 0 ? "; " : "", member_text(usher, &list->members[i], member),
                             member_is_started(&list->members[i]) ? "does not respond" : "was added but never started");
-        bounded_text_add_c(&next, count++ > 0 ? ", or " : TEXT_NEXT "bring the member back or, if it is permanently gone, remove it: ");
+        bounded_text_add_c(&next, count++ > 0 ? ", or "
+                                              : TEXT_NEXT
+                                      "bring the member back or, if it is permanently gone, remove it: ");
         add_removal(hex, reaches_all_living ? NULL : address, &next);
     }
     bounded_text_add_c(text, bounded_text_c(&next));
@@ -200,7 +208,8 @@ static bool add_silent_voters(const struct usher *usher, const char *address, st
     return count > 0;
 }
 
-/* All voters answer, yet the one that was asked has no connection to some of them: it does not trust their certificates, or they do not trust its. */
+/* All voters answer, yet the one that was asked has no connection to some of them: it does not trust their
+ * certificates, or they do not trust its. */
 static bool add_unreached_voters(const struct usher *usher, const char *address, struct bounded_text *text)
 {
     const struct world *world = usher->world;
@@ -219,12 +228,13 @@ static bool add_unreached_voters(const struct usher *usher, const char *address,
         world->gauges(world->self, &address, 1, list->members[i].id, deadline_in_ms(GAUGE_READ_MS), &reading);
         if (!reading.was_read || reading.shows_connected)
             continue;
-        bounded_text_printf(text, "%s%s has no peer connection to %s", count++ > 0 ? "; " : "", member_text(usher, asked, one),
-                            member_text(usher, &list->members[i], other));
+        bounded_text_printf(text, "%s%s has no peer connection to %s", count++ > 0 ? "; " : "",
+                            member_text(usher, asked, one), member_text(usher, &list->members[i], other));
     }
     if (count > 0)
-        bounded_text_add_c(text, "; both respond to clients" TEXT_NEXT
-                                 "give the first member the same peer TLS certificates and flags as the second, and restart it");
+        bounded_text_add_c(
+            text, "; both respond to clients" TEXT_NEXT
+                  "give the first member the same peer TLS certificates and flags as the second, and restart it");
     return count > 0;
 }
 
@@ -271,12 +281,14 @@ struct member_id whom_is_gone(struct usher *usher)
         else if (watch->gone_since_ms == 0)
             watch->gone_since_ms = now_ms;
     }
-    return watch->gone_since_ms != 0 && now_ms - watch->gone_since_ms >= GONE_AFTER_MS ? learner->id : (struct member_id){0};
+    return watch->gone_since_ms != 0 && now_ms - watch->gone_since_ms >= GONE_AFTER_MS ? learner->id
+                                                                                       : (struct member_id){0};
 }
 
 void whom_may_have_data(const struct join_facts *facts, struct bounded_text *text)
 {
-    const char *before = "The volumes of removed members may hold older data that can be restored (docs/disaster-recovery.md): ";
+    const char *before =
+        "The volumes of removed members may hold older data that can be restored (docs/disaster-recovery.md): ";
 
     if (!facts->has_api)
         bounded_text_add_c(text, "First check that the data disk of each machine is mounted. ");
@@ -291,13 +303,14 @@ void whom_may_have_data(const struct join_facts *facts, struct bounded_text *tex
         bounded_text_add_c(text, ". ");
 }
 
-void whom_may_be_another(const struct join_facts *facts, const struct join_decision *decision, struct bounded_text *text)
+void whom_may_be_another(const struct join_facts *facts, const struct join_decision *decision,
+                         struct bounded_text *text)
 {
     const struct member *member = member_list_find(&facts->view->list, decision->target);
 
     if (member != NULL && member->name[0] != '\0' && strcmp(member->name, facts->settings.name) != 0)
-        bounded_text_printf(
-            text,
-            "That member is named \"%.100s\" and has the peer URL %.300s: if it is a different machine, give this one its own --peer-url. ",
-            member->name, member->peer_urls.count > 0 ? member->peer_urls.url[0] : "(none)");
+        bounded_text_printf(text,
+                            "That member is named \"%.100s\" and has the peer URL %.300s: if it is a different "
+                            "machine, give this one its own --peer-url. ",
+                            member->name, member->peer_urls.count > 0 ? member->peer_urls.url[0] : "(none)");
 }

@@ -31,27 +31,30 @@ static bool refuse(struct usher_error *err)
 
 static bool refuse_deleted(const struct run *run, const struct kube_data *secret, struct usher_error *err)
 {
-    usher_error_set(err,
-                    "the Secret %s was generated earlier and is now missing; a new one would lock out the running members" TEXT_NEXT
-                    "restore it from a backup. If that cluster is permanently gone, delete the ConfigMap %s and run this job again",
-                    secret->name, run->inventory.name);
+    usher_error_set(
+        err,
+        "the Secret %s was generated earlier and is now missing; a new one would lock out the running members" TEXT_NEXT
+        "restore it from a backup. If that cluster is permanently gone, delete the ConfigMap %s and run this job again",
+        secret->name, run->inventory.name);
     return refuse(err);
 }
 
 static bool add_to_inventory(struct run *run, const struct kube_data *secret, const char *text, struct usher_error *err)
 {
     kube_data_get(&run->inventory, secret->name, run->listed, sizeof run->listed);
-    return strcmp(run->listed, text) == 0 ||
-           (kube_data_put(&run->inventory, secret->name, text, err) && kube_data_write(run->client, &run->inventory, err));
+    return strcmp(run->listed, text) == 0 || (kube_data_put(&run->inventory, secret->name, text, err) &&
+                                              kube_data_write(run->client, &run->inventory, err));
 }
 
 static bool refuse_untrusted(const struct run *run, struct usher_error *err)
 {
-    usher_error_set(err,
-                    "the Secret %s has a CA that the members do not trust yet; members would reject its certificates" TEXT_NEXT
-                    "put the previous CA back. To change the CA, first add the new one to ca.crt of that Secret, run this job, and restart "
-                    "the members",
-                    run->ca.name);
+    usher_error_set(
+        err,
+        "the Secret %s has a CA that the members do not trust yet; members would reject its certificates" TEXT_NEXT
+        "put the previous CA back. To change the CA, first add the new one to ca.crt of that Secret, run this job, and "
+        "restart "
+        "the members",
+        run->ca.name);
     return refuse(err);
 }
 
@@ -61,9 +64,11 @@ static bool create_password(struct run *run, struct usher_error *err)
     char text[2 * PASSWORD_BYTES + 1];
     bool is_created;
 
-    if (RAND_priv_bytes(random, sizeof random) != 1 || OPENSSL_buf2hexstr_ex(text, sizeof text, NULL, random, sizeof random, '\0') != 1)
+    if (RAND_priv_bytes(random, sizeof random) != 1 ||
+        OPENSSL_buf2hexstr_ex(text, sizeof text, NULL, random, sizeof random, '\0') != 1)
         return usher_error_set(err, "cannot generate a password: the random number generator failed");
-    is_created = kube_data_put(&run->password, "password", text, err) && kube_data_write(run->client, &run->password, err);
+    is_created =
+        kube_data_put(&run->password, "password", text, err) && kube_data_write(run->client, &run->password, err);
     OPENSSL_cleanse(random, sizeof random);
     OPENSSL_cleanse(text, sizeof text);
     if (is_created)
@@ -92,7 +97,8 @@ static bool ensure_password(struct run *run, struct usher_error *err)
     if (action == SECRET_REFUSE_DELETED)
         return refuse_deleted(run, secret, err);
     if (action == SECRET_REFUSE_INCOMPLETE) {
-        usher_error_set(err, "the Secret %s has no key `password`" TEXT_NEXT "add that key, or use another Secret", secret->name);
+        usher_error_set(err, "the Secret %s has no key `password`" TEXT_NEXT "add that key, or use another Secret",
+                        secret->name);
         return refuse(err);
     }
     return add_to_inventory(run, secret, "in use", err);
@@ -100,8 +106,9 @@ static bool ensure_password(struct run *run, struct usher_error *err)
 
 static bool write_pair(struct run *run, struct kube_data *secret, const struct pki_pair *pair, struct usher_error *err)
 {
-    return kube_data_put(secret, "tls.crt", pair->certificate, err) && kube_data_put(secret, "tls.key", pair->key, err) &&
-           kube_data_put(secret, "ca.crt", run->bundle, err) && kube_data_write(run->client, secret, err);
+    return kube_data_put(secret, "tls.crt", pair->certificate, err) &&
+           kube_data_put(secret, "tls.key", pair->key, err) && kube_data_put(secret, "ca.crt", run->bundle, err) &&
+           kube_data_write(run->client, secret, err);
 }
 
 static void read_pair(const struct kube_data *secret, struct pki_pair *out_pair, char out_bundle[PKI_PEM_BYTES])
@@ -113,11 +120,11 @@ static void read_pair(const struct kube_data *secret, struct pki_pair *out_pair,
 
 static bool refuse_ca_missing(const struct run *run, struct usher_error *err)
 {
-    usher_error_set(
-        err,
-        "the Secret %s has a certificate, but the Secret %s with its CA is missing; members would reject certificates of a new CA" TEXT_NEXT
-        "restore that Secret, or manage the certificates yourself (chart: tls.*.existingSecret)",
-        run->leaves[run->leaves[SERVER].exists ? SERVER : PEER].name, run->ca.name);
+    usher_error_set(err,
+                    "the Secret %s has a certificate, but the Secret %s with its CA is missing; members would reject "
+                    "certificates of a new CA" TEXT_NEXT
+                    "restore that Secret, or manage the certificates yourself (chart: tls.*.existingSecret)",
+                    run->leaves[run->leaves[SERVER].exists ? SERVER : PEER].name, run->ca.name);
     return refuse(err);
 }
 
@@ -139,13 +146,13 @@ static enum secret_action decide_ca(struct run *run)
     if (!kube_data_has(&run->ca, "ca.crt")) /* as `kubectl create secret tls` makes it */
         memcpy(run->bundle, run->signer.certificate, sizeof run->bundle);
     kube_data_get(&run->inventory, run->ca.name, run->listed, sizeof run->listed);
-    return secret_decide(
-        &(struct secret_facts){.kind = SECRET_CA,
-                               .exists = run->ca.exists,
-                               .is_listed = kube_data_has(&run->inventory, run->ca.name),
-                               .is_complete = pki_bundle_contains(run->bundle, run->signer.certificate),
-                               .has_certificates = run->leaves[SERVER].exists || run->leaves[PEER].exists,
-                               .is_signer_trusted = run->listed[0] == '\0' || pki_bundle_contains(run->listed, run->signer.certificate)});
+    return secret_decide(&(struct secret_facts){
+        .kind = SECRET_CA,
+        .exists = run->ca.exists,
+        .is_listed = kube_data_has(&run->inventory, run->ca.name),
+        .is_complete = pki_bundle_contains(run->bundle, run->signer.certificate),
+        .has_certificates = run->leaves[SERVER].exists || run->leaves[PEER].exists,
+        .is_signer_trusted = run->listed[0] == '\0' || pki_bundle_contains(run->listed, run->signer.certificate)});
 }
 
 static bool ensure_ca(struct run *run, struct usher_error *err)
@@ -162,8 +169,9 @@ static bool ensure_ca(struct run *run, struct usher_error *err)
     if (action == SECRET_REFUSE_DELETED)
         return refuse_deleted(run, &run->ca, err);
     if (action == SECRET_REFUSE_INCOMPLETE) {
-        usher_error_set(err, "ca.crt of the Secret %s does not contain the certificate of its tls.crt" TEXT_NEXT "add it there",
-                        run->ca.name);
+        usher_error_set(
+            err, "ca.crt of the Secret %s does not contain the certificate of its tls.crt" TEXT_NEXT "add it there",
+            run->ca.name);
         return refuse(err);
     }
     return action != SECRET_REFUSE_UNTRUSTED || refuse_untrusted(run, err);
@@ -177,11 +185,12 @@ static bool ensure_leaf(struct run *run, struct kube_data *secret, const char *c
 
     read_pair(secret, &run->leaf, run->leaf_bundle);
     cause = secret->exists ? pki_renewal_cause(&run->leaf, &run->signer, &request) : "it did not exist";
-    action = secret_decide(&(struct secret_facts){.kind = SECRET_CERTIFICATE,
-                                                  .exists = secret->exists,
-                                                  .is_signer_trusted = pki_bundle_contains(run->leaf_bundle, run->signer.certificate),
-                                                  .needs_renewal = cause != NULL,
-                                                  .has_current_ca = strcmp(run->leaf_bundle, run->bundle) == 0});
+    action = secret_decide(
+        &(struct secret_facts){.kind = SECRET_CERTIFICATE,
+                               .exists = secret->exists,
+                               .is_signer_trusted = pki_bundle_contains(run->leaf_bundle, run->signer.certificate),
+                               .needs_renewal = cause != NULL,
+                               .has_current_ca = strcmp(run->leaf_bundle, run->bundle) == 0});
     if (action == SECRET_REFUSE_UNTRUSTED)
         return refuse_untrusted(run, err);
     if (action == SECRET_KEEP) {
@@ -189,7 +198,8 @@ static bool ensure_leaf(struct run *run, struct kube_data *secret, const char *c
         return true;
     }
     if (action != SECRET_COPY_CA && !pki_issue(&run->signer, &request, &run->leaf, err))
-        return usher_error_wrap(err, "cannot issue the certificate of %s with the CA of %s", secret->name, run->ca.name);
+        return usher_error_wrap(err, "cannot issue the certificate of %s with the CA of %s", secret->name,
+                                run->ca.name);
     if (!write_pair(run, secret, &run->leaf, err))
         return false;
     if (action == SECRET_COPY_CA)
@@ -199,7 +209,8 @@ static bool ensure_leaf(struct run *run, struct kube_data *secret, const char *c
     return true;
 }
 
-/* The server's certificate has no common name: the agent may show it as its own, and etcd would take that name as its user. */
+/* The server's certificate has no common name: the agent may show it as its own, and etcd would take that name as its
+ * user. */
 static bool ensure_certificates(struct run *run, struct usher_error *err)
 {
     const char *const names[LEAVES] = {run->settings->server_secret, run->settings->peer_secret};
@@ -212,11 +223,13 @@ static bool ensure_certificates(struct run *run, struct usher_error *err)
     for (size_t i = 0; i < LEAVES; i++)
         if (names[i][0] != '\0' && !ensure_leaf(run, &run->leaves[i], i == PEER ? "etcd-peer" : NULL, err))
             return false;
-    return add_to_inventory(run, &run->ca, run->bundle, err); /* it outlives certificates that are deleted for renewal */
+    return add_to_inventory(run, &run->ca, run->bundle,
+                            err); /* it outlives certificates that are deleted for renewal */
 }
 
 /* Certificates come first, so that a problem with the password does not let them expire. */
-bool generated_secrets_ensure(struct kube_client *client, const struct secrets_settings *settings, struct usher_error *err)
+bool generated_secrets_ensure(struct kube_client *client, const struct secrets_settings *settings,
+                              struct usher_error *err)
 {
     struct run *run = calloc(1, sizeof *run);
     bool is_done;

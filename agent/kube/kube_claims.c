@@ -13,7 +13,8 @@ struct claim {
     bool is_forbidden;
 };
 
-static void read_claim(struct kube_client *client, const char *name, struct deadline deadline, struct claim *out, struct usher_error *err)
+static void read_claim(struct kube_client *client, const char *name, struct deadline deadline, struct claim *out,
+                       struct usher_error *err)
 {
     char path[HTTP_URL_BYTES];
     struct kube_reply reply;
@@ -46,8 +47,9 @@ static bool template_of(const char *claim, const char *pod, char out[NAME_BYTES]
     return true;
 }
 
-bool kube_elder_volumes(struct kube_client *client, const char *own_claim, const char *own_pod, const struct stateful_set_facts *set,
-                        struct deadline deadline, struct elder_volumes *out, struct usher_error *err)
+bool kube_elder_volumes(struct kube_client *client, const char *own_claim, const char *own_pod,
+                        const struct stateful_set_facts *set, struct deadline deadline, struct elder_volumes *out,
+                        struct usher_error *err)
 {
     struct elder_volumes elders = {0};
     int64_t own_ordinal = stateful_set_ordinal(set->name, own_pod);

@@ -18,7 +18,8 @@ bool kube_client_init(struct kube_client *client, const struct settings *setting
     if (host == NULL || host[0] == '\0')
         return usher_error_set(err, "KUBERNETES_SERVICE_HOST is not set: the agent is not running in a Kubernetes pod");
     if (settings->pod_namespace[0] == '\0')
-        return usher_error_set(err, "the namespace is unknown: set POD_NAMESPACE (downward API), or mount the service account token");
+        return usher_error_set(
+            err, "the namespace is unknown: set POD_NAMESPACE (downward API), or mount the service account token");
     is_v6 = strchr(host, ':') != NULL && host[0] != '[';
     snprintf(client->base, sizeof client->base, "https://%s%.255s%s:%.8s", is_v6 ? "[" : "", host, is_v6 ? "]" : "",
              port != NULL && port[0] != '\0' ? port : "443");
@@ -40,13 +41,14 @@ static bool is_object_name(const char *name)
     return name[0] != '\0' && name[0] != '.' && name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-.")] == '\0';
 }
 
-bool kube_path(char out[HTTP_URL_BYTES], const char *group, const char *namespace, const char *resource, const char *name,
-               struct usher_error *err)
+bool kube_path(char out[HTTP_URL_BYTES], const char *group, const char *namespace, const char *resource,
+               const char *name, struct usher_error *err)
 {
     int length;
 
     if (!is_object_name(namespace) || !is_object_name(name))
-        return usher_error_set(err, "\"%.100s\" in namespace \"%.100s\" is not a valid name for Kubernetes %s", name, namespace, resource);
+        return usher_error_set(err, "\"%.100s\" in namespace \"%.100s\" is not a valid name for Kubernetes %s", name,
+                               namespace, resource);
     length = snprintf(out, HTTP_URL_BYTES, "%s/namespaces/%s/%s/%s", group, namespace, resource, name);
     return (length > 0 && length < HTTP_URL_BYTES) || usher_error_set(err, "%.100s...: the name is too long", name);
 }
@@ -78,18 +80,20 @@ static bool read_token(const struct kube_client *client, char *out, size_t out_b
     bool is_read;
 
     bounded_text_init(&text, TOKEN_FILE_BYTES);
-    is_read = text_file_read(client->token_file, TOKEN_FILE_BYTES, &text, err) == TEXT_FILE_READ && text.length_bytes > 0;
+    is_read =
+        text_file_read(client->token_file, TOKEN_FILE_BYTES, &text, err) == TEXT_FILE_READ && text.length_bytes > 0;
     if (is_read) {
         const char *token = bounded_text_c(&text);
         snprintf(out, out_bytes, "Bearer %.*s", (int)strcspn(token, "\r\n"), token);
         OPENSSL_cleanse(text.data, text.length_bytes);
     }
     bounded_text_done(&text);
-    return is_read || usher_error_set(err, "no service account token in %s (is automountServiceAccountToken off?)", client->token_file);
+    return is_read || usher_error_set(err, "no service account token in %s (is automountServiceAccountToken off?)",
+                                      client->token_file);
 }
 
-static bool call_once(struct kube_client *client, const char *method, const char *path, const char *body, struct deadline deadline,
-                      struct kube_reply *reply, struct usher_error *err)
+static bool call_once(struct kube_client *client, const char *method, const char *path, const char *body,
+                      struct deadline deadline, struct kube_reply *reply, struct usher_error *err)
 {
     char authorization[8 * 1024], url[HTTP_URL_BYTES];
     struct http_tls tls = {.ca_file = client->ca_file};
@@ -116,14 +120,17 @@ static bool call_once(struct kube_client *client, const char *method, const char
     http_batch_add(batch, &request);
     http_batch_run(batch, client->gives_way);
     OPENSSL_cleanse(authorization, sizeof authorization);
-    return reply->status != 0 || usher_error_set(err, "the Kubernetes API at %s did not respond: %s", client->base, taken.problem);
+    return reply->status != 0 ||
+           usher_error_set(err, "the Kubernetes API at %s did not respond: %s", client->base, taken.problem);
 }
 
 bool kube_says_missing(const json_t *body, const char *path)
 {
     const json_t *details = json_object_get(body, "details");
-    const char *kind = json_string_value(json_object_get(body, "kind")), *reason = json_string_value(json_object_get(body, "reason"));
-    const char *resource = json_string_value(json_object_get(details, "kind")), *name = json_string_value(json_object_get(details, "name"));
+    const char *kind = json_string_value(json_object_get(body, "kind")),
+               *reason = json_string_value(json_object_get(body, "reason"));
+    const char *resource = json_string_value(json_object_get(details, "kind")),
+               *name = json_string_value(json_object_get(details, "name"));
     char end[HTTP_URL_BYTES];
     int length;
 
@@ -155,14 +162,15 @@ static bool refused(const char *method, const char *path, const struct kube_repl
     const char *message = json_string_value(json_object_get(reply->body, "message"));
 
     if (reply->status == 403)
-        return usher_error_set(err, "the Kubernetes API forbids %s %s: %.500s (is the Role bound to this pod's service account?)", method,
-                               path, message != NULL ? message : "403");
+        return usher_error_set(
+            err, "the Kubernetes API forbids %s %s: %.500s (is the Role bound to this pod's service account?)", method,
+            path, message != NULL ? message : "403");
     return usher_error_set(err, "the Kubernetes API returned %ld for %s %s: %.500s", reply->status, method, path,
                            message != NULL ? message : "no message");
 }
 
-bool kube_call(struct kube_client *client, const char *method, const char *path, const char *body, struct deadline deadline,
-               struct kube_reply *reply, struct usher_error *err)
+bool kube_call(struct kube_client *client, const char *method, const char *path, const char *body,
+               struct deadline deadline, struct kube_reply *reply, struct usher_error *err)
 {
     struct deadline by = deadline_earlier(deadline, deadline_in_ms(KUBE_CALL_MS));
     bool is_answered = call_once(client, method, path, body, by, reply, err);

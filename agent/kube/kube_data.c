@@ -9,20 +9,24 @@
 
 enum { VALUE_BYTES = 1024 * 1024 };
 
-static bool path_of(const struct kube_client *client, const struct kube_data *data, char out[HTTP_URL_BYTES], struct usher_error *err)
+static bool path_of(const struct kube_client *client, const struct kube_data *data, char out[HTTP_URL_BYTES],
+                    struct usher_error *err)
 {
-    return kube_path(out, "/api/v1", client->namespace, data->kind == KUBE_CONFIG_MAP ? "configmaps" : "secrets", data->name, err);
+    return kube_path(out, "/api/v1", client->namespace, data->kind == KUBE_CONFIG_MAP ? "configmaps" : "secrets",
+                     data->name, err);
 }
 
 static json_t *new_object(enum kube_data_kind kind, const char *name)
 {
     const char *type = kind == KUBE_TLS_SECRET ? "kubernetes.io/tls" : NULL;
 
-    return json_pack("{s:s, s:s, s:s*, s:{s:s, s:{s:s}}}", "apiVersion", "v1", "kind", kind == KUBE_CONFIG_MAP ? "ConfigMap" : "Secret",
-                     "type", type, "metadata", "name", name, "labels", "app.kubernetes.io/managed-by", "etcd-usher");
+    return json_pack("{s:s, s:s, s:s*, s:{s:s, s:{s:s}}}", "apiVersion", "v1", "kind",
+                     kind == KUBE_CONFIG_MAP ? "ConfigMap" : "Secret", "type", type, "metadata", "name", name, "labels",
+                     "app.kubernetes.io/managed-by", "etcd-usher");
 }
 
-bool kube_data_read(struct kube_client *client, enum kube_data_kind kind, const char *name, struct kube_data *out, struct usher_error *err)
+bool kube_data_read(struct kube_client *client, enum kube_data_kind kind, const char *name, struct kube_data *out,
+                    struct usher_error *err)
 {
     char path[HTTP_URL_BYTES];
     struct kube_reply reply = {0};
@@ -71,11 +75,14 @@ void kube_data_get(const struct kube_data *data, const char *key, char *out, siz
 bool kube_data_put(struct kube_data *data, const char *key, const char *text, struct usher_error *err)
 {
     struct bounded_text value;
-    bool is_put = json_is_object(json_object_get(data->object, "data")) || json_object_set_new(data->object, "data", json_object()) == 0;
+    bool is_put = json_is_object(json_object_get(data->object, "data")) ||
+                  json_object_set_new(data->object, "data", json_object()) == 0;
 
     bounded_text_init(&value, VALUE_BYTES);
-    is_put = is_put && (data->kind == KUBE_CONFIG_MAP ? bounded_text_add_c(&value, text) : base64_add(&value, text, strlen(text))) &&
-             json_object_set_new(json_object_get(data->object, "data"), key, json_string(bounded_text_c(&value))) == 0;
+    is_put =
+        is_put &&
+        (data->kind == KUBE_CONFIG_MAP ? bounded_text_add_c(&value, text) : base64_add(&value, text, strlen(text))) &&
+        json_object_set_new(json_object_get(data->object, "data"), key, json_string(bounded_text_c(&value))) == 0;
     if (value.data != NULL)
         OPENSSL_cleanse(value.data, value.length_bytes);
     bounded_text_done(&value);

@@ -32,7 +32,8 @@ static bool take_variables(const json_t *container, struct etcd_flags *out)
 
     json_array_foreach(json_object_get(container, "env"), i, entry)
     {
-        const char *name = json_string_value(json_object_get(entry, "name")), *value = json_string_value(json_object_get(entry, "value"));
+        const char *name = json_string_value(json_object_get(entry, "name")),
+                   *value = json_string_value(json_object_get(entry, "value"));
         if (name == NULL || strncmp(name, "ETCD_", 5) != 0)
             continue;
         if (value != NULL && (size_t)snprintf(variable, sizeof variable, "%s=%s", name, value) < sizeof variable)
@@ -57,7 +58,8 @@ void kube_etcd_flags_from_json(const json_t *pod, struct etcd_flags *out)
     json_array_foreach(json_object_get(json_object_get(pod, "spec"), "containers"), i, container)
     {
         words = json_array();
-        if (json_array_extend(words, json_object_get(container, "command")) == 0 && strstr(word_at(words, 0), launcher) != NULL) {
+        if (json_array_extend(words, json_object_get(container, "command")) == 0 &&
+            strstr(word_at(words, 0), launcher) != NULL) {
             (void)json_array_extend(words, json_object_get(container, "args"));
             out->has_launcher = true;
             out->is_whole = take_variables(container, out) && is_etcd_itself(words);
@@ -67,7 +69,8 @@ void kube_etcd_flags_from_json(const json_t *pod, struct etcd_flags *out)
     }
 }
 
-void kube_read_etcd_flags(struct kube_client *client, const char *pod_name, struct deadline deadline, struct etcd_flags *out)
+void kube_read_etcd_flags(struct kube_client *client, const char *pod_name, struct deadline deadline,
+                          struct etcd_flags *out)
 {
     struct usher_error err = {0};
     char path[HTTP_URL_BYTES];

@@ -17,13 +17,16 @@ static json_t *event_object(const struct kube_events *events, const char *type, 
 
     gmtime_r(&seconds, &when);
     strftime(now, sizeof now, "%Y-%m-%dT%H:%M:%SZ", &when);
-    snprintf(name, sizeof name, "%.180s.%llx.%u", settings->pod_name, (unsigned long long)events->instance, events->count);
+    snprintf(name, sizeof name, "%.180s.%llx.%u", settings->pod_name, (unsigned long long)events->instance,
+             events->count);
     text_parts_fit(message, shown, sizeof shown);
-    return json_pack("{s:s, s:s, s:{s:s, s:s}, s:{s:s, s:s, s:s, s:s, s:s}, s:s, s:s, s:o, s:s, s:s, s:i, s:{s:s, s:s}}", "apiVersion",
-                     "v1", "kind", "Event", "metadata", "name", name, "namespace", events->client->namespace, "involvedObject",
-                     "apiVersion", "v1", "kind", "Pod", "name", settings->pod_name, "namespace", events->client->namespace, "uid",
-                     settings->pod_uid, "type", type, "reason", reason, "message", foreign_text(shown), "firstTimestamp", now,
-                     "lastTimestamp", now, "count", 1, "source", "component", "etcd-usher", "host", "");
+    return json_pack(
+        "{s:s, s:s, s:{s:s, s:s}, s:{s:s, s:s, s:s, s:s, s:s}, s:s, s:s, s:o, s:s, s:s, s:i, s:{s:s, s:s}}",
+        "apiVersion", "v1", "kind", "Event", "metadata", "name", name, "namespace", events->client->namespace,
+        "involvedObject", "apiVersion", "v1", "kind", "Pod", "name", settings->pod_name, "namespace",
+        events->client->namespace, "uid", settings->pod_uid, "type", type, "reason", reason, "message",
+        foreign_text(shown), "firstTimestamp", now, "lastTimestamp", now, "count", 1, "source", "component",
+        "etcd-usher", "host", "");
 }
 
 static bool may_send(struct kube_events *events, int64_t now_ms)

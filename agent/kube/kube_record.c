@@ -33,7 +33,8 @@ void kube_record_done(struct kube_record *store)
     store->seen = NULL;
 }
 
-/* What is no ConfigMap, or has data of another shape, says nothing: a list of them has a resourceVersion, too, and would look empty. */
+/* What is no ConfigMap, or has data of another shape, says nothing: a list of them has a resourceVersion, too, and
+ * would look empty. */
 static bool has_shape(const json_t *config_map, struct usher_error *err)
 {
     const char *kind = json_string_value(json_object_get(config_map, "kind"));
@@ -41,7 +42,8 @@ static bool has_shape(const json_t *config_map, struct usher_error *err)
     const char *key;
 
     if (kind == NULL || strcmp(kind, "ConfigMap") != 0)
-        return usher_error_set(err, "expected a ConfigMap, but the API server returned kind %.60s", kind != NULL ? kind : "(none)");
+        return usher_error_set(err, "expected a ConfigMap, but the API server returned kind %.60s",
+                               kind != NULL ? kind : "(none)");
     if (data != NULL && !json_is_object(data))
         return usher_error_set(err, "its data field is not an object");
     json_object_foreach(data, key, value)
@@ -52,7 +54,8 @@ static bool has_shape(const json_t *config_map, struct usher_error *err)
     return true;
 }
 
-/* data -> the document that record_json.h reads. An empty text is an absent key (kubectl patch leaves such). NULL: err says which. */
+/* data -> the document that record_json.h reads. An empty text is an absent key (kubectl patch leaves such). NULL: err
+ * says which. */
 static json_t *document_of(const json_t *config_map, struct usher_error *err)
 {
     json_t *data = json_object_get(config_map, "data"), *document, *value;
@@ -100,7 +103,8 @@ static bool heed_annotation(const json_t *config_map, struct set_record *record,
 
 bool kube_record_from_json(const json_t *config_map, struct set_record *out, struct usher_error *err)
 {
-    const char *version = json_string_value(json_object_get(json_object_get(config_map, "metadata"), "resourceVersion"));
+    const char *version =
+        json_string_value(json_object_get(json_object_get(config_map, "metadata"), "resourceVersion"));
     struct set_record *record = calloc(1, sizeof *record);
     json_t *document = document_of(config_map, err);
     char *text = document == NULL ? NULL : json_dumps(document, JSON_COMPACT);
@@ -184,7 +188,8 @@ bool kube_record_onto_json(const struct set_record *record, json_t *config_map, 
         document = json_loadb(bounded_text_c(&text), text.length_bytes, 0, NULL);
         is_put = document != NULL && put_data(config_map, document) && put_annotation(config_map, record->cluster);
         if (!is_put)
-            usher_error_set(err, "cannot encode the set record as a ConfigMap: out of memory, or it contains invalid UTF-8");
+            usher_error_set(err,
+                            "cannot encode the set record as a ConfigMap: out of memory, or it contains invalid UTF-8");
     }
     json_decref(document);
     bounded_text_done(&text);
@@ -196,7 +201,8 @@ static bool path_of(const struct kube_record *store, char path[HTTP_URL_BYTES], 
     return kube_path(path, "/api/v1", store->client->namespace, "configmaps", store->name, err);
 }
 
-bool kube_record_read(struct kube_record *store, struct deadline deadline, struct set_record *out, struct usher_error *err)
+bool kube_record_read(struct kube_record *store, struct deadline deadline, struct set_record *out,
+                      struct usher_error *err)
 {
     char path[HTTP_URL_BYTES];
     struct kube_reply reply = {0};
@@ -208,8 +214,9 @@ bool kube_record_read(struct kube_record *store, struct deadline deadline, struc
         return false;
     if (!kube_call(store->client, "GET", path, NULL, deadline, &reply, err)) {
         if (reply.is_missing)
-            usher_error_set(err, "the ConfigMap %s does not exist in namespace %s; the chart creates it, initially without data",
-                            store->name, store->client->namespace);
+            usher_error_set(
+                err, "the ConfigMap %s does not exist in namespace %s; the chart creates it, initially without data",
+                store->name, store->client->namespace);
         else
             usher_error_wrap(err, "set record in ConfigMap %s", store->name);
         if (err != NULL && (reply.is_missing || reply.status == 403))
@@ -224,10 +231,11 @@ bool kube_record_read(struct kube_record *store, struct deadline deadline, struc
     return is_read || usher_error_wrap(err, "set record in ConfigMap %s", store->name);
 }
 
-bool kube_record_swap(struct kube_record *store, const struct set_record *record, struct deadline deadline, bool *out_conflict,
-                      struct usher_error *err)
+bool kube_record_swap(struct kube_record *store, const struct set_record *record, struct deadline deadline,
+                      bool *out_conflict, struct usher_error *err)
 {
-    const char *version = json_string_value(json_object_get(json_object_get(store->seen, "metadata"), "resourceVersion"));
+    const char *version =
+        json_string_value(json_object_get(json_object_get(store->seen, "metadata"), "resourceVersion"));
     char path[HTTP_URL_BYTES], *body = NULL;
     struct kube_reply reply = {0};
     bool is_written;

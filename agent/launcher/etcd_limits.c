@@ -1,5 +1,5 @@
-/* What only etcd's own container knows about a restore: the quota, and which restore tool the image has. The agent checks a snapshot against
- * both before it stops any member. */
+/* What only etcd's own container knows about a restore: the quota, and which restore tool the image has. The agent
+ * checks a snapshot against both before it stops any member. */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -45,7 +45,8 @@ void tell_etcd_limits(char **argv)
         (void)leave_in_plan_directory(ETCD_TOOL_FILE, has_tool(program, "etcdutl")   ? "etcdutl"
                                                       : has_tool(program, "etcdctl") ? "etcdctl"
                                                                                      : "none");
-    if (!is_etcd(argv[0]) || etcd_says(argv, "config-file", "ETCD_CONFIG_FILE") != NULL) /* a script or a file may set another one */
+    if (!is_etcd(argv[0]) ||
+        etcd_says(argv, "config-file", "ETCD_CONFIG_FILE") != NULL) /* a script or a file may set another one */
         return;
     quota = etcd_says(argv, etcd_flag_name(FLAG_QUOTA), "ETCD_QUOTA_BACKEND_BYTES");
     (void)leave_in_plan_directory(ETCD_QUOTA_FILE, quota != NULL ? quota : "0");

@@ -1,4 +1,5 @@
-/* The last gate for versions: this program stands in etcd's own container and can ask the very program that it is about to become. */
+/* The last gate for versions: this program stands in etcd's own container and can ask the very program that it is about
+ * to become. */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -94,7 +95,8 @@ static bool was_asked, was_left;
 
 static struct etcd_version our_version(const char *program)
 {
-    if (!was_asked && program != NULL && is_etcd(program)) { /* a script that does not know --version would start etcd */
+    if (!was_asked && program != NULL &&
+        is_etcd(program)) { /* a script that does not know --version would start etcd */
         version = ask(program);
         was_left = leave_word(version);
     }
@@ -116,13 +118,15 @@ static const char *advice_for(enum version_conflict conflict)
 {
     switch (conflict) {
     case VERSION_TOO_NEW:
-        return ". Next: start this member with the version that the others run, then upgrade all members one minor version at a time; "
+        return ". Next: start this member with the version that the others run, then upgrade all members one minor "
+               "version at a time; "
                "older members would panic on this version's first log entry, and on every restart";
     case VERSION_NEEDS_PATCH:
         return ". Next: first upgrade every 3.5 member to " ETCD_3_5
                " or later: with older members, etcd 3.6 and later mistake voters for learners";
     case VERSION_TOO_OLD:
-        return ". Next: start this member with the version that the others run: an etcd older than every member cannot join";
+        return ". Next: start this member with the version that the others run: an etcd older than every member cannot "
+               "join";
     case VERSION_CONFLICT_NONE:
         break;
     }
@@ -174,8 +178,8 @@ const char *object_to_version(const struct launch_plan *plan, const char *progra
     version_range_add(&members, version_parse(plan->etcd_versions));
     if (comma != NULL)
         version_range_add(&members, version_parse(comma + 1));
-    conflict =
-        is_first_start(plan) ? version_judge_join(our_version(program), &members) : version_judge_start(our_version(program), &members);
+    conflict = is_first_start(plan) ? version_judge_join(our_version(program), &members)
+                                    : version_judge_start(our_version(program), &members);
     if (conflict == VERSION_CONFLICT_NONE)
         return NULL;
     return object(program, ", but a member of the cluster runs ", members.lowest, advice_for(conflict));

@@ -1,4 +1,5 @@
-/* Why did etcd end? Its own last words say it best. They go to the usher beside us, which quotes them and decides nothing by them. */
+/* Why did etcd end? Its own last words say it best. They go to the usher beside us, which quotes them and decides
+ * nothing by them. */
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -25,13 +26,16 @@ static int rank_of(const char *line)
     static const char *const ends[] = {"\"level\":\"fatal\"", "\"level\":\"panic\"", "\tfatal\t", "\tpanic\t", " C | "};
     static const char *const errors[] = {"\"level\":\"error\"", "\terror\t", " E | "};
 
-    if (has_one_of(line, ends, sizeof ends / sizeof ends[0]) || strncmp(line, "panic: ", 7) == 0 || strncmp(line, "fatal error: ", 13) == 0)
+    if (has_one_of(line, ends, sizeof ends / sizeof ends[0]) || strncmp(line, "panic: ", 7) == 0 ||
+        strncmp(line, "fatal error: ", 13) == 0)
         return RANK_END;
     if (has_one_of(line, errors, sizeof errors / sizeof errors[0]))
         return RANK_ERROR;
-    if (strstr(line, "\"level\":\"warn\"") != NULL && strstr(line, ",\"error\":") != NULL) /* flags that do not fit each other */
+    if (strstr(line, "\"level\":\"warn\"") != NULL &&
+        strstr(line, ",\"error\":") != NULL) /* flags that do not fit each other */
         return RANK_WARNING;
-    return line[0] == '\0' || line[0] == '{' || line[0] == '[' || (line[0] >= '0' && line[0] <= '9') ? RANK_NONE : RANK_PLAIN;
+    return line[0] == '\0' || line[0] == '{' || line[0] == '[' || (line[0] >= '0' && line[0] <= '9') ? RANK_NONE
+                                                                                                     : RANK_PLAIN;
 }
 
 static void take_line(struct last_words *words)

@@ -1,8 +1,8 @@
 /* etcd-usher-exec [--leave-first] -- etcd FLAGS...   waits for the plan, then becomes etcd
  * etcd-usher-exec leave                              asks the sidecar (for exec hooks)
- * etcd-usher-exec ask-version ETCD                   leaves what ETCD --version says, and whether it can start, for init, which runs before etcd (for units)
- * etcd-usher-exec --help                             what its man page is made of, too
- * Exit: etcd's own; 2 usage; 3 refused; 128+signal when stopped while waiting. */
+ * etcd-usher-exec ask-version ETCD                   leaves what ETCD --version says, and whether it can start, for
+ * init, which runs before etcd (for units) etcd-usher-exec --help                             what its man page is made
+ * of, too Exit: etcd's own; 2 usage; 3 refused; 128+signal when stopped while waiting. */
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -16,35 +16,38 @@ enum { POLL_MS = 50, SAY_AGAIN_MS = 10 * 1000, TRY_AGAIN_MS = 5 * 1000 };
 
 static struct launch_plan plan; /* the one plan of this program; too large for a small stack */
 
-static const char help[] = "usage: etcd-usher-exec [--leave-first] -- ETCD FLAGS...\n"
-                           "       etcd-usher-exec leave\n"
-                           "       etcd-usher-exec ask-version ETCD [FLAGS...]\n\n"
-                           "The launcher waits for the start plan that the agent writes, then runs ETCD with the flags and\n"
-                           "environment variables that the plan requires. It needs no libraries and no shell, so it runs in\n"
-                           "any image.\n\n"
-                           "commands:\n"
-                           "  leave             ask the sidecar whether this member must leave the cluster, and wait for the\n"
-                           "                    result (for a preStop hook)\n"
-                           "  ask-version ETCD  save the output of `ETCD --version` for `etcd-usher init` and, if there is no\n"
-                           "                    data yet, test whether ETCD can start (for systemd units)\n"
-                           "  version           print the version\n\n"
-                           "flags:\n"
-                           "  --leave-first  remain etcd's parent process; on SIGTERM, run `leave` and then stop etcd\n"
-                           "                 (for use without a preStop hook)\n\n"
-                           "environment:\n"
-                           "  USHER_PLAN_DIR       directory of the start plan (default: /run/etcd-usher)\n"
-                           "  USHER_LEAVE_TIMEOUT  time limit for `leave`, such as 25s (default: wait for the sidecar)\n\n"
-                           "exit codes:\n"
-                           "  0 to 255  etcd's exit code, once etcd has started\n"
-                           "  1         failed; a retry may succeed\n"
-                           "  2         invalid usage\n"
-                           "  3         refused; an operator must act, as the message explains\n"
-                           "  127       ETCD cannot be started\n"
-                           "  128+N     received signal N while waiting\n";
+static const char help[] =
+    "usage: etcd-usher-exec [--leave-first] -- ETCD FLAGS...\n"
+    "       etcd-usher-exec leave\n"
+    "       etcd-usher-exec ask-version ETCD [FLAGS...]\n\n"
+    "The launcher waits for the start plan that the agent writes, then runs ETCD with the flags and\n"
+    "environment variables that the plan requires. It needs no libraries and no shell, so it runs in\n"
+    "any image.\n\n"
+    "commands:\n"
+    "  leave             ask the sidecar whether this member must leave the cluster, and wait for the\n"
+    "                    result (for a preStop hook)\n"
+    "  ask-version ETCD  save the output of `ETCD --version` for `etcd-usher init` and, if there is no\n"
+    "                    data yet, test whether ETCD can start (for systemd units)\n"
+    "  version           print the version\n\n"
+    "flags:\n"
+    "  --leave-first  remain etcd's parent process; on SIGTERM, run `leave` and then stop etcd\n"
+    "                 (for use without a preStop hook)\n\n"
+    "environment:\n"
+    "  USHER_PLAN_DIR       directory of the start plan (default: /run/etcd-usher)\n"
+    "  USHER_LEAVE_TIMEOUT  time limit for `leave`, such as 25s (default: wait for the sidecar)\n\n"
+    "exit codes:\n"
+    "  0 to 255  etcd's exit code, once etcd has started\n"
+    "  1         failed; a retry may succeed\n"
+    "  2         invalid usage\n"
+    "  3         refused; an operator must act, as the message explains\n"
+    "  127       ETCD cannot be started\n"
+    "  128+N     received signal N while waiting\n";
 
 static int usage(void)
 {
-    say("usage: etcd-usher-exec [--leave-first] -- etcd FLAGS... | etcd-usher-exec leave | etcd-usher-exec ask-version ETCD", END);
+    say("usage: etcd-usher-exec [--leave-first] -- etcd FLAGS... | etcd-usher-exec leave | etcd-usher-exec ask-version "
+        "ETCD",
+        END);
     return EXIT_USAGE;
 }
 
@@ -71,7 +74,8 @@ static void say_waiting(const char *reason, const char *message, long long waite
     say("etcd start on hold for ", at, " s: ", reason, ": ", message, END);
 }
 
-/* A plan `new` whose etcd has started once must not found again when the data is gone: the mark is the plan's own token. */
+/* A plan `new` whose etcd has started once must not found again when the data is gone: the mark is the plan's own
+ * token. */
 static bool was_launched(const char *token)
 {
     char path[4096], old[512];
@@ -183,7 +187,8 @@ static int launch(char **argv, bool leaves_first)
         say("cannot write the marker file `launched` in the plan directory", END);
         return EXIT_FAILED;
     }
-    /* The agent writes a hold and then looks for the stop socket; we open the socket and then look for a hold. One of us sees the other. */
+    /* The agent writes a hold and then looks for the stop socket; we open the socket and then look for a hold. One of
+     * us sees the other. */
     stop_socket_open();
     if (plan_is_held_again()) {
         say("the start plan changed while etcd was about to start: exiting, to be restarted", END);
@@ -192,7 +197,8 @@ static int launch(char **argv, bool leaves_first)
     catch_signals(false);
     if (stop_signal != 0) /* it came after the plan: etcd would never hear of it */
         return 128 + stop_signal;
-    /* When PID 1 exits, so does the container. It has to outlive etcd for the preStop hook, and to collect the last log lines. */
+    /* When PID 1 exits, so does the container. It has to outlive etcd for the preStop hook, and to collect the last log
+     * lines. */
     if (leaves_first || (getpid() == 1 && (is_listened_to || getenv("KUBERNETES_SERVICE_HOST") != NULL)))
         return supervise(argv, leaves_first);
     stop_socket_arm();
@@ -211,14 +217,19 @@ int main(int argc, char *argv[])
         announce_stop_hook();
         code = control_leave(leave_limit_ms());
         if (code < 0)
-            say("the sidecar did not respond to the leave request; check the member list to see whether the member was removed", END);
+            say("the sidecar did not respond to the leave request; check the member list to see whether the member was "
+                "removed",
+                END);
         return code < 0 ? EXIT_FAILED : code;
     }
     if (argc >= 3 && strcmp(argv[1], "ask-version") == 0) {
         try_etcd_before_init(argv + 2);
         if (tell_etcd_version(argv[2]))
             return EXIT_DONE;
-        say(argv[2], " did not report its version, or the plan directory is not writable; set --etcd-version for the agent instead", END);
+        say(argv[2],
+            " did not report its version, or the plan directory is not writable; set --etcd-version for the agent "
+            "instead",
+            END);
         return EXIT_FAILED;
     }
     if (argc == 2 && (strcmp(argv[1], "version") == 0 || strcmp(argv[1], "--version") == 0)) {

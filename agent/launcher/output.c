@@ -9,12 +9,16 @@
 
 enum { PARTS_MAX = 24, MARK_BYTES = 8 };
 
-static struct iovec bytes(const char *text, size_t length) { return (struct iovec){(void *)(unsigned long)text, length}; }
+static struct iovec bytes(const char *text, size_t length)
+{
+    return (struct iovec){(void *)(unsigned long)text, length};
+}
 
 /* The sentence ends here, and what was seen or what to do follows (usher/util/text_parts.h). */
 static const char *find_mark(const char *text)
 {
-    while ((text = strstr(text, ". ")) != NULL && strncmp(text, ". Seen: ", MARK_BYTES) != 0 && strncmp(text, ". Next: ", MARK_BYTES) != 0)
+    while ((text = strstr(text, ". ")) != NULL && strncmp(text, ". Seen: ", MARK_BYTES) != 0 &&
+           strncmp(text, ". Next: ", MARK_BYTES) != 0)
         text++;
     return text;
 }
@@ -29,7 +33,8 @@ void say(const char *first, ...)
     parts[count++] = bytes("etcd-usher-exec: ", 17);
     va_start(values, first);
     for (const char *part = first; part != NULL && count < PARTS_MAX - 1; part = va_arg(values, const char *)) {
-        for (const char *mark; is_terminal && count < PARTS_MAX - 3 && (mark = find_mark(part)) != NULL; part = mark + 2) {
+        for (const char *mark; is_terminal && count < PARTS_MAX - 3 && (mark = find_mark(part)) != NULL;
+             part = mark + 2) {
             parts[count++] = bytes(part, (size_t)(mark - part));
             parts[count++] = bytes("\n    ", 5);
         }

@@ -44,7 +44,8 @@ bool leave_in_plan_directory(const char *name, const char *text)
     return false;
 }
 
-static void take_line(struct launch_plan *plan, const char *key, const char *value, const char **out_format, bool *out_has_end)
+static void take_line(struct launch_plan *plan, const char *key, const char *value, const char **out_format,
+                      bool *out_has_end)
 {
     const struct {
         const char *key;
@@ -80,8 +81,8 @@ static void take_line(struct launch_plan *plan, const char *key, const char *val
 void plan_clear(struct launch_plan *plan)
 {
     plan->state = plan->reason = plan->message = plan->initial_cluster = plan->initial_cluster_state = plan->token = "";
-    plan->name = plan->data_dir = plan->wal_dir = plan->peer_urls = plan->client_urls = plan->etcd_versions = plan->database_bytes =
-        plan->quota_bytes = plan->restore_from = plan->restore_bump = plan->restore_version = "";
+    plan->name = plan->data_dir = plan->wal_dir = plan->peer_urls = plan->client_urls = plan->etcd_versions =
+        plan->database_bytes = plan->quota_bytes = plan->restore_from = plan->restore_bump = plan->restore_version = "";
 }
 
 static bool parse(struct launch_plan *plan)

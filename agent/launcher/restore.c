@@ -1,5 +1,6 @@
-/* A cluster that is founded from a snapshot: etcd's own tool, which lies beside it, makes the data in a folder of its own. Only whole data gets its place, by renames,
- * member/ last: what the usher finds is an empty volume or a member's. */
+/* A cluster that is founded from a snapshot: etcd's own tool, which lies beside it, makes the data in a folder of its
+ * own. Only whole data gets its place, by renames, member/ last: what the usher finds is an empty volume or a member's.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -44,7 +45,8 @@ static bool find_places(const struct launch_plan *plan, struct places *out)
 static void keep_revisions(char **flag)
 {
     *flag = NULL;
-    say("the restore does not raise the revision: restart clients that watch keys, such as Kubernetes controllers", END);
+    say("the restore does not raise the revision: restart clients that watch keys, such as Kubernetes controllers",
+        END);
 }
 
 static _Noreturn void become_tool(const struct launch_plan *plan, const char *program, const struct places *places)
@@ -130,7 +132,8 @@ static bool move_into_place(const struct launch_plan *plan, const struct places 
     return true;
 }
 
-bool restore_snapshot(const struct launch_plan *plan, const char *program, const volatile sig_atomic_t *stop_signal, bool *out_is_final)
+bool restore_snapshot(const struct launch_plan *plan, const char *program, const volatile sig_atomic_t *stop_signal,
+                      bool *out_is_final)
 {
     struct places places;
     bool is_done;
@@ -140,13 +143,18 @@ bool restore_snapshot(const struct launch_plan *plan, const char *program, const
         return false;
     if (is_there(join3(places.member, "/snap/db", "")))
         return true;
-    if (strcmp(plan->restore_bump, "0") != 0 && version_query_timed_out(program)) { /* revisions cannot be raised afterwards */
-        say("`etcd --version` timed out, and the restore needs the version to raise the revision: exiting, to be restarted", END);
+    if (strcmp(plan->restore_bump, "0") != 0 &&
+        version_query_timed_out(program)) { /* revisions cannot be raised afterwards */
+        say("`etcd --version` timed out, and the restore needs the version to raise the revision: exiting, to be "
+            "restarted",
+            END);
         return false;
     }
-    lock = open(plan->restore_from, O_RDONLY | O_CLOEXEC); /* locked, it tells the usher beside us that the volume is not empty any more */
+    lock = open(plan->restore_from,
+                O_RDONLY | O_CLOEXEC); /* locked, it tells the usher beside us that the volume is not empty any more */
     is_done = lock >= 0 && flock(lock, LOCK_EX) == 0 &&
-              (is_there(places.done) || make_data(plan, program, &places, stop_signal, out_is_final)) && move_into_place(plan, &places);
+              (is_there(places.done) || make_data(plan, program, &places, stop_signal, out_is_final)) &&
+              move_into_place(plan, &places);
     if (!is_done && !*out_is_final) /* errno is 0 where the tool failed: it has printed its own error */
         say("the snapshot was not restored, and no empty cluster is bootstrapped: ",
             errno != 0 ? strerror(errno) : "etcd's restore tool failed", END);

@@ -1,5 +1,6 @@
-/* etcd's own settings against the plan: --initial-cluster, its state and token are replaced where they stand, else set as variables (never
- * both: etcd dies of it). Name, directories and URLs must agree with the plan, or everything that was decided was about something else; and the quota must let the cluster write on. */
+/* etcd's own settings against the plan: --initial-cluster, its state and token are replaced where they stand, else set
+ * as variables (never both: etcd dies of it). Name, directories and URLs must agree with the plan, or everything that
+ * was decided was about something else; and the quota must let the cluster write on. */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -7,7 +8,8 @@
 #include "launcher.h"
 #include "usher/core/cluster/etcd_flags.h"
 
-/* "--flag=v", "-flag=v", "--flag" "v": the place of the value in out_value; NULL when argv[at] is not that flag. *out_span = how many words. */
+/* "--flag=v", "-flag=v", "--flag" "v": the place of the value in out_value; NULL when argv[at] is not that flag.
+ * *out_span = how many words. */
 static bool is_flag(char **argv, size_t at, const char *flag, const char **out_value, size_t *out_span)
 {
     const char *word = argv[at];
@@ -133,7 +135,8 @@ static bool same_path(const char *a, const char *b)
 
 static bool same_text(const char *a, const char *b) { return strcmp(a, b) == 0; }
 
-static bool compare(char **argv, const char *flag, const char *variable, const char *planned, bool (*same)(const char *, const char *))
+static bool compare(char **argv, const char *flag, const char *variable, const char *planned,
+                    bool (*same)(const char *, const char *))
 {
     const char *said = etcd_says(argv, flag, variable);
 
@@ -141,13 +144,15 @@ static bool compare(char **argv, const char *flag, const char *variable, const c
         return planned[0] == '\0' || setenv(variable, planned, 1) == 0;
     if (planned[0] != '\0' ? same(said, planned) : strcmp(flag, "advertise-client-urls") == 0)
         return true;
-    say("refused: etcd's --", flag, " does not match the start plan. Seen: etcd has \"", said, "\", and the plan has \"", planned,
+    say("refused: etcd's --", flag, " does not match the start plan. Seen: etcd has \"", said,
+        "\", and the plan has \"", planned,
         "\". Next: give etcd and the agent the same value; otherwise the plan describes a different member", END);
     return false;
 }
 
-/* A quota below the database raises the alarm NOSPACE with the first entry that this etcd applies, and no member takes writes from then on. `said`: NULL = not
- * given, which is 2 GiB when `is_all` that etcd is told; a script may say more. */
+/* A quota below the database raises the alarm NOSPACE with the first entry that this etcd applies, and no member takes
+ * writes from then on. `said`: NULL = not given, which is 2 GiB when `is_all` that etcd is told; a script may say more.
+ */
 static bool fits_quota(const struct launch_plan *plan, const char *said, bool is_all)
 {
     struct etcd_flags flags = {.is_whole = is_all};
@@ -159,8 +164,10 @@ static bool fits_quota(const struct launch_plan *plan, const char *said, bool is
     quota_bytes = etcd_flags_quota(&flags);
     if (database_bytes <= 0 || quota_bytes == 0 || quota_bytes > database_bytes)
         return true;
-    say("refused: etcd's quota is below the database size, which would stop all writes (NOSPACE). Seen: the database is ",
-        plan->database_bytes, " bytes, and --quota-backend-bytes is ", said != NULL && strcmp(said, "0") != 0 ? said : "not set (2 GiB)",
+    say("refused: etcd's quota is below the database size, which would stop all writes (NOSPACE). Seen: the database "
+        "is ",
+        plan->database_bytes, " bytes, and --quota-backend-bytes is ",
+        said != NULL && strcmp(said, "0") != 0 ? said : "not set (2 GiB)",
         ". Next: start this etcd with the same quota as the other members", END);
     return false;
 }
@@ -173,7 +180,9 @@ static bool refuse_misleading(const char *setting, const char *where)
     memcpy(name, setting, strnlen(setting, sizeof name - 1));
     name[strcspn(name, "=")] = '\0';
     say("refused: ", name,
-        " would bootstrap or discover a cluster outside the start plan, or start no member. Next: remove it from etcd's ", where, END);
+        " would bootstrap or discover a cluster outside the start plan, or start no member. Next: remove it from "
+        "etcd's ",
+        where, END);
     return false;
 }
 
@@ -188,8 +197,8 @@ static bool refuse_forbidden(char **argv)
         if (etcd_variable_misleads(*variable))
             return refuse_misleading(*variable, "environment");
     if (config != NULL && !etcd_config_is_planned(config, plan_directory())) {
-        say("refused: with --config-file, etcd ignores all flags and environment variables. Seen: ", config, ". Next: use ",
-            plan_directory(), "/" ETCD_CONFIG_NAME " (init --render-config), or flags", END);
+        say("refused: with --config-file, etcd ignores all flags and environment variables. Seen: ", config,
+            ". Next: use ", plan_directory(), "/" ETCD_CONFIG_NAME " (init --render-config), or flags", END);
         return false;
     }
     return true;
@@ -214,7 +223,8 @@ static size_t script_index(char **argv)
     return 0;
 }
 
-/* Splits a script of literal words into an argv; anything a shell would interpret is refused. NULL: refused, and said. */
+/* Splits a script of literal words into an argv; anything a shell would interpret is refused. NULL: refused, and said.
+ */
 static char **literal_words(const char *script)
 {
     size_t count = 0, length = strlen(script);
@@ -225,8 +235,8 @@ static char **literal_words(const char *script)
         return NULL;
     memset(words, 0, (length / 2 + 2) * sizeof *words);
     if (strpbrk(script, "$`\"'\\*?[]{}()<>|&;~#!") != NULL) {
-        say("refused: a shell script with quotes, variables or other shell syntax cannot be rewritten safely. Seen: ", script,
-            " . Next: call etcd without a shell: etcd-usher-exec -- etcd FLAGS...", END);
+        say("refused: a shell script with quotes, variables or other shell syntax cannot be rewritten safely. Seen: ",
+            script, " . Next: call etcd without a shell: etcd-usher-exec -- etcd FLAGS...", END);
         return NULL;
     }
     while (*at != '\0') {

@@ -1,5 +1,6 @@
-/* Rewrites etcd's settings for the trial start: a single member, in temporary directories, on ephemeral loopback ports. Every other setting is
- * kept, because any of them may be what prevents this etcd from starting. The real ports are only bound and released. */
+/* Rewrites etcd's settings for the trial start: a single member, in temporary directories, on ephemeral loopback ports.
+ * Every other setting is kept, because any of them may be what prevents this etcd from starting. The real ports are
+ * only bound and released. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -73,8 +74,9 @@ static bool can_bind(const struct listeners *listeners, const char *url, const c
     return false;
 }
 
-/* etcd identifies a listener by the text of its address, and rejects some combinations on one address (gRPC and HTTP, for example). So equal
- * addresses stay equal, and different ones stay different: the n-th becomes 127.0.0.n:0. NULL if there are too many. */
+/* etcd identifies a listener by the text of its address, and rejects some combinations on one address (gRPC and HTTP,
+ * for example). So equal addresses stay equal, and different ones stay different: the n-th becomes 127.0.0.n:0. NULL if
+ * there are too many. */
 static const char *loopback_for(struct listeners *listeners, const char *host)
 {
     size_t index = 0;
@@ -114,7 +116,8 @@ static bool override(char **words, const struct etcd_setting *setting)
     const char *variable = getenv(setting->variable);
     bool was_set = variable != NULL && variable[0] != '\0';
 
-    return setting->value != NULL && replace_setting(words, setting) && (!was_set || setenv(setting->variable, setting->value, 1) == 0);
+    return setting->value != NULL && replace_setting(words, setting) &&
+           (!was_set || setenv(setting->variable, setting->value, 1) == 0);
 }
 
 /* etcd ignores blanks around each URL of a list. */
@@ -127,7 +130,8 @@ static char *trim(char *text)
     return text + strspn(text, " \t\r\n");
 }
 
-/* `setting->value` is etcd's default, or "" if it has none. The default ports are not checked: `ask-version` may not have been given the flags. */
+/* `setting->value` is etcd's default, or "" if it has none. The default ports are not checked: `ask-version` may not
+ * have been given the flags. */
 static enum trial_setup move_listeners(struct listeners *listeners, char **words, const struct etcd_setting *setting)
 {
     const char *urls = etcd_says(words, setting->flag, setting->variable), *moved = "";
@@ -149,7 +153,8 @@ static enum trial_setup move_listeners(struct listeners *listeners, char **words
             moved = join3(moved, url, rest != NULL ? "," : "");
         }
     }
-    return override(words, &(struct etcd_setting){setting->flag, setting->variable, moved}) ? TRIAL_READY : TRIAL_NOT_POSSIBLE;
+    return override(words, &(struct etcd_setting){setting->flag, setting->variable, moved}) ? TRIAL_READY
+                                                                                            : TRIAL_NOT_POSSIBLE;
 }
 
 /* Its value is not parsed: a check that is too lenient cannot refuse a working etcd. */

@@ -1,6 +1,7 @@
-/* Lets the agent stop etcd for a restore. The agent runs in another container, and cannot send it a signal. So etcd inherits a datagram
- * socket that it never reads, set up for signal-driven I/O (fcntl(2), F_SETSIG): the kernel turns a datagram into SIGTERM. No process has to
- * stay beside etcd for this. A launcher that does stay takes a request to restart etcd in the same way. */
+/* Lets the agent stop etcd for a restore. The agent runs in another container, and cannot send it a signal. So etcd
+ * inherits a datagram socket that it never reads, set up for signal-driven I/O (fcntl(2), F_SETSIG): the kernel turns a
+ * datagram into SIGTERM. No process has to stay beside etcd for this. A launcher that does stay takes a request to
+ * restart etcd in the same way. */
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>

@@ -1,5 +1,6 @@
-/* Runs etcd as a child process. With --leave-first, SIGTERM first asks the sidecar to remove the member, and is then passed on. As PID 1 it also
- * reaps orphans. The sidecar may have etcd restarted once. Signals are blocked and taken one by one, without handlers. */
+/* Runs etcd as a child process. With --leave-first, SIGTERM first asks the sidecar to remove the member, and is then
+ * passed on. As PID 1 it also reaps orphans. The sidecar may have etcd restarted once. Signals are blocked and taken
+ * one by one, without handlers. */
 #include <errno.h>
 #include <signal.h>
 #include <sys/wait.h>
@@ -23,8 +24,9 @@ static bool take_stop_hook(void)
     return path_in_plan_directory(hook_file, path) && unlink(path) == 0;
 }
 
-/* etcd exits by itself as soon as its member is removed, while the hook is still running. If the container ended with it, the kubelet would
- * report FailedPreStopHook, and its stop request would race with the exit, which can leave the pod Terminating for the whole grace period. */
+/* etcd exits by itself as soon as its member is removed, while the hook is still running. If the container ended with
+ * it, the kubelet would report FailedPreStopHook, and its stop request would race with the exit, which can leave the
+ * pod Terminating for the whole grace period. */
 static void await_stop_signal(void)
 {
     sigset_t stop;
@@ -32,7 +34,8 @@ static void await_stop_signal(void)
     sigemptyset(&stop);
     sigaddset(&stop, SIGTERM);
     sigaddset(&stop, SIGINT);
-    (void)sigtimedwait(&stop, NULL, &(struct timespec){.tv_sec = STOP_SIGNAL_WAIT_S}); /* a timeout: the hook was run by hand */
+    (void)sigtimedwait(&stop, NULL,
+                       &(struct timespec){.tv_sec = STOP_SIGNAL_WAIT_S}); /* a timeout: the hook was run by hand */
 }
 
 static pid_t start_child(char **argv, const sigset_t *old_mask)
@@ -51,7 +54,8 @@ static pid_t start_child(char **argv, const sigset_t *old_mask)
     return child;
 }
 
-/* After a clean shutdown etcd raises SIGTERM again, except as PID 1, where it exits with 0. The container has to look the same either way. */
+/* After a clean shutdown etcd raises SIGTERM again, except as PID 1, where it exits with 0. The container has to look
+ * the same either way. */
 static int exit_code_of(int status)
 {
     if (WIFEXITED(status))
@@ -59,7 +63,8 @@ static int exit_code_of(int status)
     return WTERMSIG(status) == SIGTERM && getpid() == 1 ? EXIT_DONE : 128 + WTERMSIG(status);
 }
 
-/* The child's end as this program's exit status; -1 = it still runs. It is told to end once the leave has been asked. */
+/* The child's end as this program's exit status; -1 = it still runs. It is told to end once the leave has been asked.
+ */
 static int reap(pid_t child, pid_t *asker)
 {
     int status, result = -1;

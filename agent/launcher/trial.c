@@ -1,5 +1,6 @@
-/* Nobody is registered who cannot start: before the usher adds this member, its etcd starts alone for a moment, with its own flags, files and user, on the
- * volume that it will have. It founds a cluster of one that nobody can reach, says that it is up, and goes again with all that it wrote. */
+/* Nobody is registered who cannot start: before the usher adds this member, its etcd starts alone for a moment, with
+ * its own flags, files and user, on the volume that it will have. It founds a cluster of one that nobody can reach,
+ * says that it is up, and goes again with all that it wrote. */
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -45,8 +46,8 @@ static int open_notify(char out_name[16])
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
     if (fd >= 0 && bind(fd, (const struct sockaddr *)&address, sizeof address.sun_family) == 0 &&
-        getsockname(fd, (struct sockaddr *)&address, &length) == 0 && length > offsetof(struct sockaddr_un, sun_path) + 1 &&
-        length - offsetof(struct sockaddr_un, sun_path) < 16) {
+        getsockname(fd, (struct sockaddr *)&address, &length) == 0 &&
+        length > offsetof(struct sockaddr_un, sun_path) + 1 && length - offsetof(struct sockaddr_un, sun_path) < 16) {
         size_t name_length = length - offsetof(struct sockaddr_un, sun_path);
         memcpy(out_name, address.sun_path, name_length);
         out_name[0] = '@';
@@ -58,15 +59,17 @@ static int open_notify(char out_name[16])
     return -1;
 }
 
-/* With a config file etcd ignores its flags and variables. The file does not exist before the member is added, so the trial uses the variables
- * that it will be rendered from. Before `init` there is no plan, and those are our own, since both run in one unit. */
+/* With a config file etcd ignores its flags and variables. The file does not exist before the member is added, so the
+ * trial uses the variables that it will be rendered from. Before `init` there is no plan, and those are our own, since
+ * both run in one unit. */
 static bool use_config_variables(const struct launch_plan *plan, char **words)
 {
     words[1] = NULL;
     return (plan->state[0] == '\0' || load_config_variables()) && unsetenv("ETCD_CONFIG_FILE") == 0;
 }
 
-static _Noreturn void become_tried(const struct launch_plan *plan, char **argv, const char *folder, const char *notify, int out)
+static _Noreturn void become_tried(const struct launch_plan *plan, char **argv, const char *folder, const char *notify,
+                                   int out)
 {
     enum trial_setup setup;
     const char *config;
@@ -102,11 +105,14 @@ static enum verdict judge_end(int status)
 {
     int code = WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_DONE;
 
-    return code == EXIT_DONE || code == CANNOT_TRY ? VERDICT_UNKNOWN : code == EXIT_REFUSED ? VERDICT_REFUSED : VERDICT_FAILS;
+    return code == EXIT_DONE || code == CANNOT_TRY ? VERDICT_UNKNOWN
+           : code == EXIT_REFUSED                  ? VERDICT_REFUSED
+                                                   : VERDICT_FAILS;
 }
 
 /* Until it ends by itself, is up, or time is over. */
-static enum verdict watch(pid_t child, int output, int notify, struct last_words *words, const volatile sig_atomic_t *stop_signal)
+static enum verdict watch(pid_t child, int output, int notify, struct last_words *words,
+                          const volatile sig_atomic_t *stop_signal)
 {
     long long until_ms = now_ms() + LIMIT_MS;
     bool is_up = false;
@@ -184,7 +190,8 @@ static void remove_folders(const struct launch_plan *plan, const char *folder)
 
 bool try_etcd(const struct launch_plan *plan, char **argv, const volatile sig_atomic_t *stop_signal)
 {
-    static const char *const texts[] = {ETCD_TRIAL_UNKNOWN "\n", ETCD_TRIAL_WORKS "\n", ETCD_TRIAL_FAILS "\n", ETCD_TRIAL_FAILS "\n"};
+    static const char *const texts[] = {ETCD_TRIAL_UNKNOWN "\n", ETCD_TRIAL_WORKS "\n", ETCD_TRIAL_FAILS "\n",
+                                        ETCD_TRIAL_FAILS "\n"};
     static struct last_words words;
     const char *program = program_of(argv);
     int lock = open(plan->data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -193,7 +200,8 @@ bool try_etcd(const struct launch_plan *plan, char **argv, const volatile sig_at
 
     words = (struct last_words){0};
     /* The units of etcd and of its sidecar may both ask at once. */
-    if (lock >= 0 && flock(lock, LOCK_EX) == 0 && program != NULL && is_etcd(program) && join(folder, plan->data_dir, "/" TRIAL_FOLDER)) {
+    if (lock >= 0 && flock(lock, LOCK_EX) == 0 && program != NULL && is_etcd(program) &&
+        join(folder, plan->data_dir, "/" TRIAL_FOLDER)) {
         remove_folders(plan, folder);
         verdict = run(plan, argv, folder, &words, stop_signal);
         remove_folders(plan, folder);
@@ -205,8 +213,8 @@ bool try_etcd(const struct launch_plan *plan, char **argv, const volatile sig_at
     return verdict != VERDICT_REFUSED;
 }
 
-/* The value that `init` will use: its own variable, else etcd's. If neither is set, `init` may get it as a flag that we cannot see; then etcd's
- * flag is assumed to agree with it. */
+/* The value that `init` will use: its own variable, else etcd's. If neither is set, `init` may get it as a flag that we
+ * cannot see; then etcd's flag is assumed to agree with it. */
 static const char *setting(char **argv, const char *ours, const struct etcd_setting *etcds)
 {
     const char *value = getenv(ours);
@@ -227,8 +235,10 @@ void try_etcd_before_init(char **argv)
     plan.wal_dir = setting(argv, "USHER_WAL_DIR", &(struct etcd_setting){"wal-dir", "ETCD_WAL_DIR", ""});
     plan.name = setting(argv, "USHER_NAME", &(struct etcd_setting){"name", "ETCD_NAME", "default"});
     plan.peer_urls =
-        setting(argv, "USHER_PEER_URL", &(struct etcd_setting){"initial-advertise-peer-urls", "ETCD_INITIAL_ADVERTISE_PEER_URLS", ""});
-    plan.client_urls = setting(argv, "USHER_CLIENT_URL", &(struct etcd_setting){"advertise-client-urls", "ETCD_ADVERTISE_CLIENT_URLS", ""});
+        setting(argv, "USHER_PEER_URL",
+                &(struct etcd_setting){"initial-advertise-peer-urls", "ETCD_INITIAL_ADVERTISE_PEER_URLS", ""});
+    plan.client_urls = setting(argv, "USHER_CLIENT_URL",
+                               &(struct etcd_setting){"advertise-client-urls", "ETCD_ADVERTISE_CLIENT_URLS", ""});
     if (plan.data_dir[0] != '\0' && join(path, plan.data_dir, "/member") && access(path, F_OK) != 0)
         (void)try_etcd(&plan, argv, &no_signal);
     else if (path_in_plan_directory(ETCD_TRIAL_FILE, path))

@@ -11,15 +11,19 @@
 
 enum { ORDER_LOOK_MS = 5000, MEMBERS_LOOK_MS = 2000, MOVE_MS = 10 * 1000, AGAIN_MS = 500 };
 
-void order_init(struct order *order, const struct settings *settings, const struct world *world, const struct record_store *store_or_null)
+void order_init(struct order *order, const struct settings *settings, const struct world *world,
+                const struct record_store *store_or_null)
 {
     order->settings = settings;
     order->world = world;
     usher_init(&order->usher, settings, world, store_or_null);
 }
 
-/* --- what is seen ------------------------------------------------------------------------------------------------------------------------ */
-/* The given endpoints, and our own member where this is its pod or machine; only where nothing is given, whoever listens here. */
+/* --- what is seen
+ * ------------------------------------------------------------------------------------------------------------------------
+ */
+/* The given endpoints, and our own member where this is its pod or machine; only where nothing is given, whoever
+ * listens here. */
 static void add_given(const struct order *order, struct look_request *request)
 {
     const struct settings *settings = order->settings;
@@ -94,7 +98,9 @@ void order_look(struct order *order)
     for (size_t i = 0; i < order->known_count; i++)
         observe_add_address(&all, order->known[i], false);
     if (all.address_count > 0) {
-        add_given(order, &all); /* what a member advertises may lead nowhere from here: old machines call themselves localhost */
+        add_given(
+            order,
+            &all); /* what a member advertises may lead nowhere from here: old machines call themselves localhost */
         note_silent(order, &all);
         look_at(order, &all, MEMBERS_LOOK_MS);
     }
@@ -115,7 +121,8 @@ void order_look(struct order *order)
     memcpy(order->facts.preferences, order->settings->leader_preferences, sizeof order->facts.preferences);
 }
 
-/* --- whom the words mean ----------------------------------------------------------------------------------------------------------------- */
+/* --- whom the words mean
+ * ----------------------------------------------------------------------------------------------------------------- */
 static void list_members(const struct order *order, const char *word, struct bounded_text *out)
 {
     const struct member_list *list = &order->usher.view.list;
@@ -145,7 +152,8 @@ bool order_find_whom(struct order *order, const char *word, struct usher_error *
     list_members(order, count == 0 ? NULL : word, &text);
     if (count == 0)
         usher_error_set(err, "this cluster has no member \"%.100s\"%s. Its members are: %s", word,
-                        strchr(word, ',') != NULL ? " (separate several members with spaces)" : "", bounded_text_c(&text));
+                        strchr(word, ',') != NULL ? " (separate several members with spaces)" : "",
+                        bounded_text_c(&text));
     else
         usher_error_set(err, "%zu members match \"%.100s\": specify one by its ID or host. They are: %s", count, word,
                         bounded_text_c(&text));
@@ -166,7 +174,9 @@ static bool find_members(struct order *order, const struct order_kind *kind, str
     return order->was_checked;
 }
 
-/* --- the steps --------------------------------------------------------------------------------------------------------------------------- */
+/* --- the steps
+ * ---------------------------------------------------------------------------------------------------------------------------
+ */
 bool order_took(struct order *order, const struct etcd_answer *answer)
 {
     bool was_told = strncmp(order->refusal, answer->message, sizeof order->refusal) == 0;
@@ -186,7 +196,8 @@ bool order_remove(struct order *order, struct member_id id)
     if (address == NULL)
         return false;
     world->remove(world->self, address, id, deadline_in_ms(WRITE_CALL_MS), &answer);
-    return answer.refusal == REFUSAL_MEMBER_NOT_FOUND || order_took(order, &answer); /* not found: a call that seemed lost was not */
+    return answer.refusal == REFUSAL_MEMBER_NOT_FOUND ||
+           order_took(order, &answer); /* not found: a call that seemed lost was not */
 }
 
 static bool move_leader(struct order *order, const struct order_decision *decision)
@@ -242,12 +253,14 @@ static bool take_step(struct order *order, const struct order_kind *kind, const 
 
 static bool is_step(enum order_action action) { return action > ORDER_REFUSE; }
 
-static enum usher_exit end(const struct order *order, const struct order_decision *decision, enum usher_exit exit, struct usher_error *err)
+static enum usher_exit end(const struct order *order, const struct order_decision *decision, enum usher_exit exit,
+                           struct usher_error *err)
 {
     char whom[ORDER_TEXT_BYTES], silence[ORDER_TEXT_BYTES];
 
     order_describe_silence(order, silence);
-    usher_error_set(err, "%s%s%s" TEXT_NEXT "%s", reason_sentence(decision->reason), silence[0] != '\0' ? TEXT_SEEN : "", silence,
+    usher_error_set(err, "%s%s%s" TEXT_NEXT "%s", reason_sentence(decision->reason),
+                    silence[0] != '\0' ? TEXT_SEEN : "", silence,
                     cluster_view_remedy(&order->usher.view, decision->reason));
     if (member_id_is_known(decision->target))
         usher_error_wrap(err, "%s", order_describe(order, decision->target, whom));
@@ -255,12 +268,14 @@ static enum usher_exit end(const struct order *order, const struct order_decisio
 }
 
 /* The time is over, or somebody said stop. */
-static enum usher_exit give_up(const struct order *order, const struct order_decision *decision, struct usher_error *err)
+static enum usher_exit give_up(const struct order *order, const struct order_decision *decision,
+                               struct usher_error *err)
 {
     if (!is_step(decision->action))
         return end(order, decision, USHER_EXIT_TIMEOUT, err);
-    usher_error_set(err, "the command did not finish. Its next step was \"%s\"%s%s. Next: run the same command again to resume",
-                    reason_sentence(decision->reason), order->refusal[0] != '\0' ? ", which failed: " : "", order->refusal);
+    usher_error_set(
+        err, "the command did not finish. Its next step was \"%s\"%s%s. Next: run the same command again to resume",
+        reason_sentence(decision->reason), order->refusal[0] != '\0' ? ", which failed: " : "", order->refusal);
     return err->exit = USHER_EXIT_TIMEOUT;
 }
 
@@ -270,7 +285,8 @@ static void say_waiting(const struct order *order, const struct order_decision *
     char text[ORDER_TEXT_BYTES];
 
     if (member_id_is_known(decision->target)) {
-        order_say(order, "waiting for %s: %s", order_describe(order, decision->target, text), reason_sentence(decision->reason));
+        order_say(order, "waiting for %s: %s", order_describe(order, decision->target, text),
+                  reason_sentence(decision->reason));
         return;
     }
     order_say(order, "waiting: %s", reason_sentence(decision->reason));
@@ -282,7 +298,8 @@ static void say_waiting(const struct order *order, const struct order_decision *
             order_say(order, "  %s does not respond", order_describe(order, list->members[i].id, text));
 }
 
-static void wait_a_moment(struct order *order, const struct order_decision *decision, enum reason *said, struct deadline by)
+static void wait_a_moment(struct order *order, const struct order_decision *decision, enum reason *said,
+                          struct deadline by)
 {
     const struct world *world = order->world;
 
@@ -298,8 +315,8 @@ static void say_done(const struct order *order, const char *prefix, enum reason 
     const char *remedy = reason_remedy(reason);
     bool is_all = strcmp(remedy, "nothing") == 0;
 
-    order_say(order, "%s%s%s%s%s", has_pretended ? "expected result: " : "", prefix != NULL ? prefix : "", reason_sentence(reason),
-              is_all ? "" : ". Next: ", is_all ? "" : remedy);
+    order_say(order, "%s%s%s%s%s", has_pretended ? "expected result: " : "", prefix != NULL ? prefix : "",
+              reason_sentence(reason), is_all ? "" : ". Next: ", is_all ? "" : remedy);
 }
 
 static void poll_members(struct order *order, const struct order_kind *kind)
@@ -334,7 +351,8 @@ enum usher_exit order_run(struct order *order, const struct order_kind *kind, st
         if (decision.action == ORDER_REFUSE)
             return end(order, &decision, USHER_EXIT_REFUSED, err);
         /* A new look would take back what was only pretended: nobody can wait upon that. */
-        if (deadline_left_ms(by) == 0 || order->world->is_stopping(order->world->self) || (has_pretended && !is_step(decision.action)))
+        if (deadline_left_ms(by) == 0 || order->world->is_stopping(order->world->self) ||
+            (has_pretended && !is_step(decision.action)))
             return give_up(order, &decision, err);
         order->is_again = decision.action == last.action && decision.target.value == last.target.value;
         if (is_step(decision.action) && take_step(order, kind, &decision)) {
@@ -346,7 +364,8 @@ enum usher_exit order_run(struct order *order, const struct order_kind *kind, st
             order->hurries = true;
             order->waits_for = REASON_UNKNOWN;
         } else {
-            wait_a_moment(order, &decision, &said, by); /* etcd refuses what passes, too: a voter that is away for less than 5 s */
+            wait_a_moment(order, &decision, &said,
+                          by); /* etcd refuses what passes, too: a voter that is away for less than 5 s */
         }
         poll_members(order, kind);
     }

@@ -9,7 +9,8 @@ static void say_waiting(const struct order *order, const struct order_decision *
     char whom[ORDER_TEXT_BYTES];
 
     if (member_id_is_known(decision->target))
-        order_say(order, "waiting: %s (%s)", reason_sentence(decision->reason), order_describe(order, decision->target, whom));
+        order_say(order, "waiting: %s (%s)", reason_sentence(decision->reason),
+                  order_describe(order, decision->target, whom));
     else
         order_say(order, "waiting: %s", reason_sentence(decision->reason));
     order_describe_silence(order, whom);
@@ -17,8 +18,8 @@ static void say_waiting(const struct order *order, const struct order_decision *
         order_say(order, "  %s", whom);
 }
 
-struct order_decision order_await(struct order *order, struct order_decision (*decide)(struct order *order, void *self), void *self,
-                                  struct deadline by)
+struct order_decision order_await(struct order *order, struct order_decision (*decide)(struct order *order, void *self),
+                                  void *self, struct deadline by)
 {
     const struct world *world = order->world;
     enum reason said = REASON_UNKNOWN;
@@ -50,7 +51,7 @@ enum usher_exit order_explain(const struct order *order, const struct order_deci
         (void)order_describe(order, decision->target, whom);
     else
         order_describe_silence(order, whom);
-    usher_error_set(err, "%s%s%s" TEXT_NEXT "%s", reason_sentence(decision->reason), whom[0] != '\0' ? TEXT_SEEN : "", whom,
-                    cluster_view_remedy(&order->usher.view, decision->reason));
+    usher_error_set(err, "%s%s%s" TEXT_NEXT "%s", reason_sentence(decision->reason), whom[0] != '\0' ? TEXT_SEEN : "",
+                    whom, cluster_view_remedy(&order->usher.view, decision->reason));
     return err->exit = exit;
 }

@@ -12,8 +12,8 @@ static void read_gauges(const struct order *order, const bool is_silent[MEMBERS_
 
     for (size_t i = 0; i < view->list.count; i++)
         if (is_silent[i])
-            out_is_dead[i] =
-                gauge_watch_read(&watches[i], order->world, view, view->list.members[i].id, deadline_in_ms(GAUGE_READ_MS)) == GAUGE_DOWN;
+            out_is_dead[i] = gauge_watch_read(&watches[i], order->world, view, view->list.members[i].id,
+                                              deadline_in_ms(GAUGE_READ_MS)) == GAUGE_DOWN;
 }
 
 void order_find_dead(const struct order *order, const bool is_silent[MEMBERS_MAX], bool out_is_dead[MEMBERS_MAX])

@@ -7,8 +7,16 @@
 #include "usher/core/operate/defrag_decision.h"
 #include "usher/util/text_parts.h"
 
-/* What is in use is read, written and synced, at a slow disk's pace; what takes longer may still end well (SHRINK_OPEN). */
-enum { SLOW_BYTES_PER_MS = 4 * 1000, LEAST_MS = 60 * 1000, STATUS_MS = 2000, RECOUNT_MS = 5000, COUNTED_MS = 200, SIZES_BYTES = 64 };
+/* What is in use is read, written and synced, at a slow disk's pace; what takes longer may still end well
+ * (SHRINK_OPEN). */
+enum {
+    SLOW_BYTES_PER_MS = 4 * 1000,
+    LEAST_MS = 60 * 1000,
+    STATUS_MS = 2000,
+    RECOUNT_MS = 5000,
+    COUNTED_MS = 200,
+    SIZES_BYTES = 64
+};
 
 enum { FREE_SPACE_MS = 1000 };
 
@@ -25,7 +33,8 @@ static void observe(struct order *order)
     for (size_t i = 0; i < MEMBERS_MAX; i++)
         run->free_bytes[i] = -1;
     if (order->world->free_space != NULL)
-        order->world->free_space(order->world->self, &order->usher.view.list, deadline_in_ms(FREE_SPACE_MS), run->free_bytes);
+        order->world->free_space(order->world->self, &order->usher.view.list, deadline_in_ms(FREE_SPACE_MS),
+                                 run->free_bytes);
 }
 
 static struct shrink_facts facts_of(const struct order *order)
@@ -37,7 +46,8 @@ static struct shrink_facts facts_of(const struct order *order)
                                  .keep = order->settings->keep_revisions,
                                  .progress = &order->shrink,
                                  .free_bytes = run->free_bytes,
-                                 .holds_lock = order->settings->is_dry_run || maintenance_lock_is_fresh(&run->lock, order)};
+                                 .holds_lock =
+                                     order->settings->is_dry_run || maintenance_lock_is_fresh(&run->lock, order)};
 }
 
 static struct order_decision decide(const struct order *order)
@@ -95,7 +105,8 @@ static void pretend_compaction(struct order *order)
         order->usher.view.endpoints[i].db_in_use_bytes = 0;
 }
 
-/* All voters are asked, for the room inside each one's file (world.h); the first of them tells the others what is dropped. */
+/* All voters are asked, for the room inside each one's file (world.h); the first of them tells the others what is
+ * dropped. */
 static bool compact(struct order *order)
 {
     const struct cluster_view *view = &order->usher.view;
@@ -103,8 +114,8 @@ static bool compact(struct order *order)
     uint64_t revision = shrink_compacts_to(&facts);
 
     if (!order->is_again)
-        order_say(order, "%s the key history up to revision %" PRIu64, order->settings->is_dry_run ? "would compact" : "compacting",
-                  revision);
+        order_say(order, "%s the key history up to revision %" PRIu64,
+                  order->settings->is_dry_run ? "would compact" : "compacting", revision);
     if (order->settings->is_dry_run)
         pretend_compaction(order);
     for (size_t i = 0; i < view->endpoint_count && !order->settings->is_dry_run; i++) {
@@ -122,7 +133,8 @@ static bool compact(struct order *order)
     return true;
 }
 
-/* Each member commits a write within a tenth of a second. It takes two commits if a reader still held the freed pages during the first. */
+/* Each member commits a write within a tenth of a second. It takes two commits if a reader still held the freed pages
+ * during the first. */
 static bool recount(struct order *order)
 {
     const char *address = usher_address_of(&order->usher, order->facts.leader);
@@ -157,16 +169,19 @@ static void warn_if_unchecked(const struct order *order, const struct endpoint_v
         return;
     (void)json_array_append_new(run->unchecked, result_line_id(endpoint->member.value));
     order_say(order, "  warning: its free space was not checked (%s); it needs up to %.1f MB",
-              run->free_bytes[index] < 0 ? "no agent reports it for this member" : "the size of its data in use is unknown",
+              run->free_bytes[index] < 0 ? "no agent reports it for this member"
+                                         : "the size of its data in use is unknown",
               (double)shrink_needs_bytes(endpoint) / 1e6);
 }
 
-static void tell_step(const struct order *order, const struct order_decision *decision, const struct endpoint_view *endpoint)
+static void tell_step(const struct order *order, const struct order_decision *decision,
+                      const struct endpoint_view *endpoint)
 {
     char whom[ORDER_TEXT_BYTES], sizes[SIZES_BYTES];
 
     order_say(order, "%s %s: %s", order->settings->is_dry_run ? "would defragment" : "defragmenting",
-              order_describe(order, decision->target, whom), sizes_text(endpoint->db_size_bytes, endpoint->db_in_use_bytes, sizes));
+              order_describe(order, decision->target, whom),
+              sizes_text(endpoint->db_size_bytes, endpoint->db_in_use_bytes, sizes));
     warn_if_unchecked(order, endpoint);
     if (decision->reason == REASON_SHRINK_ALONE)
         order_say(order, "  %s", reason_sentence(decision->reason));
@@ -180,15 +195,16 @@ static void tell_result(const struct order *order, const char *address, int64_t 
 
     order->world->statuses(order->world->self, &address, 1, deadline_in_ms(STATUS_MS), &status, &is_known);
     if (is_known)
-        order_say(order, "  now %s; the member served no requests for %.1f s", sizes_text(status.db_size_bytes, 0, sizes),
-                  (double)took_ms / 1000);
+        order_say(order, "  now %s; the member served no requests for %.1f s",
+                  sizes_text(status.db_size_bytes, 0, sizes), (double)took_ms / 1000);
 }
 
 /* Whatever came back but a yes: it may go on by itself, so the next look is for its answer. */
 static bool defragment(struct order *order, const struct order_decision *decision)
 {
     const struct world *world = order->world;
-    const struct endpoint_view *endpoint = cluster_view_who_answers_as(&order->usher.view, order->facts.cluster, decision->target);
+    const struct endpoint_view *endpoint =
+        cluster_view_who_answers_as(&order->usher.view, order->facts.cluster, decision->target);
     int64_t began_ms = world->now_ms(world->self);
     struct etcd_answer answer = {0};
     struct run *run = order->own;
@@ -248,9 +264,10 @@ static void explain_no_space(const struct order *order, struct usher_error *err)
 
     if (endpoint == NULL)
         return;
-    usher_error_set(err, "%s: %s" TEXT_SEEN "%.1f MB are free, and %.1f MB are needed" TEXT_NEXT "%s", order_describe(order, id, whom),
-                    reason_sentence(REASON_SHRINK_NO_SPACE), (double)run->free_bytes[index_of(order, id)] / 1e6,
-                    (double)shrink_needs_bytes(endpoint) / 1e6, reason_remedy(REASON_SHRINK_NO_SPACE));
+    usher_error_set(err, "%s: %s" TEXT_SEEN "%.1f MB are free, and %.1f MB are needed" TEXT_NEXT "%s",
+                    order_describe(order, id, whom), reason_sentence(REASON_SHRINK_NO_SPACE),
+                    (double)run->free_bytes[index_of(order, id)] / 1e6, (double)shrink_needs_bytes(endpoint) / 1e6,
+                    reason_remedy(REASON_SHRINK_NO_SPACE));
     err->exit = USHER_EXIT_REFUSED;
 }
 
@@ -269,7 +286,8 @@ static enum usher_exit run_steps(struct order *order, struct usher_error *err)
     order->own = NULL;
     result_line_print(&line, result, order->decision.reason, err,
                       json_pack("{so sb so so}", "member", result_line_id(order->decision.target.value), "dry_run",
-                                order->settings->is_dry_run, "defragmented", run.defragmented, "free_space_unchecked", run.unchecked));
+                                order->settings->is_dry_run, "defragmented", run.defragmented, "free_space_unchecked",
+                                run.unchecked));
     return result;
 }
 

@@ -31,9 +31,12 @@ static json_t *call(const struct maintenance_lock *lock, const struct order *ord
 
     order->world->ask(order->world->self, lock->address, path, body, deadline_in_ms(CALL_MS), &answer);
     response = json_loads(bounded_text_c(&answer.text), 0, NULL);
-    if (answer.status != 200 || !json_is_object(response)) { /* old versions of etcd answer auth requests without a header */
-        error = json_string_value(json_object_get(response, json_object_get(response, "message") != NULL ? "message" : "error"));
-        snprintf(out->message, sizeof out->message, "%s: %.120s", path, error != NULL ? error : bounded_text_c(&answer.text));
+    if (answer.status != 200 ||
+        !json_is_object(response)) { /* old versions of etcd answer auth requests without a header */
+        error = json_string_value(
+            json_object_get(response, json_object_get(response, "message") != NULL ? "message" : "error"));
+        snprintf(out->message, sizeof out->message, "%s: %.120s", path,
+                 error != NULL ? error : bounded_text_c(&answer.text));
         json_decref(response);
         response = NULL;
     }
@@ -53,7 +56,8 @@ static bool change(const struct maintenance_lock *lock, const struct order *orde
 
 static bool is_taken(struct etcd_answer *out)
 {
-    snprintf(out->message, sizeof out->message, "another `defrag` or `replace` holds the lock; an abandoned lock expires in %d s", TTL_S);
+    snprintf(out->message, sizeof out->message,
+             "another `defrag` or `replace` holds the lock; an abandoned lock expires in %d s", TTL_S);
     return false;
 }
 
@@ -102,14 +106,14 @@ static bool has_no_other_role(struct maintenance_lock *lock, const struct order 
     return is_free;
 }
 
-/* etcd reports a missing lease as TTL -1, and up to 3.2 as an error. During a CORRUPT alarm it cannot revoke an expired lease, whose TTL
- * becomes negative. */
+/* etcd reports a missing lease as TTL -1, and up to 3.2 as an error. During a CORRUPT alarm it cannot revoke an expired
+ * lease, whose TTL becomes negative. */
 static bool has_no_lease(const struct maintenance_lock *lock, const struct order *order, struct etcd_answer *out)
 {
     json_t *response = call(lock, order, "/v3/kv/lease/timetolive", "{\"ID\":\"" LEASE_ID "\"}", out);
     const char *ttl = json_string_value(json_object_get(response, "TTL"));
-    bool is_free =
-        response == NULL ? strstr(out->message, "lease not found") != NULL : ttl == NULL || ttl[0] == '-' || ttl[0] == '0' || is_taken(out);
+    bool is_free = response == NULL ? strstr(out->message, "lease not found") != NULL
+                                    : ttl == NULL || ttl[0] == '-' || ttl[0] == '0' || is_taken(out);
 
     json_decref(response);
     return is_free;
@@ -124,10 +128,12 @@ static bool acquire_role(struct maintenance_lock *lock, const struct order *orde
         return false;
     snprintf(lock->role, sizeof lock->role, ROLE_PREFIX "%016" PRIx64, world->random(world->self));
     snprintf(body, sizeof body, "{\"name\":\"%s\"}", lock->role);
-    if (change(lock, order, "/v3/auth/role/add", body, out) && has_no_other_role(lock, order, out) && has_no_lease(lock, order, out))
+    if (change(lock, order, "/v3/auth/role/add", body, out) && has_no_other_role(lock, order, out) &&
+        has_no_lease(lock, order, out))
         return true;
     maintenance_lock_release(lock, order);
-    (void)world->wait(world->self, deadline_in_ms((int64_t)(world->random(world->self) % BACK_OFF_MS))); /* both runs may have yielded */
+    (void)world->wait(world->self, deadline_in_ms((int64_t)(world->random(world->self) %
+                                                            BACK_OFF_MS))); /* both runs may have yielded */
     return false;
 }
 
@@ -160,7 +166,8 @@ void maintenance_lock_release(struct maintenance_lock *lock, const struct order 
     struct etcd_answer ignored;
 
     note_leader(lock, order);
-    if (lock->has_lease && now_ms(order) - lock->since_ms < TTL_MS - CALL_MS) /* later, the lease may be another run's */
+    if (lock->has_lease &&
+        now_ms(order) - lock->since_ms < TTL_MS - CALL_MS) /* later, the lease may be another run's */
         (void)change(lock, order, "/v3/kv/lease/revoke", "{\"ID\":\"" LEASE_ID "\"}", &ignored);
     if (lock->role[0] != '\0')
         delete_role(lock, order, lock->role);

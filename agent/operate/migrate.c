@@ -1,4 +1,5 @@
-/* `etcd-usher move ...`: the next step of a move, or with --dry-run all of them, for the kubectl plugin. It changes nothing. */
+/* `etcd-usher move ...`: the next step of a move, or with --dry-run all of them, for the kubectl plugin. It changes
+ * nothing. */
 #include "usher/operate/migrate.h"
 
 #include <jansson.h>
@@ -68,25 +69,30 @@ static bool names_member(const struct order *order, struct member_id id)
     return member_id_is_known(id) && (member == NULL || member->peer_urls.count > 0);
 }
 
-static void describe(const struct order *order, const struct move_facts *facts, const struct move_decision *decision, char *out,
-                     size_t bytes)
+static void describe(const struct order *order, const struct move_facts *facts, const struct move_decision *decision,
+                     char *out, size_t bytes)
 {
     const struct move_counts counts = move_count(facts);
     char member[ORDER_TEXT_BYTES];
 
-    if (order->settings->is_dry_run && decision->reason == REASON_ORDER_NO_QUORUM && facts->target.replicas == 0 && !facts->we_are_source)
+    if (order->settings->is_dry_run && decision->reason == REASON_ORDER_NO_QUORUM && facts->target.replicas == 0 &&
+        !facts->we_are_source)
         snprintf(out, bytes,
-                 "not checked: the old side, which this pod cannot reach (a dry run creates no DNS names). The plan assumes %lld healthy "
+                 "not checked: the old side, which this pod cannot reach (a dry run creates no DNS names). The plan "
+                 "assumes %lld healthy "
                  "members there",
                  (long long)facts->source.replicas);
     else if (order->settings->is_dry_run && decision->step == MOVE_WAIT && decision->reason != REASON_MOVE_JOINING)
-        snprintf(out, bytes, "%s. The rest of the plan assumes that this is resolved", reason_sentence(decision->reason));
+        snprintf(out, bytes, "%s. The rest of the plan assumes that this is resolved",
+                 reason_sentence(decision->reason));
     else if (decision->reason == REASON_ORDER_NO_QUORUM) /* its sentence says that nothing was changed */
         snprintf(out, bytes, "the cluster has no quorum, or it cannot be reached");
-    else if (decision->step == MOVE_REFUSE || decision->reason == REASON_MOVE_SOURCE_AWAY || decision->reason == REASON_MOVE_NOT_HEALTHY)
+    else if (decision->step == MOVE_REFUSE || decision->reason == REASON_MOVE_SOURCE_AWAY ||
+             decision->reason == REASON_MOVE_NOT_HEALTHY)
         snprintf(out, bytes, "%s. Next: %s", reason_sentence(decision->reason), reason_remedy(decision->reason));
     else if (names_member(order, decision->member))
-        snprintf(out, bytes, "%s: %s", reason_sentence(decision->reason), order_describe(order, decision->member, member));
+        snprintf(out, bytes, "%s: %s", reason_sentence(decision->reason),
+                 order_describe(order, decision->member, member));
     else if (decision->reason == REASON_MOVE_JOINING)
         snprintf(out, bytes, "the new side has %zu of %lld voters; learners catching up: %zu", counts.target_voters,
                  (long long)facts->target.whole, counts.target_learners);
@@ -94,7 +100,8 @@ static void describe(const struct order *order, const struct move_facts *facts, 
         snprintf(out, bytes, "%s", reason_sentence(decision->reason));
 }
 
-/* The reasons' sentences call the side that is left "old". On the way back that is the one which the user knows as "new". */
+/* The reasons' sentences call the side that is left "old". On the way back that is the one which the user knows as
+ * "new". */
 static void swap_side_names(char *text)
 {
     for (char *side = strstr(text, " side"); side != NULL; side = strstr(side + 1, " side"))
@@ -106,7 +113,8 @@ static void swap_side_names(char *text)
 static json_t *quorum_json(const struct order *order)
 {
     const struct member_list *list = &order->usher.view.list;
-    json_int_t voters = (json_int_t)member_list_voter_count(list), needed = (json_int_t)quorum_size((size_t)voters), healthy = 0;
+    json_int_t voters = (json_int_t)member_list_voter_count(list), needed = (json_int_t)quorum_size((size_t)voters),
+               healthy = 0;
 
     if (order->usher.view.live != LIVE_REACHABLE)
         return json_pack("{s:n, s:n, s:n}", "voters", "healthy_voters", "fault_tolerance");
@@ -116,11 +124,12 @@ static json_t *quorum_json(const struct order *order)
                      healthy > needed ? healthy - needed : 0);
 }
 
-static void print_json(const struct order *order, const struct move_decision *decision, const char *member, const char *text)
+static void print_json(const struct order *order, const struct move_decision *decision, const char *member,
+                       const char *text)
 {
-    json_t *step =
-        json_pack("{s:s, s:I, s:s?, s:s, s:o}", "step", move_step_name(decision->step), "number", (json_int_t)decision->number, "member",
-                  member[0] != '-' ? member : NULL, "reason", reason_name(decision->reason), "message", foreign_text(text));
+    json_t *step = json_pack("{s:s, s:I, s:s?, s:s, s:o}", "step", move_step_name(decision->step), "number",
+                             (json_int_t)decision->number, "member", member[0] != '-' ? member : NULL, "reason",
+                             reason_name(decision->reason), "message", foreign_text(text));
     char *line = json_object_update_new(step, quorum_json(order)) == 0 ? json_dumps(step, JSON_COMPACT) : NULL;
 
     if (line != NULL)
@@ -136,7 +145,8 @@ static void print(const struct order *order, const struct move_facts *facts, con
     describe(order, facts, decision, text, sizeof text);
     if (names_member(order, decision->member))
         id_to_hex(decision->member.value, member);
-    if (order->settings->output == STATUS_OUTPUT_JSON && facts->we_are_source) /* plugins that read the text do this themselves */
+    if (order->settings->output == STATUS_OUTPUT_JSON &&
+        facts->we_are_source) /* plugins that read the text do this themselves */
         swap_side_names(text);
     if (order->settings->output == STATUS_OUTPUT_JSON)
         print_json(order, decision, member, text);
@@ -153,7 +163,8 @@ static void find_dead(const struct order *order, struct move_facts *facts)
 
     facts->dead_count = 0;
     for (size_t i = 0; i < list->count; i++)
-        is_silent[i] = !order->facts.health.is_healthy[i] && set_record_has_id(facts->record, list->members[i].id) == facts->we_are_source;
+        is_silent[i] = !order->facts.health.is_healthy[i] &&
+                       set_record_has_id(facts->record, list->members[i].id) == facts->we_are_source;
     order_find_dead(order, is_silent, is_dead);
     for (size_t i = 0; i < list->count; i++)
         if (is_dead[i])
@@ -166,7 +177,8 @@ static void poll_logged_in(struct order *order)
     const struct deadline by = deadline_in_ms(LOGIN_WAIT_MS);
 
     order_look(order);
-    for (int i = 0; i < LOGIN_POLLS_MAX && order->usher.view.access == REASON_ACCESS_LOGIN && !deadline_is_over(by); i++) {
+    for (int i = 0; i < LOGIN_POLLS_MAX && order->usher.view.access == REASON_ACCESS_LOGIN && !deadline_is_over(by);
+         i++) {
         if (order->world->wait(order->world->self, deadline_in_ms(LOGIN_POLL_MS)))
             return;
         order_look(order);

@@ -54,7 +54,8 @@ static bool let_join(struct order *order, const struct move_facts *facts)
     struct member_list *list = &order->usher.view.list;
 
     for (size_t i = 0; i < list->count; i++)
-        if (list->members[i].is_learner && set_record_has_id(facts->record, list->members[i].id) != facts->we_are_source) {
+        if (list->members[i].is_learner &&
+            set_record_has_id(facts->record, list->members[i].id) != facts->we_are_source) {
             list->members[i].is_learner = false;
             order->facts.health.is_healthy[i] = true;
             return true;
@@ -62,7 +63,8 @@ static bool let_join(struct order *order, const struct move_facts *facts)
     return add_voter(order, !facts->we_are_source);
 }
 
-/* Replaces what was observed by one healthy voter for each replica of the two StatefulSets, so that the plan continues after a wait. */
+/* Replaces what was observed by one healthy voter for each replica of the two StatefulSets, so that the plan continues
+ * after a wait. */
 static bool assume_healthy_cluster(struct order *order, struct move_facts *facts)
 {
     struct cluster_view *view = &order->usher.view;
@@ -74,7 +76,8 @@ static bool assume_healthy_cluster(struct order *order, struct move_facts *facts
     view->cluster = order->facts.cluster = (struct cluster_id){NEW_IDS};
     view->list.count = view->endpoint_count = order->usher.record.slot_count = facts->dead_count = 0;
     order->usher.record.state = RECORD_CLUSTER;
-    order->facts.leader.value = NEW_IDS + (uint64_t)(target_leads && facts->target.replicas > 0 ? facts->source.replicas : 0);
+    order->facts.leader.value =
+        NEW_IDS + (uint64_t)(target_leads && facts->target.replicas > 0 ? facts->source.replicas : 0);
     for (int64_t i = 0; i < facts->source.replicas + facts->target.replicas; i++)
         if (!add_voter(order, (i < facts->source.replicas) == facts->we_are_source))
             return false;
@@ -98,7 +101,8 @@ bool move_pretend(struct order *order, struct move_facts *facts, const struct mo
         facts->target.replicas = decision->number;
         return let_all_join(order, facts);
     case MOVE_WAIT:
-        return decision->reason == REASON_MOVE_JOINING ? let_all_join(order, facts) : assume_healthy_cluster(order, facts);
+        return decision->reason == REASON_MOVE_JOINING ? let_all_join(order, facts)
+                                                       : assume_healthy_cluster(order, facts);
     case MOVE_HANDOVER:
         order_pretend_leader(order, decision->member);
         return true;

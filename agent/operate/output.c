@@ -51,7 +51,8 @@ void order_describe_silence(const struct order *order, char out[ORDER_TEXT_BYTES
     bounded_text_done(&text);
 }
 
-/* --- who does not reach whom: the voters' own gauges tell it ---------------------------------------------------------------------------- */
+/* --- who does not reach whom: the voters' own gauges tell it
+ * ---------------------------------------------------------------------------- */
 static size_t say_who_does_not_reach(const struct order *order, const struct member *to, struct gauge_asked *asked)
 {
     const struct cluster_view *view = &order->usher.view;
@@ -60,7 +61,8 @@ static size_t say_who_does_not_reach(const struct order *order, const struct mem
 
     memset(asked, 0, sizeof *asked);
     gauge_choose(asked, view, to->id);
-    order->world->gauges(order->world->self, asked->addresses, asked->count, to->id, deadline_in_ms(GAUGE_READ_MS), asked->readings);
+    order->world->gauges(order->world->self, asked->addresses, asked->count, to->id, deadline_in_ms(GAUGE_READ_MS),
+                         asked->readings);
     for (size_t i = 0; i < asked->count; i++) {
         if (!asked->readings[i].was_read || asked->readings[i].shows_connected)
             continue;
@@ -104,6 +106,7 @@ void order_linger(struct order *order, enum reason reason)
         return;
     order->was_told_network = true;
     if (order_say_network(order))
-        order_say(order, "Check that these URLs resolve and are reachable from there. Between two Kubernetes clusters, `kubectl usher "
+        order_say(order, "Check that these URLs resolve and are reachable from there. Between two Kubernetes clusters, "
+                         "`kubectl usher "
                          "hosts` lists the names and addresses that each one needs");
 }

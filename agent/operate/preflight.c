@@ -14,7 +14,8 @@
 
 enum { ASK_MS = 3000, ROUND_TRIP_MS = 2000, ROUND_TRIPS = 7, CALLERS_EVERY_MS = 200 };
 
-/* --- what is known of our etcd ------------------------------------------------------------------------------------------------------------ */
+/* --- what is known of our etcd
+ * ------------------------------------------------------------------------------------------------------------ */
 /* By what runs beside us, and over it what a person says. */
 static void learn_our_flags(struct preflight *preflight)
 {
@@ -81,7 +82,9 @@ static void look_at_certificates(struct preflight *preflight)
     check_peer_file(preflight, FLAG_PEER_AUTHORITY);
 }
 
-/* --- the way to us ------------------------------------------------------------------------------------------------------------------------ */
+/* --- the way to us
+ * ------------------------------------------------------------------------------------------------------------------------
+ */
 /* A plain question, whatever etcd will speak there: it is our own answer that is waited for. */
 static void as_plain(const char *url, char out[URL_BYTES])
 {
@@ -123,9 +126,10 @@ static void hold_port(struct preflight *preflight)
     }
     as_plain(url, plain);
     world->ask_ports(world->self, &asked, 1, NULL, deadline_in_ms(ASK_MS), &answer);
-    preflight->facts.own_port = answer.word <= PORT_SILENT                                                       ? OWN_PORT_SILENT
-                                : answer.word == PORT_PREFLIGHT && strcmp(answer.text, preflight->greeting) == 0 ? OWN_PORT_LEADS_HERE
-                                                                                                                 : OWN_PORT_ELSEWHERE;
+    preflight->facts.own_port = answer.word <= PORT_SILENT ? OWN_PORT_SILENT
+                                : answer.word == PORT_PREFLIGHT && strcmp(answer.text, preflight->greeting) == 0
+                                    ? OWN_PORT_LEADS_HERE
+                                    : OWN_PORT_ELSEWHERE;
     snprintf(preflight->own_port_text, PROBLEM_BYTES, "%.60s: %.180s", url,
              answer.text[0] != '\0' ? answer.text : "another server responds");
     (void)world->callers(world->self, preflight->callers, CALLERS_MAX); /* it was us */
@@ -145,14 +149,16 @@ static size_t started_members(const struct preflight *preflight)
 static void announce_port(const struct preflight *preflight)
 {
     const struct settings *settings = preflight->order.settings;
-    json_t *event = settings->output == STATUS_OUTPUT_JSON ? json_pack("{s:s}", "reach", settings->join.peer_urls.url[0]) : NULL;
+    json_t *event =
+        settings->output == STATUS_OUTPUT_JSON ? json_pack("{s:s}", "reach", settings->join.peer_urls.url[0]) : NULL;
     char *line = json_dumps(event, JSON_COMPACT);
 
     if (line != NULL)
         order_say(&preflight->order, "%s", line);
     else
         order_say(&preflight->order,
-                  "Our peer port is open for %lld s. To test it, run this in each pod of the source: etcd-usher preflight --reach=%s",
+                  "Our peer port is open for %lld s. To test it, run this in each pod of the source: etcd-usher "
+                  "preflight --reach=%s",
                   (long long)(settings->listen_for_ms / 1000), settings->join.peer_urls.url[0]);
     free(line);
     json_decref(event);
@@ -170,8 +176,8 @@ static void wait_for_callers(struct preflight *preflight, struct deadline end)
         return;
     preflight->facts.waits_for_callers = true;
     announce_port(preflight);
-    while ((wanted == 0 || *count < wanted) && *count < CALLERS_MAX && !deadline_is_over(by) && !world->is_stopping(world->self) &&
-           !is_planned(settings)) {
+    while ((wanted == 0 || *count < wanted) && *count < CALLERS_MAX && !deadline_is_over(by) &&
+           !world->is_stopping(world->self) && !is_planned(settings)) {
         char found[CALLERS_MAX][PLACE_BYTES];
         size_t more = world->callers(world->self, found, CALLERS_MAX);
         for (size_t i = 0; i < more; i++) {
@@ -185,7 +191,9 @@ static void wait_for_callers(struct preflight *preflight, struct deadline end)
     }
 }
 
-/* --- the members -------------------------------------------------------------------------------------------------------------------------- */
+/* --- the members
+ * --------------------------------------------------------------------------------------------------------------------------
+ */
 struct asked { /* members that are asked at one address each */
     size_t count, member[MEMBERS_MAX];
     const char *url[MEMBERS_MAX];
@@ -229,13 +237,15 @@ static void ask_peers(struct preflight *preflight)
 {
     const struct world *world = preflight->order.world;
     const struct etcd_flags *flags = &preflight->facts.flags;
-    const struct tls_files files = {flags->value[FLAG_PEER_AUTHORITY], flags->value[FLAG_PEER_CERTIFICATE], flags->value[FLAG_PEER_KEY]};
+    const struct tls_files files = {flags->value[FLAG_PEER_AUTHORITY], flags->value[FLAG_PEER_CERTIFICATE],
+                                    flags->value[FLAG_PEER_KEY]};
     struct asked asked = peers_of(preflight);
     struct port_answer answers[MEMBERS_MAX];
 
     if (world->ask_ports == NULL || asked.count == 0)
         return;
-    world->ask_ports(world->self, asked.url, asked.count, files.certificate[0] != '\0' ? &files : NULL, deadline_in_ms(ASK_MS), answers);
+    world->ask_ports(world->self, asked.url, asked.count, files.certificate[0] != '\0' ? &files : NULL,
+                     deadline_in_ms(ASK_MS), answers);
     for (size_t i = 0; i < asked.count; i++)
         preflight->facts.members[asked.member[i]].peer = answers[i].word;
 }
@@ -246,9 +256,10 @@ static int by_size(const void *a, const void *b)
     return first < second ? -1 : first > second ? 1 : 0;
 }
 
-/* Their versions, which etcd tells from memory: the way alone is measured, and no disk. Who does not answer is not asked again. */
-static void ask_round(struct preflight *preflight, struct asked *asked, int64_t (*took_ms)[ROUND_TRIPS], size_t counts[MEMBERS_MAX],
-                      bool counts_too)
+/* Their versions, which etcd tells from memory: the way alone is measured, and no disk. Who does not answer is not
+ * asked again. */
+static void ask_round(struct preflight *preflight, struct asked *asked, int64_t (*took_ms)[ROUND_TRIPS],
+                      size_t counts[MEMBERS_MAX], bool counts_too)
 {
     const struct world *world = preflight->order.world;
     struct port_answer answers[MEMBERS_MAX];
@@ -311,19 +322,21 @@ static void ask_clients(struct preflight *preflight)
     free(how);
 }
 
-/* --- all of it ---------------------------------------------------------------------------------------------------------------------------- */
+/* --- all of it
+ * ----------------------------------------------------------------------------------------------------------------------------
+ */
 static void find_ourselves(struct preflight *preflight)
 {
     const struct usher *usher = &preflight->order.usher;
-    struct member_id id =
-        preflight->facts.decision.action == JOIN_START_JOINING ? preflight->facts.decision.target : usher->facts.wal.member;
+    struct member_id id = preflight->facts.decision.action == JOIN_START_JOINING ? preflight->facts.decision.target
+                                                                                 : usher->facts.wal.member;
 
     if (usher->view.live == LIVE_REACHABLE && member_list_find(&usher->view.list, id) != NULL)
         preflight->facts.ours = id;
 }
 
-/* Whoever was given, our own etcd where it runs, and each member of the list so far at its client URLs. The given ones stay: the URLs that members
- * advertise may lead nowhere from here, which is to be told. */
+/* Whoever was given, our own etcd where it runs, and each member of the list so far at its client URLs. The given ones
+ * stay: the URLs that members advertise may lead nowhere from here, which is to be told. */
 static void ask_everybody(struct preflight *preflight, bool first_barrier_is_enough)
 {
     struct usher *usher = &preflight->order.usher;
@@ -342,12 +355,14 @@ static void ask_everybody(struct preflight *preflight, bool first_barrier_is_eno
             memcpy(known[count], usher->view.list.members[i].client_urls.url[k], URL_BYTES);
             observe_add_address(&request, known[count++], false);
         }
-    if (!usher->world->look(usher->world->self, &request, deadline_in_ms(first_barrier_is_enough ? LOOK_MS : ASK_MS), &usher->view, &err))
+    if (!usher->world->look(usher->world->self, &request, deadline_in_ms(first_barrier_is_enough ? LOOK_MS : ASK_MS),
+                            &usher->view, &err))
         usher->view.live = LIVE_UNKNOWN;
     leave_believe_voters(&usher->view, (struct member_id){0});
 }
 
-/* `kubectl usher move` asks in a pod that stands where the first member will: it has that one's name and settings, and a volume of its own. */
+/* `kubectl usher move` asks in a pod that stands where the first member will: it has that one's name and settings, and
+ * a volume of its own. */
 static bool is_on_another_volume(const struct world *world)
 {
     struct pod_facts pod = {0};
@@ -408,10 +423,12 @@ static bool check_ignored_names(const char *names, struct usher_error *err)
 {
     const char *wrong = preflight_first_not_ignorable(names);
 
-    return wrong == NULL || usher_error_set(err,
-                                            "--ignore-checks: \"%.*s\" is not a check that can be ignored. Use the name in parentheses "
-                                            "after a finding. Checks of the quorum, of versions and of the cluster's identity always apply",
-                                            (int)strcspn(wrong, ","), wrong);
+    return wrong == NULL ||
+           usher_error_set(
+               err,
+               "--ignore-checks: \"%.*s\" is not a check that can be ignored. Use the name in parentheses "
+               "after a finding. Checks of the quorum, of versions and of the cluster's identity always apply",
+               (int)strcspn(wrong, ","), wrong);
 }
 
 enum usher_exit preflight_run(struct preflight *preflight, struct usher_error *err)
@@ -439,5 +456,6 @@ enum usher_exit preflight_run(struct preflight *preflight, struct usher_error *e
         preflight->finding_count = preflight_judge(&preflight->facts, preflight->findings);
     }
     preflight_ignore(settings->ignored_checks, preflight->findings, preflight->finding_count);
-    return preflight->finding_count > 0 && preflight->findings[0].severity == SEVERITY_STOP ? USHER_EXIT_REFUSED : USHER_EXIT_DONE;
+    return preflight->finding_count > 0 && preflight->findings[0].severity == SEVERITY_STOP ? USHER_EXIT_REFUSED
+                                                                                            : USHER_EXIT_DONE;
 }

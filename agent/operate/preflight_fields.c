@@ -82,7 +82,9 @@ static void say_own_hosts(struct writer *to)
         }
 }
 
-/* --- the cluster -------------------------------------------------------------------------------------------------------------------------- */
+/* --- the cluster
+ * --------------------------------------------------------------------------------------------------------------------------
+ */
 static void add_endpoint(struct writer *to, const struct endpoint_view *endpoint)
 {
     char hex[ID_TEXT_BYTES];
@@ -160,8 +162,8 @@ static void add_fault(struct writer *to, const char *version)
     snprintf(begin, sizeof begin, "etcd %s:", version);
     if (fault != NULL && strstr(bounded_text_c(to->out), begin) == NULL)
         (void)bounded_text_printf(to->out, "%s%s %.*s%s%s", to->count++ > 0 ? ". " : "", begin,
-                                  (int)(remedy != NULL ? (size_t)(remedy - fault) : strlen(fault)), fault, remedy != NULL ? "; " : "",
-                                  remedy != NULL ? remedy + strlen(TEXT_NEXT) : "");
+                                  (int)(remedy != NULL ? (size_t)(remedy - fault) : strlen(fault)), fault,
+                                  remedy != NULL ? "; " : "", remedy != NULL ? remedy + strlen(TEXT_NEXT) : "");
 }
 
 static void say_known_bad(struct writer *to)
@@ -198,8 +200,9 @@ static void say_make_room(struct writer *to)
 {
     (void)bounded_text_add_c(to->out, "export ETCDCTL_ENDPOINTS=");
     say_endpoints_of_cluster(to);
-    (void)bounded_text_add_c(to->out, "; etcdctl compact \"$(etcdctl get x -w fields | sed -n 's/^\"Revision\" : //p')\"; "
-                                      "etcdctl defrag --command-timeout=10m; etcdctl alarm disarm");
+    (void)bounded_text_add_c(to->out,
+                             "; etcdctl compact \"$(etcdctl get x -w fields | sed -n 's/^\"Revision\" : //p')\"; "
+                             "etcdctl defrag --command-timeout=10m; etcdctl alarm disarm");
 }
 
 static void say_ours(struct writer *to)
@@ -222,7 +225,8 @@ static void say_disk(struct writer *to)
                                                           : "");
 }
 
-/* --- the way to us, and certificates ------------------------------------------------------------------------------------------------------ */
+/* --- the way to us, and certificates
+ * ------------------------------------------------------------------------------------------------------ */
 static void say_holder(struct writer *to)
 {
     const struct url_holder *found = &to->preflight->facts.join->ways.holder;

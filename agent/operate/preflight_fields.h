@@ -1,5 +1,5 @@
-/* Shared by the files that fill the {braces} in the tables of findings: preflight_fields.c (who and where), preflight_limits.c (how much, how long,
- * which flags) and preflight_text.c (what both write with). */
+/* Shared by the files that fill the {braces} in the tables of findings: preflight_fields.c (who and where),
+ * preflight_limits.c (how much, how long, which flags) and preflight_text.c (what both write with). */
 #ifndef USHER_OPERATE_PREFLIGHT_FIELDS_H
 #define USHER_OPERATE_PREFLIGHT_FIELDS_H
 
@@ -19,9 +19,9 @@ struct preflight_word {
     const char *word; /* with its braces; NULL ends a table */
     void (*write)(struct writer *to);
 };
-#define WORD(name, function)                                                                                                               \
-    {                                                                                                                                      \
-        "{" name "}", function                                                                                                             \
+#define WORD(name, function)                                                                                           \
+    {                                                                                                                  \
+        "{" name "}", function                                                                                         \
     }
 extern const struct preflight_word preflight_limit_words[];
 

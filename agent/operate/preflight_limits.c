@@ -3,14 +3,18 @@
 
 #include "preflight_fields.h"
 
-static const struct preflight_member *told_of(const struct writer *to, size_t at) { return &to->preflight->facts.members[at - 1]; }
+static const struct preflight_member *told_of(const struct writer *to, size_t at)
+{
+    return &to->preflight->facts.members[at - 1];
+}
 static void say_database(struct writer *to) { preflight_add_size(to, join_size_to_come(view_of(to))); }
 static void say_room(struct writer *to) { preflight_add_size(to, join_room_for_database(to->preflight->facts.join)); }
 
 /* Twice what it takes today, and two files of etcd's log. */
 static void say_volume(struct writer *to)
 {
-    const long long log_bytes = 2 * 64 * 1000 * 1000, gibibyte = 1LL << 30, database_bytes = join_size_to_come(view_of(to));
+    const long long log_bytes = 2 * 64 * 1000 * 1000, gibibyte = 1LL << 30,
+                    database_bytes = join_size_to_come(view_of(to));
 
     (void)bounded_text_printf(to->out, "%lldGi", (2 * database_bytes + log_bytes) / gibibyte + 1);
 }
@@ -82,8 +86,8 @@ static void say_better_timing(struct writer *to)
     size_t from, other;
     struct preflight_timing timing = preflight_timing_for(preflight_round_trip(&to->preflight->facts, &from, &other));
 
-    (void)bounded_text_printf(to->out, "--heartbeat-interval=%lld --election-timeout=%lld", (long long)timing.heartbeat_ms,
-                              (long long)timing.election_ms);
+    (void)bounded_text_printf(to->out, "--heartbeat-interval=%lld --election-timeout=%lld",
+                              (long long)timing.heartbeat_ms, (long long)timing.election_ms);
 }
 
 static void say_clocks(struct writer *to)
@@ -93,8 +97,8 @@ static void say_clocks(struct writer *to)
     for (size_t at = 0; (member = preflight_next(to, &at)) != NULL;) {
         int64_t off_ms = told_of(to, at)->clock_off_ms;
         preflight_add_one(to, member->name);
-        (void)bounded_text_printf(to->out, "'s clock is %.1f s %s the local clock", (double)(off_ms > 0 ? off_ms : -off_ms) / 1000,
-                                  off_ms > 0 ? "ahead of" : "behind");
+        (void)bounded_text_printf(to->out, "'s clock is %.1f s %s the local clock",
+                                  (double)(off_ms > 0 ? off_ms : -off_ms) / 1000, off_ms > 0 ? "ahead of" : "behind");
     }
 }
 
@@ -110,7 +114,8 @@ static void say_other_flags(struct writer *to)
                 continue;
             preflight_add_one(to, member->name);
             (void)bounded_text_printf(to->out, " has --%s=%s, but this pod has %s", etcd_flag_name(flag),
-                                      etcd_flags_value(&told_of(to, at)->how.flags, flag), etcd_flags_value(&facts->flags, flag));
+                                      etcd_flags_value(&told_of(to, at)->how.flags, flag),
+                                      etcd_flags_value(&facts->flags, flag));
         }
 }
 
@@ -122,7 +127,8 @@ static bool shows_a_shared_flag(const struct etcd_flags *flags)
     return false;
 }
 
-/* Of the first member that shows them: those that are not etcd's defaults, and its quota. To be typed: timing that is too short is nobody's example. */
+/* Of the first member that shows them: those that are not etcd's defaults, and its quota. To be typed: timing that is
+ * too short is nobody's example. */
 static void say_their_flags(struct writer *to)
 {
     size_t at = 0;

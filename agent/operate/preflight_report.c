@@ -57,7 +57,8 @@ void preflight_report(const struct preflight *preflight, struct bounded_text *ou
         struct texts texts;
         fill(preflight, finding, &texts);
         counts[finding->severity]++;
-        (void)bounded_text_printf(out, "%s  %s (%s)\n", severity_name(finding->severity), finding->sentence, finding->name);
+        (void)bounded_text_printf(out, "%s  %s (%s)\n", severity_name(finding->severity), finding->sentence,
+                                  finding->name);
         add_line(out, "      ", finding->is_ignored ? "IGNORED by --ignore-checks: this check failed" : "");
         add_line(out, "      ", bounded_text_c(&texts.seen));
         if (strcmp(bounded_text_c(&texts.todo), "Nothing") != 0 && strcmp(bounded_text_c(&texts.todo), "nothing") != 0)
@@ -67,10 +68,12 @@ void preflight_report(const struct preflight *preflight, struct bounded_text *ou
         done(&texts);
     }
     if (counts[SEVERITY_STOP] > 0)
-        (void)bounded_text_printf(out, "To mend before the move: %zu (checks that block the migration)", counts[SEVERITY_STOP]);
+        (void)bounded_text_printf(out, "To mend before the move: %zu (checks that block the migration)",
+                                  counts[SEVERITY_STOP]);
     else
         (void)bounded_text_add_c(out, "Nothing stops the move; no check blocks the migration");
-    (void)bounded_text_printf(out, "; warnings: %zu; notes: %zu. Nothing was changed.\n", counts[SEVERITY_WARN], counts[SEVERITY_NOTE]);
+    (void)bounded_text_printf(out, "; warnings: %zu; notes: %zu. Nothing was changed.\n", counts[SEVERITY_WARN],
+                              counts[SEVERITY_NOTE]);
 }
 
 static json_t *members_of(const struct preflight *preflight, const struct finding *finding)
@@ -98,11 +101,12 @@ bool preflight_report_json(const struct preflight *preflight, struct bounded_tex
         struct texts texts;
         fill(preflight, finding, &texts);
         (void)json_array_append_new(findings,
-                                    json_pack("{s:s, s:s, s:s, s:o, s:o, s:o, s:o, s:b}", "name", finding->name, "severity",
-                                              severity_name(finding->severity), "sentence", finding->sentence, "seen",
-                                              foreign_text(bounded_text_c(&texts.seen)), "fix", foreign_text(bounded_text_c(&texts.todo)),
-                                              "paste", foreign_text(bounded_text_c(&texts.line)), "members", members_of(preflight, finding),
-                                              "ignored", finding->is_ignored));
+                                    json_pack("{s:s, s:s, s:s, s:o, s:o, s:o, s:o, s:b}", "name", finding->name,
+                                              "severity", severity_name(finding->severity), "sentence",
+                                              finding->sentence, "seen", foreign_text(bounded_text_c(&texts.seen)),
+                                              "fix", foreign_text(bounded_text_c(&texts.todo)), "paste",
+                                              foreign_text(bounded_text_c(&texts.line)), "members",
+                                              members_of(preflight, finding), "ignored", finding->is_ignored));
         done(&texts);
     }
     text = json_dumps(findings, JSON_INDENT(2));

@@ -1,4 +1,5 @@
-/* `etcd-usher retire MEMBER...`, `etcd-usher retire --other-side`: members that have no etcd-usher leave the cluster, one after another. */
+/* `etcd-usher retire MEMBER...`, `etcd-usher retire --other-side`: members that have no etcd-usher leave the cluster,
+ * one after another. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,7 +10,9 @@
 
 enum { AGENTS_MS = 2000 };
 
-/* --- whose are they? --------------------------------------------------------------------------------------------------------------------- */
+/* --- whose are they?
+ * ---------------------------------------------------------------------------------------------------------------------
+ */
 static bool is_named(const struct order *order, struct member_id id)
 {
     for (size_t i = 0; i < order->whom_count; i++)
@@ -22,13 +25,14 @@ static void refuse(const struct order *order, enum reason reason, const char *wh
 {
     const char *problem = reason == REASON_RETIRE_NO_RECORD ? order->usher.record_problem.text : "";
 
-    usher_error_set(err, "%s%s%s%s%s. Next: %s", whom, whom[0] != '\0' ? ": " : "", reason_sentence(reason), problem[0] != '\0' ? ": " : "",
-                    problem, reason_remedy(reason));
+    usher_error_set(err, "%s%s%s%s%s. Next: %s", whom, whom[0] != '\0' ? ": " : "", reason_sentence(reason),
+                    problem[0] != '\0' ? ": " : "", problem, reason_remedy(reason));
     err->exit = USHER_EXIT_REFUSED;
 }
 
 /* All whom the same speaks against are named at once. */
-static bool judge(const struct order *order, const struct retire_facts *facts, const bool is_meant[MEMBERS_MAX], struct usher_error *err)
+static bool judge(const struct order *order, const struct retire_facts *facts, const bool is_meant[MEMBERS_MAX],
+                  struct usher_error *err)
 {
     const struct member_list *list = &facts->view->list;
     enum reason reason = REASON_UNKNOWN;
@@ -41,7 +45,8 @@ static bool judge(const struct order *order, const struct retire_facts *facts, c
         if (reason == REASON_UNKNOWN)
             reason = objection;
         if (objection != REASON_UNKNOWN && objection == reason)
-            (void)bounded_text_printf(&text, "%s%s", text.length_bytes > 0 ? ", " : "", order_describe(order, list->members[i].id, one));
+            (void)bounded_text_printf(&text, "%s%s", text.length_bytes > 0 ? ", " : "",
+                                      order_describe(order, list->members[i].id, one));
     }
     if (reason != REASON_UNKNOWN)
         refuse(order, reason, reason == REASON_RETIRE_NO_RECORD ? "" : bounded_text_c(&text), err);
@@ -83,8 +88,8 @@ static bool is_confirmed(const struct order *order, const bool is_meant[MEMBERS_
     say_side(order, "remove", is_meant, true);
     if (order->ask(order->say_self, "Remove these members from the cluster? Type yes: "))
         return true;
-    usher_error_set(err,
-                    "the removal was not confirmed; nothing was changed. Next: run the command in a pod of the site that you want to keep");
+    usher_error_set(err, "the removal was not confirmed; nothing was changed. Next: run the command in a pod of the "
+                         "site that you want to keep");
     err->exit = USHER_EXIT_REFUSED;
     return false;
 }
@@ -94,17 +99,19 @@ static bool check(struct order *order, struct usher_error *err)
     const struct settings *settings = order->settings;
     const struct stateful_set_facts set = stateful_set_named(settings->pod_name);
     const struct member_list *list = &order->usher.view.list;
-    struct retire_facts facts = {.view = &order->usher.view,
-                                 .book = {.record = &order->usher.record, .set = &set, .peer_urls = &settings->join.peer_urls},
-                                 .ours = order->facts.ours,
-                                 .by_side = settings->other_side};
+    struct retire_facts facts = {
+        .view = &order->usher.view,
+        .book = {.record = &order->usher.record, .set = &set, .peer_urls = &settings->join.peer_urls},
+        .ours = order->facts.ours,
+        .by_side = settings->other_side};
     bool is_meant[MEMBERS_MAX] = {false}, is_silent[MEMBERS_MAX] = {false};
 
     observe_record(&order->usher);
     for (size_t i = 0; i < list->count; i++) {
         bool is_ours = retire_is_ours(&facts, i);
         is_meant[i] = facts.by_side ? !is_ours : is_named(order, list->members[i].id);
-        is_silent[i] = is_meant[i] && is_ours && cluster_view_who_answers_as(facts.view, facts.view->cluster, list->members[i].id) == NULL;
+        is_silent[i] = is_meant[i] && is_ours &&
+                       cluster_view_who_answers_as(facts.view, facts.view->cluster, list->members[i].id) == NULL;
     }
     if (order->world->agents != NULL)
         order->world->agents(order->world->self, list, deadline_in_ms(AGENTS_MS), facts.has_agent);
@@ -123,8 +130,13 @@ static bool check(struct order *order, struct usher_error *err)
 }
 _Static_assert((int)ORDER_WORDS_MAX >= (int)MEMBERS_MAX, "all members of another side have a place in `whom`");
 
-/* --- the steps --------------------------------------------------------------------------------------------------------------------------- */
-static struct order_decision decide(const struct order *order) { return retire_decide(&order->facts, order->whom, order->whom_count); }
+/* --- the steps
+ * ---------------------------------------------------------------------------------------------------------------------------
+ */
+static struct order_decision decide(const struct order *order)
+{
+    return retire_decide(&order->facts, order->whom, order->whom_count);
+}
 
 static bool take(struct order *order, const struct order_decision *decision)
 {
@@ -134,8 +146,9 @@ static bool take(struct order *order, const struct order_decision *decision)
     char text[ORDER_TEXT_BYTES];
 
     if (!order->is_again)
-        order_say(order, "%s %s%s. Remaining voters: %zu; failures tolerated: %zu", is_dry ? "would remove" : "removing",
-                  order_describe(order, decision->target, text), answers ? "" : ", which does not respond", rest.voters, rest.may_fail);
+        order_say(order, "%s %s%s. Remaining voters: %zu; failures tolerated: %zu",
+                  is_dry ? "would remove" : "removing", order_describe(order, decision->target, text),
+                  answers ? "" : ", which does not respond", rest.voters, rest.may_fail);
     if (!is_dry)
         return order_remove(order, decision->target);
     order_pretend_gone(order, decision->target);

@@ -1,4 +1,5 @@
-/* `etcd-usher replace POD`: removes the member of a pod of this StatefulSet. `kubectl usher replace` then deletes the pod, which joins again. */
+/* `etcd-usher replace POD`: removes the member of a pod of this StatefulSet. `kubectl usher replace` then deletes the
+ * pod, which joins again. */
 #include <string.h>
 
 #include "maintenance_lock.h"
@@ -65,7 +66,8 @@ static struct order_decision decide(const struct order *order)
     const struct replace_facts facts = {.cluster = &order->facts,
                                         .pod = order->settings->words[0],
                                         .may_rejoin = order->settings->join.rejoin != REJOIN_NEVER,
-                                        .holds_lock = order->settings->is_dry_run || maintenance_lock_is_fresh(&run->lock, order),
+                                        .holds_lock =
+                                            order->settings->is_dry_run || maintenance_lock_is_fresh(&run->lock, order),
                                         .confirmed = run->confirmed};
 
     return replace_decide(&facts);
@@ -78,8 +80,9 @@ static bool remove_member(struct order *order, const struct order_decision *deci
     char text[ORDER_TEXT_BYTES];
 
     if (!order->is_again)
-        order_say(order, "%s %s. Voters until the pod has rejoined: %zu; failures tolerated: %zu", is_dry ? "would remove" : "removing",
-                  order_describe(order, decision->target, text), rest.voters, rest.may_fail);
+        order_say(order, "%s %s. Voters until the pod has rejoined: %zu; failures tolerated: %zu",
+                  is_dry ? "would remove" : "removing", order_describe(order, decision->target, text), rest.voters,
+                  rest.may_fail);
     if (!is_dry)
         return order_remove(order, decision->target);
     order_pretend_gone(order, decision->target);
@@ -110,9 +113,10 @@ static enum usher_exit run_steps(struct order *order, struct usher_error *err)
     order->own = NULL;
     order->facts.set = NULL;
     result_line_print(&line, result, order->decision.reason, err,
-                      json_pack("{so ss? so sb}", "member", result_line_id(run.found.value), "member_state", run.found_state, "plan",
-                                member_id_is_known(run.found) ? result_line_id(run.found.value) : json_string("none"), "dry_run",
-                                order->settings->is_dry_run));
+                      json_pack("{so ss? so sb}", "member", result_line_id(run.found.value), "member_state",
+                                run.found_state, "plan",
+                                member_id_is_known(run.found) ? result_line_id(run.found.value) : json_string("none"),
+                                "dry_run", order->settings->is_dry_run));
     return result;
 }
 

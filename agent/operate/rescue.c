@@ -1,5 +1,5 @@
-/* `etcd-usher rescue`: a quorum is lost for good. Whose volume has the newest data that is left, and may it be taken? Nothing is changed:
- * `etcd-usher restore --from-volume` makes a cluster of it. */
+/* `etcd-usher rescue`: a quorum is lost for good. Whose volume has the newest data that is left, and may it be taken?
+ * Nothing is changed: `etcd-usher restore --from-volume` makes a cluster of it. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,7 +32,9 @@ static bool give_up(struct rescue *rescue, const char *word)
     }
     if (rescue->facts.listed_count == 0) /* nobody has told yet whom the cluster has, and where */
         return true;
-    usher_error_set(rescue->err, "--gone: \"%.100s\" matches no member of this cluster, or more than one. Use an ID from the table", word);
+    usher_error_set(rescue->err,
+                    "--gone: \"%.100s\" matches no member of this cluster, or more than one. Use an ID from the table",
+                    word);
     rescue->err->exit = USHER_EXIT_USAGE;
     return false;
 }
@@ -70,17 +72,20 @@ static struct order_decision await(struct order *order, struct rescue *rescue)
 
     for (;;) {
         struct order_decision decision = decide(order, rescue);
-        if (is_settled(rescue, &decision) || decision.reason == REASON_UNKNOWN || rescue->facts.live == LIVE_REACHABLE ||
-            deadline_is_over(by) || world->is_stopping(world->self))
+        if (is_settled(rescue, &decision) || decision.reason == REASON_UNKNOWN ||
+            rescue->facts.live == LIVE_REACHABLE || deadline_is_over(by) || world->is_stopping(world->self))
             return decision;
         if (!was_told)
-            order_say(order, "the cluster has no quorum, or is unreachable; waiting for the agents to report what their volumes hold");
+            order_say(order, "the cluster has no quorum, or is unreachable; waiting for the agents to report what "
+                             "their volumes hold");
         was_told = true;
         (void)world->wait(world->self, deadline_earlier(by, deadline_in_ms(AGAIN_MS)));
     }
 }
 
-/* --- what is told ------------------------------------------------------------------------------------------------------------------------ */
+/* --- what is told
+ * ------------------------------------------------------------------------------------------------------------------------
+ */
 static const char *number_text(uint64_t number, char out[CELL_BYTES])
 {
     snprintf(out, CELL_BYTES, number > 0 ? "%llu" : "-", (unsigned long long)number);
@@ -90,8 +95,10 @@ static const char *number_text(uint64_t number, char out[CELL_BYTES])
 static void tell_member(const struct order *order, const struct rescue_facts *facts, size_t index)
 {
     static const struct terminal plain = {0};
-    static const char *const fates[] = {
-        [VOLUME_SILENT] = "no response", [VOLUME_UNREAD] = "not reported", [VOLUME_HERE] = "present", [VOLUME_LOST] = "lost"};
+    static const char *const fates[] = {[VOLUME_SILENT] = "no response",
+                                        [VOLUME_UNREAD] = "not reported",
+                                        [VOLUME_HERE] = "present",
+                                        [VOLUME_LOST] = "lost"};
     const struct member *member = &facts->list.members[index];
     const char *role = index >= facts->listed_count ? "-" : member->is_learner ? "learner" : "voter";
     bool is_given_up = facts->is_given_up[index] && facts->fates[index] != VOLUME_HERE;
@@ -99,8 +106,9 @@ static void tell_member(const struct order *order, const struct rescue_facts *fa
 
     terminal_text_clean(&plain, member->name[0] != '\0' ? member->name : member->peer_urls.url[0], name, sizeof name);
     id_to_hex(member->id.value, id);
-    order_say(order, "%-20s  %-16s  %-7s  %-12s  %12s  %12s", name, id, role, is_given_up ? "marked gone" : fates[facts->fates[index]],
-              number_text(facts->applied[index], applied), number_text(facts->revisions[index], revision));
+    order_say(order, "%-20s  %-16s  %-7s  %-12s  %12s  %12s", name, id, role,
+              is_given_up ? "marked gone" : fates[facts->fates[index]], number_text(facts->applied[index], applied),
+              number_text(facts->revisions[index], revision));
 }
 
 /* By their names, as everywhere. */
@@ -110,7 +118,8 @@ static void tell_members(const struct order *order, const struct rescue_facts *f
     bool was_told[MEMBERS_MAX] = {false};
 
     if (list->count > 0)
-        order_say(order, "%-20s  %-16s  %-7s  %-12s  %12s  %12s", "MEMBER", "ID", "ROLE", "VOLUME", "RAFT INDEX", "REVISION");
+        order_say(order, "%-20s  %-16s  %-7s  %-12s  %12s  %12s", "MEMBER", "ID", "ROLE", "VOLUME", "RAFT INDEX",
+                  "REVISION");
     for (size_t told = 0; told < list->count; told++) {
         size_t next = list->count;
         for (size_t i = 0; i < list->count; i++)
@@ -126,7 +135,8 @@ static void tell_last_snapshot(const struct order *order)
     const struct taken_snapshot *last = &order->usher.record.snapshot;
 
     if (last->at_s > 0)
-        order_say(order, "The last scheduled snapshot has revision %llu: %s", (unsigned long long)last->revision, last->place);
+        order_say(order, "The last scheduled snapshot has revision %llu: %s", (unsigned long long)last->revision,
+                  last->place);
 }
 
 static enum usher_exit run(struct order *order, struct usher_error *err)
@@ -152,16 +162,16 @@ static enum usher_exit run(struct order *order, struct usher_error *err)
         result = err->exit;
     } else if (decision.action == ORDER_READ) {
         /* Installed kubectl plugins match this sentence. */
-        order_say(order, "%s: its volume has the newest data that is left" TEXT_NEXT "%s", order_describe(order, decision.target, whom),
-                  reason_remedy(decision.reason));
+        order_say(order, "%s: its volume has the newest data that is left" TEXT_NEXT "%s",
+                  order_describe(order, decision.target, whom), reason_remedy(decision.reason));
         result = USHER_EXIT_DONE;
     } else {
         (void)order_explain(order, &decision, USHER_EXIT_REFUSED, err);
     }
     listed = member_list_find(&rescue->facts.list, decision.target);
-    result_line_print(
-        &line, result, decision.reason, err,
-        json_pack("{so so}", "member", result_line_id(decision.target.value), "pod", foreign_text(listed != NULL ? listed->name : "")));
+    result_line_print(&line, result, decision.reason, err,
+                      json_pack("{so so}", "member", result_line_id(decision.target.value), "pod",
+                                foreign_text(listed != NULL ? listed->name : "")));
     free(rescue);
     return result;
 }

@@ -1,4 +1,5 @@
-/* `etcd-usher restore`: checks a restore while the cluster still runs, writes the request into the set record, and follows it. */
+/* `etcd-usher restore`: checks a restore while the cluster still runs, writes the request into the set record, and
+ * follows it. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -34,25 +35,31 @@ static enum usher_exit end_with_error(const struct restore_run *run, enum reason
 {
     struct restore_decision decision = {.step = STEP_REFUSE, .reason = reason};
 
-    return restore_finish(run, &decision, err->text, err->exit == USHER_EXIT_USAGE ? USHER_EXIT_USAGE : USHER_EXIT_REFUSED, err);
+    return restore_finish(run, &decision, err->text,
+                          err->exit == USHER_EXIT_USAGE ? USHER_EXIT_USAGE : USHER_EXIT_REFUSED, err);
 }
 
 static bool is_interrupted(const struct restore_run *run, struct usher_error *err)
 {
     const struct world *world = run->order->world;
 
-    return world->is_stopping(world->self) && !usher_error_set(err, "interrupted before the restore was requested: nothing was changed");
+    return world->is_stopping(world->self) &&
+           !usher_error_set(err, "interrupted before the restore was requested: nothing was changed");
 }
 
-/* --- the request ------------------------------------------------------------------------------------------------------------------------- */
+/* --- the request
+ * -------------------------------------------------------------------------------------------------------------------------
+ */
 static bool edit_record(struct restore_run *run, const struct restore_request *request)
 {
     struct set_record *record = apply_record_edit(&run->order->usher);
 
-    return record->state == RECORD_CLUSTER ? set_record_request_restore(record, request) : set_record_supersede_restore(record, request);
+    return record->state == RECORD_CLUSTER ? set_record_request_restore(record, request)
+                                           : set_record_supersede_restore(record, request);
 }
 
-/* False: read everything again. The write may have gone through all the same, and then the next decision is to follow it. */
+/* False: read everything again. The write may have gone through all the same, and then the next decision is to follow
+ * it. */
 static bool write_request(struct restore_run *run, struct usher_error *err)
 {
     struct usher *usher = &run->order->usher;
@@ -64,8 +71,9 @@ static bool write_request(struct restore_run *run, struct usher_error *err)
     restore_request_of(&run->facts, usher->settings->restore_bump, request);
     memcpy(request->id, run->id, sizeof request->id);
     request->at_s = time(NULL);
-    is_written = edit_record(run, request) ? apply_record_swap(usher, deadline_never(), err)
-                                           : usher_error_set(err, "the set record does not accept a restore request now");
+    is_written = edit_record(run, request)
+                     ? apply_record_swap(usher, deadline_never(), err)
+                     : usher_error_set(err, "the set record does not accept a restore request now");
     free(request);
     if (!is_written)
         return false;
@@ -83,17 +91,22 @@ static bool is_confirmed(const struct restore_run *run)
             (order->ask != NULL && run->print == NULL && order->ask(order->say_self, "Type \"yes\" to restore now: ")));
 }
 
-static enum usher_exit end_unconfirmed(const struct restore_run *run, const struct restore_decision *decision, struct usher_error *err)
+static enum usher_exit end_unconfirmed(const struct restore_run *run, const struct restore_decision *decision,
+                                       struct usher_error *err)
 {
     if (run->order->settings->is_dry_run)
-        return restore_finish(run, decision, "all checks passed. This was a dry run: nothing was changed", USHER_EXIT_DONE, err);
+        return restore_finish(run, decision, "all checks passed. This was a dry run: nothing was changed",
+                              USHER_EXIT_DONE, err);
     if (run->print != NULL)
         return restore_finish(run, decision, reason_sentence(decision->reason), USHER_EXIT_DONE, err);
     return end_with(run, *decision, USHER_EXIT_USAGE, err);
 }
 
-/* --- the checks -------------------------------------------------------------------------------------------------------------------------- */
-/* The plugin asks the user between two runs. The second one must not request something else than the first has shown. */
+/* --- the checks
+ * --------------------------------------------------------------------------------------------------------------------------
+ */
+/* The plugin asks the user between two runs. The second one must not request something else than the first has shown.
+ */
 static bool is_as_expected(const struct restore_run *run, struct usher_error *err)
 {
     const char *expected = run->order->settings->restore.expected;
@@ -102,10 +115,11 @@ static bool is_as_expected(const struct restore_run *run, struct usher_error *er
     restore_plan_id(run, actual);
     if (expected[0] == '\0' || strcmp(expected, actual) == 0)
         return true;
-    return usher_error_set(err,
-                           "the snapshot, the cluster or its quorum has changed since the restore was confirmed" TEXT_SEEN
-                           "the confirmed plan was %.100s, and the current plan is %s" TEXT_NEXT "run the command again",
-                           expected, actual);
+    return usher_error_set(
+        err,
+        "the snapshot, the cluster or its quorum has changed since the restore was confirmed" TEXT_SEEN
+        "the confirmed plan was %.100s, and the current plan is %s" TEXT_NEXT "run the command again",
+        expected, actual);
 }
 
 /* Observes, waits and stages until a decision needs neither. False: err says what went wrong. */
@@ -126,7 +140,8 @@ static bool settle(struct restore_run *run, struct restore_decision *out, struct
             return true;
         if (out->step == STEP_WAIT && !has_said)
             order_say(run->order, "waiting up to %d s for %s", PATIENCE_MS / 1000,
-                      out->reason == REASON_RECORD_NOT_READABLE ? "the set record" : "all members to report their volumes");
+                      out->reason == REASON_RECORD_NOT_READABLE ? "the set record"
+                                                                : "all members to report their volumes");
         has_said |= out->step == STEP_WAIT;
         if (out->step == STEP_WAIT)
             (void)world->wait(world->self, deadline_in_ms(AGAIN_MS));
@@ -185,16 +200,19 @@ static bool check_and_request(struct restore_run *run, struct usher_error *err)
         if (write_request(run, &write_problem))
             return true;
     }
-    /* A write that failed may have been applied, so this must not end as a refusal, which promises that nothing has changed. */
+    /* A write that failed may have been applied, so this must not end as a refusal, which promises that nothing has
+     * changed. */
     usher_error_set(err,
                     "the restore request was not confirmed, but may have been written" TEXT_SEEN "%.1000s" TEXT_NEXT
                     "`etcd-usher restore` without arguments shows whether it is in progress",
                     write_problem.text);
-    (void)restore_finish(run, &(struct restore_decision){STEP_FAIL, REASON_RECORD_NOT_READABLE, NULL}, err->text, USHER_EXIT_FAILED, err);
+    (void)restore_finish(run, &(struct restore_decision){STEP_FAIL, REASON_RECORD_NOT_READABLE, NULL}, err->text,
+                         USHER_EXIT_FAILED, err);
     return false;
 }
 
-/* A lost `kubectl exec` leaves its command running, so a second one may arrive while the first still downloads. Returns the lock, or -1. */
+/* A lost `kubectl exec` leaves its command running, so a second one may arrive while the first still downloads. Returns
+ * the lock, or -1. */
 static int lock_staging(const struct restore_run *run, struct usher_error *err)
 {
     const struct world *world = run->order->world;
@@ -204,7 +222,8 @@ static int lock_staging(const struct restore_run *run, struct usher_error *err)
     snprintf(path, sizeof path, "%s/restore.lock", run->order->settings->plan_dir);
     fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
     if (fd < 0) {
-        usher_error_errno(err, errno, "cannot open %s: run this command with the settings and the user of the agent", path);
+        usher_error_errno(err, errno, "cannot open %s: run this command with the settings and the user of the agent",
+                          path);
         return -1;
     }
     for (bool has_said = false; flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK; has_said = true) {
@@ -238,7 +257,8 @@ static bool is_agents_user(const struct settings *settings, struct usher_error *
 
     if (settings->in_kubernetes || geteuid() != 0 || stat(settings->data_dir, &directory) != 0 || directory.st_uid == 0)
         return true;
-    usher_error_set(err, "run this command as the user that owns %s, for example with `runuser -u etcd --`", settings->data_dir);
+    usher_error_set(err, "run this command as the user that owns %s, for example with `runuser -u etcd --`",
+                    settings->data_dir);
     err->exit = USHER_EXIT_USAGE;
     return false;
 }
@@ -275,17 +295,19 @@ static enum usher_exit cancel(struct restore_run *run, struct usher_error *err)
         if (decision.step == STEP_REFUSE)
             return end_with(run, decision, USHER_EXIT_REFUSED, err);
         if (usher->settings->is_dry_run)
-            return restore_finish(run, &decision, "the restore can be cancelled. This was a dry run", USHER_EXIT_DONE, err);
+            return restore_finish(run, &decision, "the restore can be cancelled. This was a dry run", USHER_EXIT_DONE,
+                                  err);
         if (!set_record_withdraw_restore(apply_record_edit(usher), "it was cancelled by the user") ||
             apply_record_swap(usher, deadline_never(), &write_problem))
             return restore_finish(run, &decision, reason_sentence(decision.reason), USHER_EXIT_DONE, err);
     }
     /* A write that failed may have been applied, so this must not end as a refusal either. */
     usher_error_set(err,
-                    "the cancellation was not confirmed, and the members may still be stopped" TEXT_SEEN "%.1000s" TEXT_NEXT
-                    "run the same command again",
+                    "the cancellation was not confirmed, and the members may still be stopped" TEXT_SEEN
+                    "%.1000s" TEXT_NEXT "run the same command again",
                     write_problem.text);
-    return restore_finish(run, &(struct restore_decision){STEP_FAIL, REASON_RECORD_NOT_READABLE, NULL}, err->text, USHER_EXIT_FAILED, err);
+    return restore_finish(run, &(struct restore_decision){STEP_FAIL, REASON_RECORD_NOT_READABLE, NULL}, err->text,
+                          USHER_EXIT_FAILED, err);
 }
 
 static enum usher_exit run_restore(struct order *order, struct usher_error *err)

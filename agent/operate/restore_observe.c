@@ -16,7 +16,8 @@ void restore_observe_cluster(struct restore_run *run)
     struct order *order = run->order;
     struct cluster_id recorded = order->usher.record.cluster;
 
-    if (!cluster_id_equals(order->facts.cluster, recorded)) /* the members that earlier polls found are of another cluster */
+    if (!cluster_id_equals(order->facts.cluster,
+                           recorded)) /* the members that earlier polls found are of another cluster */
         order->known_count = 0;
     order->facts.cluster = recorded;
     order_look(order);
@@ -41,11 +42,13 @@ static void observe_wanted_pods(struct restore_run *run)
     struct stateful_set_facts set;
 
     restore_observe_set(run, &set);
-    wanted->is_unknown = set.answer == API_UNKNOWN && wanted->count == 0 && set.name[0] != '\0' && run->order->world->read_set != NULL;
+    wanted->is_unknown =
+        set.answer == API_UNKNOWN && wanted->count == 0 && set.name[0] != '\0' && run->order->world->read_set != NULL;
     if (set.answer != API_FOUND)
         return;
     for (wanted->count = 0; (int64_t)wanted->count < set.replicas && wanted->count < MEMBERS_MAX; wanted->count++)
-        if (snprintf(wanted->names[wanted->count], NAME_BYTES, "%s-%" PRId64, set.name, set.start + (int64_t)wanted->count) >= NAME_BYTES)
+        if (snprintf(wanted->names[wanted->count], NAME_BYTES, "%s-%" PRId64, set.name,
+                     set.start + (int64_t)wanted->count) >= NAME_BYTES)
             return;
 }
 
@@ -117,7 +120,8 @@ static void recognize_our_pods(const struct restore_run *run, bool out[ASKED_VOL
     for (size_t i = 0; i < run->asked.count; i++) {
         const struct told_volume *volume = &run->asked.volumes[i];
         out[i] = member_id_is_known(volume->member) && !set_record_has_id(&usher->record, volume->member) &&
-                 (member_id_equals(volume->member, usher->facts.wal.member) || is_our_pod(run, volume->slot, run->asked.urls[i]));
+                 (member_id_equals(volume->member, usher->facts.wal.member) ||
+                  is_our_pod(run, volume->slot, run->asked.urls[i]));
     }
 }
 
@@ -136,8 +140,10 @@ static bool mark_gone(struct restore_run *run, const char *word, struct usher_er
         if (members->list.count == 0 || set_record_is_restoring(record) ||
             (set_record_restore_phase(record) != RESTORE_PHASE_NONE && run->facts.live_revision > 0))
             return true;
-        usher_error_set(err, "--gone: \"%.100s\" matches no member of this cluster, or more than one. Use a pod name, a URL or an ID",
-                        word);
+        usher_error_set(
+            err,
+            "--gone: \"%.100s\" matches no member of this cluster, or more than one. Use a pod name, a URL or an ID",
+            word);
         err->exit = USHER_EXIT_USAGE;
         return false;
     }

@@ -1,5 +1,6 @@
-/* Shared by the files of `etcd-usher restore`: restore.c runs the steps that core/operate/restore_decision.h decides, restore_observe.c
- * collects their facts, restore_stage.c copies and lists snapshots, restore_watch.c follows a request, and restore_report.c prints. */
+/* Shared by the files of `etcd-usher restore`: restore.c runs the steps that core/operate/restore_decision.h decides,
+ * restore_observe.c collects their facts, restore_stage.c copies and lists snapshots, restore_watch.c follows a
+ * request, and restore_report.c prints. */
 #ifndef USHER_OPERATE_RESTORE_PARTS_H
 #define USHER_OPERATE_RESTORE_PARTS_H
 
@@ -13,9 +14,11 @@ enum { RESTORE_WRITE_TRIES = 5 }; /* of a compare-and-swap on the set record */
 /* Several MB, of which little is written: allocate it with calloc. */
 struct restore_run {
     struct order *order;
-    void (*print)(void *self, const char *line); /* --output=json: standard output, while order->say goes to standard error; else NULL */
-    char id[NONCE_BYTES];                        /* of the request that this run would make; names its staged file */
-    struct store *store;                         /* of the source, unless that is standard input or a volume */
+    void (*print)(
+        void *self,
+        const char *line); /* --output=json: standard output, while order->say goes to standard error; else NULL */
+    char id[NONCE_BYTES];  /* of the request that this run would make; names its staged file */
+    struct store *store;   /* of the source, unless that is standard input or a volume */
     char folder[STORE_TEXT_BYTES];
     struct asked_volumes asked;
     struct wanted_pods wanted;
@@ -40,11 +43,13 @@ USHER_MUST_CHECK bool restore_observe(struct restore_run *run, struct usher_erro
 USHER_MUST_CHECK bool restore_open_source(struct restore_run *run, struct usher_error *err);
 /* Copies the source to the data volume as a verified snapshot, and lists the backup locations. Sets facts.is_staged. */
 USHER_MUST_CHECK bool restore_stage(struct restore_run *run, struct usher_error *err);
-/* Only the listing. A location that cannot be listed is reported, and is not an error: its credentials may be write-only. */
+/* Only the listing. A location that cannot be listed is reported, and is not an error: its credentials may be
+ * write-only. */
 void restore_list_backups(struct restore_run *run);
 
 /* -- restore_watch.c -- */
-/* Until the request in the record is verified, has failed, or waits for another site. With --output=json for a few seconds at most. */
+/* Until the request in the record is verified, has failed, or waits for another site. With --output=json for a few
+ * seconds at most. */
 enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err);
 
 /* -- restore_report.c -- */
@@ -56,8 +61,10 @@ enum { RESTORE_PLAN_ID_BYTES = 48 };
 /* Identifies what a confirmation is about: the cluster, the snapshot, and whether the cluster has a quorum. */
 void restore_plan_id(const struct restore_run *run, char out[RESTORE_PLAN_ID_BYTES]);
 /* The message for a decision: what happened, the evidence, and what to do. */
-void restore_explain(const struct restore_run *run, const struct restore_decision *decision, char out[ERROR_TEXT_BYTES]);
-/* Ends the run: prints the JSON line if that was asked for, and returns `exit`. `text` is printed for exit 0, and else copied to err. */
+void restore_explain(const struct restore_run *run, const struct restore_decision *decision,
+                     char out[ERROR_TEXT_BYTES]);
+/* Ends the run: prints the JSON line if that was asked for, and returns `exit`. `text` is printed for exit 0, and else
+ * copied to err. */
 enum usher_exit restore_finish(const struct restore_run *run, const struct restore_decision *decision, const char *text,
                                enum usher_exit exit, struct usher_error *err);
 

@@ -14,13 +14,15 @@
 
 enum { SOURCE_TEXT_BYTES = 400, USUAL_RESTORE_S = 45, MB = 1000 * 1000 };
 
-static void report_row(const struct restore_run *run, bool is_chosen, const char *kind, uint64_t revision, int64_t at_s, const char *name)
+static void report_row(const struct restore_run *run, bool is_chosen, const char *kind, uint64_t revision, int64_t at_s,
+                       const char *name)
 {
     static const struct terminal plain = {0};
     char age[24], clean[PLACE_TEXT_BYTES];
 
     terminal_text_clean(&plain, name, clean, sizeof clean);
-    order_say(run->order, "%c %-8s  %12" PRIu64 "  %7s  %s", is_chosen ? '>' : ' ', kind, revision, restore_age_text(at_s, age), clean);
+    order_say(run->order, "%c %-8s  %12" PRIu64 "  %7s  %s", is_chosen ? '>' : ' ', kind, revision,
+              restore_age_text(at_s, age), clean);
 }
 
 static bool is_chosen(const struct restore_run *run, const struct restore_source *source)
@@ -40,17 +42,18 @@ void restore_report_sources(const struct restore_run *run)
         return;
     order_say(run->order, "  %-8s  %12s  %7s  %s", "SOURCE", "REVISION", "AGE", "NAME");
     if (facts->live_revision > 0)
-        order_say(run->order, "  %-8s  %12" PRIu64 "  %7s  %s", "cluster", facts->live_revision, "now", "the running cluster");
+        order_say(run->order, "  %-8s  %12" PRIu64 "  %7s  %s", "cluster", facts->live_revision, "now",
+                  "the running cluster");
     for (size_t i = 0; i < facts->sources.count; i++) {
         const struct restore_source *source = &facts->sources.list[i];
         bool is_it = is_chosen(run, source);
-        report_row(run, is_it, source->is_volume ? "volume" : "snapshot", is_it ? facts->chosen.revision : source->revision, source->at_s,
-                   source->name);
+        report_row(run, is_it, source->is_volume ? "volume" : "snapshot",
+                   is_it ? facts->chosen.revision : source->revision, source->at_s, source->name);
         is_listed |= is_it;
     }
     if (facts->is_staged && !is_listed)
-        report_row(run, true, facts->chosen.is_volume ? "volume" : "snapshot", facts->chosen.revision, facts->chosen.at_s,
-                   facts->chosen.name);
+        report_row(run, true, facts->chosen.is_volume ? "volume" : "snapshot", facts->chosen.revision,
+                   facts->chosen.at_s, facts->chosen.name);
 }
 
 static void report_warnings(const struct restore_run *run)
@@ -67,14 +70,17 @@ static void report_warnings(const struct restore_run *run)
     }
     if (cluster_id_differs(run->facts.chosen.cluster, restore_target_cluster(local->record)))
         order_say(run->order, "warning: this snapshot is from cluster %" PRIx64 ", %s", run->facts.chosen.cluster.value,
-                  set_record_forgot(local->record, run->facts.chosen.cluster) ? "which ran here before" : "which never ran here");
+                  set_record_forgot(local->record, run->facts.chosen.cluster) ? "which ran here before"
+                                                                              : "which never ran here");
     if (local->snapshot.has_auth == TRI_YES && local->has_credentials == TRI_UNKNOWN)
         order_say(run->order, "warning: not checked whether the agent's etcd user exists in this snapshot");
     if (local->snapshot.has_auth == TRI_NO && settings->tls.user[0] != '\0')
-        order_say(run->order, "warning: authentication is disabled in this snapshot: the restored cluster accepts anonymous clients until "
+        order_say(run->order, "warning: authentication is disabled in this snapshot: the restored cluster accepts "
+                              "anonymous clients until "
                               "you run `etcdctl auth enable`");
     if (settings->restore_bump == 0 || (version_is_known(version) && !etcd_has(version, ETCD_RAISES_REVISIONS)))
-        order_say(run->order, "warning: the revision will decrease (%s): restart all clients that watch keys after the restore",
+        order_say(run->order,
+                  "warning: the revision will decrease (%s): restart all clients that watch keys after the restore",
                   settings->restore_bump == 0 ? "--restore-bump is 0" : "a revision bump needs etcd 3.5.10 or later");
     if (local->quota_bytes == 0 || local->restore_tool == RESTORE_TOOL_UNKNOWN)
         order_say(run->order, "warning: not checked, because etcd's container has not reported it: %s",
@@ -88,8 +94,10 @@ void restore_report_plan(const struct restore_run *run)
 
     id_to_hex(restore_target_cluster(run->facts.local->record).value, cluster);
     if (run->facts.mode == RESTORE_BY_JOINING) {
-        order_say(run->order, "All members of this site will stop, leave cluster %s, and join the cluster that another site restores.",
-                  cluster);
+        order_say(
+            run->order,
+            "All members of this site will stop, leave cluster %s, and join the cluster that another site restores.",
+            cluster);
     } else {
         report_warnings(run);
         order_say(run->order,
@@ -99,11 +107,14 @@ void restore_report_plan(const struct restore_run *run)
     }
     order_say(run->order, "The old data stays on each volume, in usher-archive-*-replaced-*.");
     if (cluster_id_is_known(settings->join.expected_cluster))
-        order_say(run->order, "warning: the cluster ID changes: update --expect-cluster-id afterwards. Until then, a member starts only "
-                              "while it can read the set record");
+        order_say(
+            run->order,
+            "warning: the cluster ID changes: update --expect-cluster-id afterwards. Until then, a member starts only "
+            "while it can read the set record");
 }
 
-/* --- the evidence for a decision --------------------------------------------------------------------------------------------------------- */
+/* --- the evidence for a decision
+ * --------------------------------------------------------------------------------------------------------- */
 /* The word that --gone accepts for it. */
 static void add_member(struct bounded_text *text, const struct restore_members *members, size_t index)
 {
@@ -147,8 +158,10 @@ static void explain_unreachable(struct bounded_text *text, const struct restore_
     before = text->length_bytes;
     add_members(text, facts, is_ready_behind_partition, ", ");
     if (text->length_bytes > before) {
-        bounded_text_add_c(text, ": Kubernetes reports the pod as ready, so the network may be partitioned. Check the pod network and its "
-                                 "policies (port 2383). If the node is down, its pods turn unready within a minute: try again then");
+        bounded_text_add_c(
+            text,
+            ": Kubernetes reports the pod as ready, so the network may be partitioned. Check the pod network and its "
+            "policies (port 2383). If the node is down, its pods turn unready within a minute: try again then");
         return;
     }
     bounded_text_printf(text, "%s=", reason_remedy(REASON_RESTORE_UNREACHABLE));
@@ -165,7 +178,9 @@ static void add_newest_source(struct bounded_text *text, const struct restore_ru
     restore_describe_source(newest, source, sizeof source);
     bounded_text_printf(text, TEXT_SEEN "the newest is %s, which ", source);
     restore_add_command(text, run->order->settings, newest);
-    bounded_text_add_c(text, newest->is_volume && strstr(newest->name, "://") != NULL ? " restores when run at that site" : " restores");
+    bounded_text_add_c(text, newest->is_volume && strstr(newest->name, "://") != NULL
+                                 ? " restores when run at that site"
+                                 : " restores");
 }
 
 static void add_result(struct bounded_text *text, const struct restore_run *run)
@@ -178,20 +193,24 @@ static void add_result(struct bounded_text *text, const struct restore_run *run)
     id_to_hex(usher->record.cluster.value, cluster);
     id_to_hex(request->replaces.value, old);
     bounded_text_printf(text,
-                        ": cluster %s has replaced %s, is at revision %" PRIu64 ", has %zu voter%s and accepts writes. Requested %s ago",
-                        cluster, old, cluster_view_revision(&usher->view, usher->record.cluster), voters, voters == 1 ? "" : "s",
-                        restore_age_text(request->at_s, age));
+                        ": cluster %s has replaced %s, is at revision %" PRIu64
+                        ", has %zu voter%s and accepts writes. Requested %s ago",
+                        cluster, old, cluster_view_revision(&usher->view, usher->record.cluster), voters,
+                        voters == 1 ? "" : "s", restore_age_text(request->at_s, age));
     if (!restore_request_joins(request))
         bounded_text_printf(text, ", from %s (revision %" PRIu64 ")", request->location, request->revision);
     if (request->state == REQUEST_VERIFIED)
         bounded_text_add_c(text, ". This run changed nothing; to restore a second time, use --again");
     for (size_t i = 0; i < request->member_count; i++)
-        if (request->members[i].is_lost && !member_id_is_known(set_record_slot(&usher->record, request->members[i].slot)))
-            bounded_text_printf(text, ". %s was declared lost: it joins when it starts again, with its old volume or a new one",
-                                request->members[i].slot);
+        if (request->members[i].is_lost &&
+            !member_id_is_known(set_record_slot(&usher->record, request->members[i].slot)))
+            bounded_text_printf(
+                text, ". %s was declared lost: it joins when it starts again, with its old volume or a new one",
+                request->members[i].slot);
 }
 
-static void add_progress(struct bounded_text *text, const struct restore_run *run, const struct restore_decision *decision)
+static void add_progress(struct bounded_text *text, const struct restore_run *run,
+                         const struct restore_decision *decision)
 {
     const struct usher *usher = &run->order->usher;
     char silence[ORDER_TEXT_BYTES];
@@ -199,18 +218,21 @@ static void add_progress(struct bounded_text *text, const struct restore_run *ru
     if (decision->reason == REASON_RESTORE_STOPPING && set_record_restore_awaited(&usher->record) != NULL) {
         bounded_text_printf(text, TEXT_SEEN "%s has not confirmed that its etcd has stopped", decision->slot);
     } else if (decision->reason != REASON_RESTORE_JOINING) {
-        bounded_text_printf(text, TEXT_SEEN "%s has the snapshot, and has not bootstrapped the new cluster yet", decision->slot);
+        bounded_text_printf(text, TEXT_SEEN "%s has the snapshot, and has not bootstrapped the new cluster yet",
+                            decision->slot);
     } else if (decision->slot != NULL) {
         bounded_text_printf(text, TEXT_SEEN "%s is not a healthy voter yet", decision->slot);
     } else if (run->write_problem[0] != '\0') {
         bounded_text_printf(text, TEXT_SEEN "a write was not accepted: %s", run->write_problem);
     } else {
         order_describe_silence(run->order, silence);
-        bounded_text_printf(text, TEXT_SEEN "no linearizable read succeeds%s%s", silence[0] != '\0' ? ": " : "", silence);
+        bounded_text_printf(text, TEXT_SEEN "no linearizable read succeeds%s%s", silence[0] != '\0' ? ": " : "",
+                            silence);
     }
 }
 
-static void add_evidence(struct bounded_text *text, const struct restore_run *run, const struct restore_decision *decision)
+static void add_evidence(struct bounded_text *text, const struct restore_run *run,
+                         const struct restore_decision *decision)
 {
     const struct usher *usher = &run->order->usher;
     const struct restore_request *request = &usher->record.restore;
@@ -231,7 +253,8 @@ static void add_evidence(struct bounded_text *text, const struct restore_run *ru
                             restore_needed_bytes(&usher->facts) / MB);
         break;
     case REASON_CLUSTERS_DISAGREE:
-        bounded_text_printf(text, TEXT_SEEN "%s belongs to another cluster, so no member could join the restored one", decision->slot);
+        bounded_text_printf(text, TEXT_SEEN "%s belongs to another cluster, so no member could join the restored one",
+                            decision->slot);
         break;
     case REASON_RESTORE_OLDER:
     case REASON_RESCUE_NOTHING_LEFT:
@@ -247,8 +270,8 @@ static void add_evidence(struct bounded_text *text, const struct restore_run *ru
         bounded_text_printf(text, TEXT_SEEN "requested %s ago, from %s", restore_age_text(request->at_s, age),
                             request->location[0] != '\0' ? request->location : "the cluster of another site");
         if (decision->slot != NULL)
-            bounded_text_printf(text, "; %s bootstraps it. If its volume is lost, add --gone=%s to continue without it", decision->slot,
-                                decision->slot);
+            bounded_text_printf(text, "; %s bootstraps it. If its volume is lost, add --gone=%s to continue without it",
+                                decision->slot, decision->slot);
         break;
     case REASON_RESTORE_REVISION_LOW:
         bounded_text_printf(text, TEXT_SEEN "the revision is %" PRIu64 ", but at least %" PRIu64 " was expected",
@@ -272,7 +295,8 @@ static void add_evidence(struct bounded_text *text, const struct restore_run *ru
 static const char unread_set[] =
     "not checked: whether a pod that the set record does not list holds newer data" TEXT_SEEN
     "no member list is left, and the StatefulSet cannot be read" TEXT_NEXT
-    "check that the Kubernetes API is available and that the pod's Role allows `get` on its StatefulSet, and run the command again. "
+    "check that the Kubernetes API is available and that the pod's Role allows `get` on its StatefulSet, and run the "
+    "command again. "
     "If you are sure that no other pod runs etcd or holds newer data, add --allow-older";
 
 /* While a restore takes its usual time, there is nothing for the user to do. */
@@ -291,8 +315,8 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
         return;
     }
     bounded_text_init(&text, 4 * ERROR_TEXT_BYTES);
-    bounded_text_add_c(&text,
-                       reason == REASON_RESTORE_AWAITED ? "the old cluster has stopped: waiting for the new one" : reason_sentence(reason));
+    bounded_text_add_c(&text, reason == REASON_RESTORE_AWAITED ? "the old cluster has stopped: waiting for the new one"
+                                                               : reason_sentence(reason));
     if (reason == REASON_RESTORE_UNREACHABLE)
         explain_unreachable(&text, &run->facts);
     else
@@ -300,15 +324,20 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
     if (decision->step == STEP_ELSEWHERE)
         bounded_text_printf(&text, TEXT_NEXT "run the same command on %s", decision->slot);
     else if (reason == REASON_RESCUE_UNREAD) /* not --gone: it may be the only pod left to run the command in */
-        bounded_text_add_c(&text, TEXT_NEXT "run `etcd-usher status` in that pod to see the cause. To restore without the data that it may "
-                                            "hold, run the same command with --allow-older");
+        bounded_text_add_c(
+            &text,
+            TEXT_NEXT "run `etcd-usher status` in that pod to see the cause. To restore without the data that it may "
+                      "hold, run the same command with --allow-older");
     else if (reason == REASON_RESTORE_AWAITED && !is_ordinary_wait(run, decision))
-        bounded_text_printf(&text,
-                            TEXT_NEXT "read the log of %s. If its node is lost, run the same restore command with --gone=%s to continue "
-                                      "without it. To start over, run it with --again",
-                            decision->slot, decision->slot);
+        bounded_text_printf(
+            &text,
+            TEXT_NEXT
+            "read the log of %s. If its node is lost, run the same restore command with --gone=%s to continue "
+            "without it. To start over, run it with --again",
+            decision->slot, decision->slot);
     else if (reason == REASON_CLUSTERS_DISAGREE)
-        bounded_text_add_c(&text, TEXT_NEXT "remove that address from --endpoints (chart: join.endpoints) on all members first");
+        bounded_text_add_c(&text, TEXT_NEXT
+                           "remove that address from --endpoints (chart: join.endpoints) on all members first");
     else if (reason != REASON_RESTORE_UNREACHABLE && !is_ordinary_wait(run, decision) &&
              strncmp(reason_remedy(reason), "nothing", strlen("nothing")) != 0)
         bounded_text_printf(&text, TEXT_NEXT "%s", reason_remedy(reason));
@@ -316,19 +345,22 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
     bounded_text_done(&text);
 }
 
-/* --- the result -------------------------------------------------------------------------------------------------------------------------- */
+/* --- the result
+ * --------------------------------------------------------------------------------------------------------------------------
+ */
 void restore_plan_id(const struct restore_run *run, char out[RESTORE_PLAN_ID_BYTES])
 {
     const struct usher *usher = &run->order->usher;
 
-    snprintf(out, RESTORE_PLAN_ID_BYTES, "%" PRIx64 "-%.16s-%s", restore_target_cluster(&usher->record).value, usher->facts.snapshot.sha256,
-             run->facts.live_revision > 0 ? "quorum" : "outage");
+    snprintf(out, RESTORE_PLAN_ID_BYTES, "%" PRIx64 "-%.16s-%s", restore_target_cluster(&usher->record).value,
+             usher->facts.snapshot.sha256, run->facts.live_revision > 0 ? "quorum" : "outage");
 }
 
 static const char *step_name(enum restore_step step)
 {
-    static const char *const names[] = {[STEP_REFUSE] = "refuse",   [STEP_WAIT] = "wait",   [STEP_ELSEWHERE] = "elsewhere",
-                                        [STEP_REQUEST] = "confirm", [STEP_PAUSE] = "pause", [STEP_DONE] = "done"};
+    static const char *const names[] = {
+        [STEP_REFUSE] = "refuse",   [STEP_WAIT] = "wait",   [STEP_ELSEWHERE] = "elsewhere",
+        [STEP_REQUEST] = "confirm", [STEP_PAUSE] = "pause", [STEP_DONE] = "done"};
 
     return names[step] != NULL ? names[step] : "fail";
 }
@@ -343,12 +375,13 @@ static void print_json(const struct restore_run *run, const struct restore_decis
 
     id_to_hex(usher->record.cluster.value, cluster);
     restore_plan_id(run, plan);
-    result = json_pack("{s:s, s:s, s:o, s:s, s:s, s:s, s:b, s:s, s:I, s:o}", "step", step_name(decision->step), "reason",
-                       reason_name(decision->reason), "pod", foreign_text(decision->slot != NULL ? decision->slot : ""), "request",
-                       has_request ? usher->record.restore.id : "", "plan", plan, "sha256", usher->facts.snapshot.sha256, "snapshot_ok",
-                       (int)(run->facts.is_staged && restore_object(&usher->facts) == OBJECTION_NONE), "cluster_id",
-                       cluster_id_is_known(usher->record.cluster) ? cluster : "", "revision",
-                       (json_int_t)cluster_view_revision(&usher->view, usher->record.cluster), "message", foreign_text(text));
+    result = json_pack(
+        "{s:s, s:s, s:o, s:s, s:s, s:s, s:b, s:s, s:I, s:o}", "step", step_name(decision->step), "reason",
+        reason_name(decision->reason), "pod", foreign_text(decision->slot != NULL ? decision->slot : ""), "request",
+        has_request ? usher->record.restore.id : "", "plan", plan, "sha256", usher->facts.snapshot.sha256,
+        "snapshot_ok", (int)(run->facts.is_staged && restore_object(&usher->facts) == OBJECTION_NONE), "cluster_id",
+        cluster_id_is_known(usher->record.cluster) ? cluster : "", "revision",
+        (json_int_t)cluster_view_revision(&usher->view, usher->record.cluster), "message", foreign_text(text));
     line = json_dumps(result, JSON_COMPACT);
     if (line != NULL)
         run->print(run->order->say_self, line);

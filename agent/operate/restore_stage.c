@@ -1,5 +1,5 @@
-/* Brings the source of a restore onto this member's volume while the cluster still runs: the download is no part of the outage, and the
- * agents need no credentials for the backup location. */
+/* Brings the source of a restore onto this member's volume while the cluster still runs: the download is no part of the
+ * outage, and the agents need no credentials for the backup location. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,8 +17,9 @@ static struct store_limits limits_of(const struct restore_run *run, int64_t limi
 {
     const struct world *world = run->order->world;
 
-    return (struct store_limits){
-        .deadline = limit_ms > 0 ? deadline_in_ms(limit_ms) : deadline_never(), .is_over = world->is_stopping, .self = world->self};
+    return (struct store_limits){.deadline = limit_ms > 0 ? deadline_in_ms(limit_ms) : deadline_never(),
+                                 .is_over = world->is_stopping,
+                                 .self = world->self};
 }
 
 static bool name_source(struct restore_run *run, const char *location, struct usher_error *err)
@@ -44,7 +45,8 @@ static bool open_store(struct restore_run *run, const char *word, struct usher_e
         return usher_error_errno(err, errno, "cannot read %s", word);
     snprintf(text, sizeof text, "%s%s", path != NULL ? "file:" : "", path != NULL ? path : word);
     free(path);
-    if (!store_open(text, run->order->settings, environ, &run->store, err) || !store_find_newest(run->store, &limits, newest, err))
+    if (!store_open(text, run->order->settings, environ, &run->store, err) ||
+        !store_find_newest(run->store, &limits, newest, err))
         return false;
     store_place_write(store_place(run->store), run->folder);
     if (strcmp(run->folder, newest) != 0)
@@ -65,8 +67,9 @@ bool restore_open_source(struct restore_run *run, struct usher_error *err)
         return true;
     if (strcmp(settings->words[0], "-") != 0)
         return open_store(run, settings->words[0], err);
-    return isatty(STDIN_FILENO) == 1 ? usher_error_set(err, "standard input is a terminal: redirect a snapshot to it, or name a file")
-                                     : name_source(run, RESTORE_STDIN, err);
+    return isatty(STDIN_FILENO) == 1
+               ? usher_error_set(err, "standard input is a terminal: redirect a snapshot to it, or name a file")
+               : name_source(run, RESTORE_STDIN, err);
 }
 
 static bool take_piece(void *self, const void *piece, size_t bytes, uint64_t left_bytes, struct usher_error *err)
@@ -76,12 +79,13 @@ static bool take_piece(void *self, const void *piece, size_t bytes, uint64_t lef
     return whole_file_has_room(file, bytes + left_bytes, err) && whole_file_add(file, piece, bytes, err);
 }
 
-static bool copy_volume(const struct restore_run *run, const char *path, struct deadline deadline, struct usher_error *err)
+static bool copy_volume(const struct restore_run *run, const char *path, struct deadline deadline,
+                        struct usher_error *err)
 {
     struct whole_file file = {.fd = -1, .directory = -1};
     const struct volume_taker taker = {&file, take_piece};
-    bool is_copied = whole_file_begin(&file, path, err) && volume_copy(run->order->settings->data_dir, &taker, deadline, err) &&
-                     whole_file_keep(&file, err);
+    bool is_copied = whole_file_begin(&file, path, err) &&
+                     volume_copy(run->order->settings->data_dir, &taker, deadline, err) && whole_file_keep(&file, err);
 
     whole_file_drop(&file);
     return is_copied;
@@ -94,12 +98,14 @@ static void add_backup(struct restore_run *run, const struct store_entry *entry)
     if (entry == NULL || run->backup_count == sizeof run->backups / sizeof run->backups[0] ||
         strlen(entry->location) >= sizeof source->name)
         return;
-    *source = (struct restore_source){.cluster = entry->name.cluster, .revision = entry->name.revision, .at_s = entry->time_s};
+    *source = (struct restore_source){
+        .cluster = entry->name.cluster, .revision = entry->name.revision, .at_s = entry->time_s};
     memcpy(source->name, entry->location, strlen(entry->location) + 1);
     run->backup_count++;
 }
 
-/* Two snapshots matter: the newest of our cluster, and the one with the highest revision, which the new cluster has to exceed. */
+/* Two snapshots matter: the newest of our cluster, and the one with the highest revision, which the new cluster has to
+ * exceed. */
 static void list_location(struct restore_run *run, struct store *store, const char *location)
 {
     const struct store_limits limits = limits_of(run, LIST_MS);
@@ -114,7 +120,8 @@ static void list_location(struct restore_run *run, struct store *store, const ch
     for (size_t i = 0; i < count; i++) {
         if (strcmp(entries[i].location, run->facts.chosen.name) == 0)
             run->facts.chosen.at_s = entries[i].time_s;
-        if (cluster_id_equals(entries[i].name.cluster, ours) && (newest == NULL || entries[i].name.revision >= newest->name.revision))
+        if (cluster_id_equals(entries[i].name.cluster, ours) &&
+            (newest == NULL || entries[i].name.revision >= newest->name.revision))
             newest = &entries[i];
         if (highest == NULL || entries[i].name.revision >= highest->name.revision)
             highest = &entries[i];
@@ -138,7 +145,8 @@ void restore_list_backups(struct restore_run *run)
         return;
     if (!store_open(settings->snapshot_to, settings, environ, &scheduled, &err)) {
         if (strcmp(settings->snapshot_to, run->folder) != 0)
-            order_say(run->order, "warning: not checked whether %s holds a newer snapshot: %.1500s", settings->snapshot_to, err.text);
+            order_say(run->order, "warning: not checked whether %s holds a newer snapshot: %.1500s",
+                      settings->snapshot_to, err.text);
         return;
     }
     store_place_write(store_place(scheduled), text);
@@ -163,7 +171,8 @@ bool restore_stage(struct restore_run *run, struct usher_error *err)
     const struct store_limits limits = limits_of(run, settings->timeout_ms);
     char path[STAGED_PATH_BYTES];
 
-    snapshot_file_discard_staged(settings->data_dir, run->order->usher.record.restore.id); /* of runs that were killed */
+    snapshot_file_discard_staged(settings->data_dir,
+                                 run->order->usher.record.restore.id); /* of runs that were killed */
     snapshot_file_staged_path(settings->data_dir, run->id, path);
     if (!fetch(run, &limits, path, err))
         return false;

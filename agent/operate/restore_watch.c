@@ -1,4 +1,5 @@
-/* Follows a restore request to its verified result. The agents carry the request out by themselves, so this may be interrupted at any time. */
+/* Follows a restore request to its verified result. The agents carry the request out by themselves, so this may be
+ * interrupted at any time. */
 #include <stdio.h>
 #include <string.h>
 
@@ -24,7 +25,8 @@ static void find_unwanted(struct restore_run *run)
     }
 }
 
-/* The pods of other sites have the same names. A slot without a member in the record is one that has not joined the new cluster yet. */
+/* The pods of other sites have the same names. A slot without a member in the record is one that has not joined the new
+ * cluster yet. */
 static bool agent_answers(struct restore_run *run, const char *slot)
 {
     const struct set_record *record = &run->order->usher.record;
@@ -34,7 +36,8 @@ static bool agent_answers(struct restore_run *run, const char *slot)
     for (size_t i = 0; i < run->asked.count; i++) {
         const struct told_volume *volume = &run->asked.volumes[i];
         if (volume->has_agent && strcmp(volume->slot, slot) == 0 &&
-            (member_id_is_known(id) ? member_id_equals(volume->member, id) : !cluster_id_equals(volume->cluster, record->cluster)))
+            (member_id_is_known(id) ? member_id_equals(volume->member, id)
+                                    : !cluster_id_equals(volume->cluster, record->cluster)))
             return true;
     }
     return false;
@@ -54,7 +57,8 @@ static void note_lost(struct restore_run *run)
     }
 }
 
-/* A lease without keys goes through Raft, is refused under NOSPACE and CORRUPT like any write, and expires without a trace. */
+/* A lease without keys goes through Raft, is refused under NOSPACE and CORRUPT like any write, and expires without a
+ * trace. */
 static enum tri probe_write(struct restore_run *run)
 {
     const struct world *world = run->order->world;
@@ -65,7 +69,8 @@ static enum tri probe_write(struct restore_run *run)
         world->recount(world->self, address, deadline_in_ms(WRITE_MS), &answer);
     if (answer.outcome == CALL_OK && cluster_id_equals(answer.cluster, run->order->usher.record.cluster))
         return TRI_YES;
-    snprintf(run->write_problem, sizeof run->write_problem, "%.200s", answer.message[0] != '\0' ? answer.message : "no response");
+    snprintf(run->write_problem, sizeof run->write_problem, "%.200s",
+             answer.message[0] != '\0' ? answer.message : "no response");
     return TRI_NO;
 }
 
@@ -79,8 +84,8 @@ static struct restore_decision decide(struct restore_run *run)
     observe_record(usher);
     note_lost(run);
     phase = set_record_restore_phase(&usher->record);
-    *progress =
-        (struct restore_progress){.record = &usher->record, .view = &usher->view, .raises_revisions = usher->settings->restore_bump > 0};
+    *progress = (struct restore_progress){
+        .record = &usher->record, .view = &usher->view, .raises_revisions = usher->settings->restore_bump > 0};
     run->write_problem[0] = '\0';
     if (phase == RESTORE_PHASE_JOINING || phase == RESTORE_PHASE_COMPLETE) {
         restore_observe_cluster(run);
@@ -94,7 +99,8 @@ static struct restore_decision decide(struct restore_run *run)
     return restore_follow(progress);
 }
 
-/* The member that joined last is writing the record at about this time, so conflicts are usual. If all tries fail, the next run verifies again. */
+/* The member that joined last is writing the record at about this time, so conflicts are usual. If all tries fail, the
+ * next run verifies again. */
 static void note_verified(struct restore_run *run)
 {
     struct usher *usher = &run->order->usher;
@@ -103,7 +109,8 @@ static void note_verified(struct restore_run *run)
     for (unsigned tries = 0; tries < RESTORE_WRITE_TRIES && !usher->settings->is_dry_run; tries++) {
         if (tries > 0)
             observe_record(usher);
-        if (strcmp(usher->record.restore.id, run->verified.restore.id) != 0 || !set_record_note_verified(apply_record_edit(usher)))
+        if (strcmp(usher->record.restore.id, run->verified.restore.id) != 0 ||
+            !set_record_note_verified(apply_record_edit(usher)))
             break;
         if (apply_record_swap(usher, deadline_never(), NULL)) {
             usher_event(usher, false, "RestoreComplete", "the restored cluster has all its voters, and accepts writes");
@@ -118,7 +125,8 @@ enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err)
     const struct world *world = run->order->world;
     const struct settings *settings = run->order->settings;
     struct deadline by = settings->timeout_ms > 0 ? deadline_in_ms(settings->timeout_ms) : deadline_never();
-    struct deadline report_by = run->print != NULL || settings->is_dry_run ? deadline_in_ms(JSON_WAIT_MS) : deadline_never();
+    struct deadline report_by =
+        run->print != NULL || settings->is_dry_run ? deadline_in_ms(JSON_WAIT_MS) : deadline_never();
     struct deadline pause_at = deadline_in_ms(PAUSE_AFTER_MS);
     char text[ERROR_TEXT_BYTES], said[ERROR_TEXT_BYTES] = "";
 
@@ -135,9 +143,12 @@ enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err)
             return restore_finish(run, &decision, text, USHER_EXIT_DONE, err);
         if (deadline_is_over(by) || world->is_stopping(world->self)) {
             snprintf(said, sizeof said,
-                     "no longer waiting; the restore continues, and `etcd-usher restore` follows it again. Its state: %.3000s", text);
+                     "no longer waiting; the restore continues, and `etcd-usher restore` follows it again. Its state: "
+                     "%.3000s",
+                     text);
             decision.step = STEP_WAIT;
-            return restore_finish(run, &decision, said, deadline_is_over(by) ? USHER_EXIT_TIMEOUT : USHER_EXIT_FAILED, err);
+            return restore_finish(run, &decision, said, deadline_is_over(by) ? USHER_EXIT_TIMEOUT : USHER_EXIT_FAILED,
+                                  err);
         }
         if (run->print == NULL && decision.step == STEP_WAIT && strcmp(text, said) != 0)
             order_say(run->order, "%s", text);

@@ -22,12 +22,13 @@ struct result_line result_line_begin(struct order *order, bool output_carries_da
     return line;
 }
 
-void result_line_print(const struct result_line *line, enum usher_exit exit, enum reason reason, const struct usher_error *err,
-                       json_t *fields)
+void result_line_print(const struct result_line *line, enum usher_exit exit, enum reason reason,
+                       const struct usher_error *err, json_t *fields)
 {
     bool is_ok = exit == USHER_EXIT_DONE;
-    json_t *result = json_pack("{sb ss so}", "ok", is_ok, "reason", reason_name(reason == REASON_UNKNOWN ? REASON_COMMAND_FAILED : reason),
-                               "message", foreign_text(is_ok ? reason_sentence(reason) : err->text));
+    json_t *result = json_pack("{sb ss so}", "ok", is_ok, "reason",
+                               reason_name(reason == REASON_UNKNOWN ? REASON_COMMAND_FAILED : reason), "message",
+                               foreign_text(is_ok ? reason_sentence(reason) : err->text));
     char *text = fields == NULL || json_object_update(result, fields) == 0 ? json_dumps(result, JSON_COMPACT) : NULL;
 
     if (line->print != NULL && text != NULL)

@@ -1,4 +1,5 @@
-/* `etcd-usher snapshot LOCATION --check`: verifies that a snapshot can be read from here with these credentials, and that it is intact. */
+/* `etcd-usher snapshot LOCATION --check`: verifies that a snapshot can be read from here with these credentials, and
+ * that it is intact. */
 #include "snapshot_check.h"
 
 #include <errno.h>
@@ -34,13 +35,14 @@ const char *snapshot_size_text(uint64_t bytes, char out[32])
     return out;
 }
 
-bool snapshot_open_location(const struct order *order, struct store **out_store, struct store_limits *out_limits, enum reason *out_failure,
-                            struct usher_error *err)
+bool snapshot_open_location(const struct order *order, struct store **out_store, struct store_limits *out_limits,
+                            enum reason *out_failure, struct usher_error *err)
 {
     const struct settings *settings = order->settings;
     char place[STORE_TEXT_BYTES];
 
-    *out_limits = (struct store_limits){.deadline = settings->timeout_ms > 0 ? deadline_in_ms(settings->timeout_ms) : deadline_never(),
+    *out_limits = (struct store_limits){.deadline = settings->timeout_ms > 0 ? deadline_in_ms(settings->timeout_ms)
+                                                                             : deadline_never(),
                                         .is_over = order->world->is_stopping,
                                         .self = order->world->self};
     if (find_place(settings->words[0], place, err) && store_open(place, settings, environ, out_store, err))
@@ -52,15 +54,16 @@ bool snapshot_open_location(const struct order *order, struct store **out_store,
 }
 
 /* Installed kubectl plugins match " is whole: N kB, " and the warning about free space. */
-static void tell(const struct order *order, const char *place, const struct store_result *result, const char *space_warning)
+static void tell(const struct order *order, const char *place, const struct store_result *result,
+                 const char *space_warning)
 {
     char sum[STORE_SUM_TEXT_BYTES], size[32];
 
     order_say(order, "%s is whole: %s, intact, SHA-256 %s", place, snapshot_size_text(result->bytes, size),
               store_sum_text(result->sum, sum));
     if (result->is_bare)
-        order_say(order,
-                  "warning: this is a bare database: it has no checksum of its own, and lacks writes that were only in the member's WAL");
+        order_say(order, "warning: this is a bare database: it has no checksum of its own, and lacks writes that were "
+                         "only in the member's WAL");
     if (result->reason == REASON_STORE_UNVERIFIED)
         order_say(order, "warning: %s", reason_sentence(result->reason));
     if (space_warning != NULL)

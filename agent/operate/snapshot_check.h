@@ -10,9 +10,11 @@ enum usher_exit snapshot_check(const struct order *order, struct usher_error *er
 /* Prints the snapshots in the location that the order's word names (snapshot_list.c). */
 enum usher_exit snapshot_list(const struct order *order, struct usher_error *err);
 
-/* Opens the location or the local path that the order's word names, with the order's limits. *out_failure is set on failure only. */
-USHER_MUST_CHECK bool snapshot_open_location(const struct order *order, struct store **out_store, struct store_limits *out_limits,
-                                             enum reason *out_failure, struct usher_error *err);
+/* Opens the location or the local path that the order's word names, with the order's limits. *out_failure is set on
+ * failure only. */
+USHER_MUST_CHECK bool snapshot_open_location(const struct order *order, struct store **out_store,
+                                             struct store_limits *out_limits, enum reason *out_failure,
+                                             struct usher_error *err);
 
 /* "12.3 MB" */
 const char *snapshot_size_text(uint64_t bytes, char out[32]);

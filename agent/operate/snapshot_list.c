@@ -1,4 +1,5 @@
-/* `etcd-usher snapshot LOCATION --list`: the files in a backup location, oldest first. Only their names and sizes are read. */
+/* `etcd-usher snapshot LOCATION --list`: the files in a backup location, oldest first. Only their names and sizes are
+ * read. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <time.h>
@@ -17,7 +18,9 @@ static const char *time_text(const struct store_entry *entry, char out[CELL_BYTE
     time_t moment = entry->time_s;
     struct tm utc;
 
-    return moment > 0 && gmtime_r(&moment, &utc) != NULL && strftime(out, CELL_BYTES, "%Y-%m-%dT%H:%M:%SZ", &utc) > 0 ? out : NULL;
+    return moment > 0 && gmtime_r(&moment, &utc) != NULL && strftime(out, CELL_BYTES, "%Y-%m-%dT%H:%M:%SZ", &utc) > 0
+               ? out
+               : NULL;
 }
 
 static void print_row(const struct store_entry *entry)
@@ -50,7 +53,8 @@ static void print_table(const char *place, const struct store_entry *entries, si
 /* Takes ownership of `value`, which may be NULL. */
 static bool print_value(const char *before, json_t *value)
 {
-    bool is_printed = value != NULL && fputs(before, stdout) != EOF && json_dumpf(value, stdout, JSON_COMPACT | JSON_ENCODE_ANY) == 0;
+    bool is_printed =
+        value != NULL && fputs(before, stdout) != EOF && json_dumpf(value, stdout, JSON_COMPACT | JSON_ENCODE_ANY) == 0;
 
     json_decref(value);
     return is_printed;
@@ -61,9 +65,9 @@ static json_t *entry_json(const struct store_entry *entry)
     char time[CELL_BYTES], cluster[ID_TEXT_BYTES];
 
     id_to_hex(entry->name.cluster.value, cluster);
-    return json_pack("{so ss? so sI ss?}", "place", foreign_text(entry->location), "time", time_text(entry, time), "revision",
-                     entry->has_our_name ? json_integer((json_int_t)entry->name.revision) : json_null(), "bytes", (json_int_t)entry->bytes,
-                     "cluster", entry->has_our_name ? cluster : NULL);
+    return json_pack("{so ss? so sI ss?}", "place", foreign_text(entry->location), "time", time_text(entry, time),
+                     "revision", entry->has_our_name ? json_integer((json_int_t)entry->name.revision) : json_null(),
+                     "bytes", (json_int_t)entry->bytes, "cluster", entry->has_our_name ? cluster : NULL);
 }
 
 /* Entry by entry: one document with all of them would take several times their memory. */
@@ -77,7 +81,8 @@ static bool print_json(const char *place, const struct store_entry *entries, siz
     return is_printed && puts("]}") != EOF;
 }
 
-static bool print(const struct store *store, bool wants_json, const struct store_entry *entries, size_t count, struct usher_error *err)
+static bool print(const struct store *store, bool wants_json, const struct store_entry *entries, size_t count,
+                  struct usher_error *err)
 {
     char place[STORE_TEXT_BYTES];
 
@@ -96,12 +101,14 @@ enum usher_exit snapshot_list(const struct order *order, struct usher_error *err
     struct store_limits limits;
     struct store *store = NULL;
     size_t count = 0;
-    bool is_done = snapshot_open_location(order, &store, &limits, &failure, err) && store_list(store, &limits, &entries, &count, err);
+    bool is_done = snapshot_open_location(order, &store, &limits, &failure, err) &&
+                   store_list(store, &limits, &entries, &count, err);
 
     if (is_done)
         is_done = print(store, wants_json, entries, count, err);
     else if (wants_json)
-        store_print_failure(stdout, order->settings->words[0], store != NULL ? store_result(store)->reason : failure, err->text);
+        store_print_failure(stdout, order->settings->words[0], store != NULL ? store_result(store)->reason : failure,
+                            err->text);
     free(entries);
     store_close(store);
     return is_done ? USHER_EXIT_DONE : err->exit;

@@ -26,7 +26,8 @@ static bool open_standard_output(struct usher_error *err)
     sigset_t ends;
 
     if (isatty(STDOUT_FILENO) == 1)
-        return usage(err, "cannot write a binary snapshot to a terminal: give a file name, or redirect standard output with `> FILE`");
+        return usage(err, "cannot write a binary snapshot to a terminal: give a file name, or redirect standard output "
+                          "with `> FILE`");
     /* Nothing has to be tidied up, and who waits for a reader that does not read must hear them. */
     sigemptyset(&ends);
     sigaddset(&ends, SIGTERM);
@@ -45,15 +46,18 @@ static bool is_directory(const char *path, struct usher_error *err)
     if (stat(path, &entry) != 0 || !S_ISDIR(entry.st_mode))
         return false;
     whole = realpath(path, NULL);
-    snprintf(text, sizeof text, "%.200s is a directory" TEXT_NEXT "to add a snapshot to that directory, use file:%.800s", path,
+    snprintf(text, sizeof text,
+             "%.200s is a directory" TEXT_NEXT "to add a snapshot to that directory, use file:%.800s", path,
              whole != NULL ? whole : "/DIR");
     free(whole);
     return !usage(err, text);
 }
 
-bool snapshot_target_open(struct snapshot_target *target, const char *path, const struct settings *settings, struct usher_error *err)
+bool snapshot_target_open(struct snapshot_target *target, const char *path, const struct settings *settings,
+                          struct usher_error *err)
 {
-    *target = (struct snapshot_target){.path = path, .file = {.fd = -1, .directory = -1}, .shows_progress = isatty(STDERR_FILENO) == 1};
+    *target = (struct snapshot_target){
+        .path = path, .file = {.fd = -1, .directory = -1}, .shows_progress = isatty(STDERR_FILENO) == 1};
     target->kind = strcmp(path, "-") == 0 ? TO_OUTPUT : store_place_is_meant(path) ? TO_STORE : TO_FILE;
     if (target->kind == TO_OUTPUT)
         return open_standard_output(err);
@@ -86,7 +90,8 @@ static bool write_bytes(struct snapshot_target *target, const void *piece, size_
         return store_write_add(target->store, piece, bytes, err);
     if (target->kind == TO_FILE)
         return whole_file_add(&target->file, piece, bytes, err);
-    return text_file_write_all(STDOUT_FILENO, piece, bytes) || usher_error_errno(err, errno, "cannot write to standard output");
+    return text_file_write_all(STDOUT_FILENO, piece, bytes) ||
+           usher_error_errno(err, errno, "cannot write to standard output");
 }
 
 static void show_progress(struct snapshot_target *target, uint64_t left_bytes)
@@ -121,7 +126,8 @@ bool snapshot_target_take(void *self, const void *piece, size_t bytes, uint64_t 
         if (!write_bytes(target, piece, bytes, err))
             return false;
     } else {
-        return usher_error_set(err, "etcd sent more than the %llu bytes that it announced", (unsigned long long)target->database_bytes);
+        return usher_error_set(err, "etcd sent more than the %llu bytes that it announced",
+                               (unsigned long long)target->database_bytes);
     }
     target->bytes += bytes;
     show_progress(target, left_bytes);
@@ -132,8 +138,8 @@ enum data_health snapshot_target_verify(struct snapshot_target *target, struct u
 {
     if (target->check != NULL && target->bytes == target->database_bytes + STORE_SUM_BYTES)
         return bolt_stream_end(target->check, err);
-    usher_error_set(err, "the database is truncated: etcd sent %llu of the %llu bytes that it announced", (unsigned long long)target->bytes,
-                    (unsigned long long)target->database_bytes + STORE_SUM_BYTES);
+    usher_error_set(err, "the database is truncated: etcd sent %llu of the %llu bytes that it announced",
+                    (unsigned long long)target->bytes, (unsigned long long)target->database_bytes + STORE_SUM_BYTES);
     return DATA_DAMAGED;
 }
 
@@ -163,7 +169,8 @@ bool snapshot_target_restart(struct snapshot_target *target)
     return whole_file_begin(&target->file, target->path, &ignored);
 }
 
-/* A snapshot is taken again if its upload has to restart, or if another one of the same second and revision has its name. */
+/* A snapshot is taken again if its upload has to restart, or if another one of the same second and revision has its
+ * name. */
 bool snapshot_target_rename(struct snapshot_target *target)
 {
     const struct timespec pause = {.tv_nsec = 10 * 1000 * 1000};
@@ -184,5 +191,7 @@ bool snapshot_target_is_series(const struct snapshot_target *target)
 
 const char *snapshot_target_text(const struct snapshot_target *target)
 {
-    return target->kind == TO_OUTPUT ? "standard output" : target->kind == TO_FILE ? target->path : store_written(target->store);
+    return target->kind == TO_OUTPUT ? "standard output"
+           : target->kind == TO_FILE ? target->path
+                                     : store_written(target->store);
 }

@@ -1,5 +1,6 @@
-/* Where `etcd-usher snapshot` writes: a file, standard output, or a backup location. The database is verified as it passes. Its trailing
- * checksum is held back until snapshot_target_keep(), so not even a reader of standard output gets a rejected snapshot that looks complete. */
+/* Where `etcd-usher snapshot` writes: a file, standard output, or a backup location. The database is verified as it
+ * passes. Its trailing checksum is held back until snapshot_target_keep(), so not even a reader of standard output gets
+ * a rejected snapshot that looks complete. */
 #ifndef USHER_OPERATE_SNAPSHOT_TARGET_H
 #define USHER_OPERATE_SNAPSHOT_TARGET_H
 
@@ -25,8 +26,8 @@ struct snapshot_target {
 };
 
 /* Release it with snapshot_target_close(), whatever the result. */
-USHER_MUST_CHECK bool snapshot_target_open(struct snapshot_target *target, const char *path, const struct settings *settings,
-                                           struct usher_error *err);
+USHER_MUST_CHECK bool snapshot_target_open(struct snapshot_target *target, const char *path,
+                                           const struct settings *settings, struct usher_error *err);
 /* Discards what was not kept. */
 void snapshot_target_close(struct snapshot_target *target);
 
@@ -39,7 +40,8 @@ USHER_MUST_CHECK bool snapshot_target_keep(struct snapshot_target *target, struc
 
 /* Discards what was written, for another attempt. False if that is impossible, as on standard output. */
 USHER_MUST_CHECK bool snapshot_target_restart(struct snapshot_target *target);
-/* After a failed write: true if another snapshot had the same name, or the upload has to restart. The target is then restarted with a later name. */
+/* After a failed write: true if another snapshot had the same name, or the upload has to restart. The target is then
+ * restarted with a later name. */
 bool snapshot_target_rename(struct snapshot_target *target);
 void snapshot_target_clear_progress(const struct snapshot_target *target);
 

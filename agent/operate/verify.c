@@ -17,7 +17,9 @@ struct check {
     struct member_list first, other;
 };
 
-/* --- what is asked ----------------------------------------------------------------------------------------------------------------------- */
+/* --- what is asked
+ * -----------------------------------------------------------------------------------------------------------------------
+ */
 static bool has_two_clusters(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
@@ -29,7 +31,8 @@ static bool has_two_clusters(const struct cluster_view *view)
 
 static const struct endpoint_view *serving(const struct cluster_view *view, size_t index)
 {
-    const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, view->cluster, view->list.members[index].id);
+    const struct endpoint_view *endpoint =
+        cluster_view_who_answers_as(view, view->cluster, view->list.members[index].id);
     return endpoint != NULL && endpoint->state == ENDPOINT_SERVING ? endpoint : NULL;
 }
 
@@ -38,7 +41,8 @@ static bool read_list(const struct order *order, const char *address, struct mem
     struct cluster_id cluster;
     struct member_id from;
 
-    return address != NULL && order->world->own_list(order->world->self, address, deadline_in_ms(LIST_MS), &cluster, &from, out);
+    return address != NULL &&
+           order->world->own_list(order->world->self, address, deadline_in_ms(LIST_MS), &cluster, &from, out);
 }
 
 /* Each member's own, and that of the one who answered for the quorum: the view's is corrected already. */
@@ -67,7 +71,8 @@ static struct order_decision look(struct order *order, void *self)
     if (view->live == LIVE_REACHABLE)
         compare_lists(order, check);
     for (size_t i = 0; i < view->endpoint_count && is_first; i++)
-        if (view->endpoints[i].revision > check->facts.revision && cluster_id_equals(view->endpoints[i].cluster, view->cluster))
+        if (view->endpoints[i].revision > check->facts.revision &&
+            cluster_id_equals(view->endpoints[i].cluster, view->cluster))
             check->facts.revision = view->endpoints[i].revision;
     return verify_awaits(&check->facts);
 }
@@ -80,7 +85,8 @@ static void read_keys_of(const struct order *order, struct check *check, bool le
         const struct endpoint_view *endpoint = serving(view, i);
         if (endpoint == NULL || member_id_equals(endpoint->member, order->facts.leader) != leader)
             continue;
-        if (version_is_known(version_parse(endpoint->version)) && !etcd_has(version_parse(endpoint->version), ETCD_HASHES_KEYS))
+        if (version_is_known(version_parse(endpoint->version)) &&
+            !etcd_has(version_parse(endpoint->version), ETCD_HASHES_KEYS))
             check->facts.keys[i].answer = KEYS_NOT_OFFERED;
         else
             order->world->hash_keys(order->world->self, endpoint->address, check->facts.revision,
@@ -88,7 +94,8 @@ static void read_keys_of(const struct order *order, struct check *check, bool le
     }
 }
 
-/* One after another, the leader last: who reads all its keys applies no writes meanwhile. False: history was compacted in between. */
+/* One after another, the leader last: who reads all its keys applies no writes meanwhile. False: history was compacted
+ * in between. */
 static bool read_keys(const struct order *order, struct check *check)
 {
     const struct key_hash *keys = check->facts.keys, *first = NULL;
@@ -97,7 +104,8 @@ static bool read_keys(const struct order *order, struct check *check)
     read_keys_of(order, check, false);
     read_keys_of(order, check, true);
     for (size_t i = 0; i < MEMBERS_MAX; i++) {
-        if (keys[i].answer == KEYS_NO_REVISION || (first != NULL && keys[i].answer == KEYS_HASHED && keys[i].compacted != first->compacted))
+        if (keys[i].answer == KEYS_NO_REVISION ||
+            (first != NULL && keys[i].answer == KEYS_HASHED && keys[i].compacted != first->compacted))
             return false;
         if (first == NULL && keys[i].answer == KEYS_HASHED)
             first = &keys[i];
@@ -105,7 +113,9 @@ static bool read_keys(const struct order *order, struct check *check)
     return true;
 }
 
-/* --- what is told ------------------------------------------------------------------------------------------------------------------------ */
+/* --- what is told
+ * ------------------------------------------------------------------------------------------------------------------------
+ */
 static const char *keys_text(const struct verify_facts *facts, size_t index, char out[CELL_BYTES])
 {
     const struct key_hash *keys = &facts->keys[index];
@@ -156,8 +166,8 @@ static void tell(const struct order *order, const struct check *check)
         size_t length = strlen(usher_name_of(&order->usher, &list->members[i]));
         width = length > width ? length : width;
     }
-    order_say(order, "%-*s  %-16s  %-7s  %-8s  %10s  %-7s  HASH AT REVISION %llu", (int)width, "MEMBER", "ID", "ROLE", "VERSION",
-              "REVISION", "LIST", (unsigned long long)check->facts.revision);
+    order_say(order, "%-*s  %-16s  %-7s  %-8s  %10s  %-7s  HASH AT REVISION %llu", (int)width, "MEMBER", "ID", "ROLE",
+              "VERSION", "REVISION", "LIST", (unsigned long long)check->facts.revision);
     for (size_t i = 0; i < list->count; i++)
         tell_member(order, check, i, (int)width);
 }
@@ -194,7 +204,8 @@ static enum usher_exit run(struct order *order, struct usher_error *err)
         return USHER_EXIT_FAILED;
     }
     check->by = timeout_ms > 0 ? deadline_in_ms(timeout_ms) : deadline_never();
-    check->passing_ms = timeout_ms > 0 && timeout_ms / 2 < PASSING_MS ? timeout_ms / 2 : PASSING_MS; /* the rest is for the keys */
+    check->passing_ms =
+        timeout_ms > 0 && timeout_ms / 2 < PASSING_MS ? timeout_ms / 2 : PASSING_MS; /* the rest is for the keys */
     for (int i = 0; i < TRIES; i++) {
         struct order_decision awaited;
         check->facts.revision = 0;
@@ -209,7 +220,8 @@ static enum usher_exit run(struct order *order, struct usher_error *err)
     result = judge(order, decision, err);
     result_line_print(&line, result, decision.reason, err,
                       json_pack("{so so sI}", "member", result_line_id(decision.target.value), "cluster_id",
-                                result_line_id(order->usher.view.cluster.value), "revision", (json_int_t)check->facts.revision));
+                                result_line_id(order->usher.view.cluster.value), "revision",
+                                (json_int_t)check->facts.revision));
     free(check);
     return result;
 }

@@ -12,8 +12,8 @@
 #include "usher/record/record_json.h"
 #include "usher/util/text_file.h"
 
-/* FNV-1a and the length: enough to see that somebody else wrote. Nobody has to be kept from forging it, whoever can write the file can do anything;
- * and the first digest of OpenSSL costs init 1 ms of loading providers. */
+/* FNV-1a and the length: enough to see that somebody else wrote. Nobody has to be kept from forging it, whoever can
+ * write the file can do anything; and the first digest of OpenSSL costs init 1 ms of loading providers. */
 static void fingerprint(const char *bytes, size_t length, char out_version[64])
 {
     uint64_t hash = 14695981039346656037ULL;
@@ -28,7 +28,8 @@ static bool directory_is_there(const char *path, struct usher_error *err)
     char directory[4096];
     const char *slash = strrchr(path, '/');
 
-    snprintf(directory, sizeof directory, "%.*s", slash == NULL || slash == path ? 1 : (int)(slash - path), slash == NULL ? "." : path);
+    snprintf(directory, sizeof directory, "%.*s", slash == NULL || slash == path ? 1 : (int)(slash - path),
+             slash == NULL ? "." : path);
     if (access(directory, R_OK | X_OK) != 0)
         return usher_error_errno(err, errno, "cannot read the set record's directory %s (is it mounted?)", directory);
     return true;
@@ -40,7 +41,9 @@ static bool read_bytes(const char *path, struct bounded_text *out_text, char out
     switch (text_file_read(path, RECORD_FILE_BYTES, out_text, err)) {
     case TEXT_FILE_READ:
         if (out_text->length_bytes == 0) /* cut short by whoever wrote it: what stood there is not known */
-            return usher_error_set(err, "the file is empty; delete it only if the members that share it have never bootstrapped a cluster");
+            return usher_error_set(
+                err,
+                "the file is empty; delete it only if the members that share it have never bootstrapped a cluster");
         break;
     case TEXT_FILE_ABSENT:
         if (!directory_is_there(path, err))
@@ -99,7 +102,8 @@ static int lock_beside(const char *path, struct deadline deadline, struct usher_
     return fd;
 }
 
-static bool compare_and_write(const char *path, const struct set_record *record, bool *out_conflict, struct usher_error *err)
+static bool compare_and_write(const char *path, const struct set_record *record, bool *out_conflict,
+                              struct usher_error *err)
 {
     struct bounded_text old_text, new_text;
     char version[64] = "";
@@ -134,7 +138,8 @@ bool record_file_swap(const char *path, const struct set_record *record, struct 
     return is_written;
 }
 
-/* In place, not by rename: others wait for the lock of this very file. What a crash leaves of it, the next one to sign writes anew. */
+/* In place, not by rename: others wait for the lock of this very file. What a crash leaves of it, the next one to sign
+ * writes anew. */
 static bool write_readers(int lock, const char *ids)
 {
     size_t length = strlen(ids);
@@ -161,14 +166,16 @@ static bool sign(int lock, const char *ours, char out_ids[READERS_BYTES])
     return true;
 }
 
-bool record_file_readers(const char *path, const char *ours, struct deadline deadline, char out_ids[READERS_BYTES], struct usher_error *err)
+bool record_file_readers(const char *path, const char *ours, struct deadline deadline, char out_ids[READERS_BYTES],
+                         struct usher_error *err)
 {
     int lock = lock_beside(path, deadline, err);
     bool is_signed;
 
     if (lock < 0)
         return false;
-    is_signed = sign(lock, ours, out_ids) || usher_error_errno(err, errno, "cannot write to the lock file %s.lock", path);
+    is_signed =
+        sign(lock, ours, out_ids) || usher_error_errno(err, errno, "cannot write to the lock file %s.lock", path);
     close(lock);
     return is_signed;
 }

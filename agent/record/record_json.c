@@ -39,7 +39,8 @@ static bool read_slots(json_t *slots, struct set_record *out, struct usher_error
 
 static bool read_arrays(const json_t *root, struct set_record *out, struct usher_error *err)
 {
-    const json_t *endpoints = json_object_get(root, "endpoints"), *forgotten = json_object_get(root, "forgotten"), *value;
+    const json_t *endpoints = json_object_get(root, "endpoints"), *forgotten = json_object_get(root, "forgotten"),
+                 *value;
     size_t i;
 
     if ((endpoints != NULL && !json_is_array(endpoints)) || json_array_size(endpoints) > REMEMBERED_MAX)
@@ -54,7 +55,8 @@ static bool read_arrays(const json_t *root, struct set_record *out, struct usher
     }
     json_array_foreach(forgotten, i, value)
     {
-        if (!json_is_string(value) || !id_from_hex(json_string_value(value), &out->forgotten[out->forgotten_count].value))
+        if (!json_is_string(value) ||
+            !id_from_hex(json_string_value(value), &out->forgotten[out->forgotten_count].value))
             return bad(err, "forgotten");
         out->forgotten_count++;
     }
@@ -109,7 +111,8 @@ bool record_json_mark_slots(const json_t *names, bool is_left, struct set_record
     return is_read;
 }
 
-static bool read_marks(const json_t *root, const char *key, struct set_record *out, bool is_left, struct usher_error *err)
+static bool read_marks(const json_t *root, const char *key, struct set_record *out, bool is_left,
+                       struct usher_error *err)
 {
     json_t *names = part_of(root, key);
     bool is_read = (is_absent(root, key) || json_is_array(names)) && record_json_mark_slots(names, is_left, out);
@@ -118,7 +121,8 @@ static bool read_marks(const json_t *root, const char *key, struct set_record *o
     return is_read || bad(err, key);
 }
 
-/* A mark is about a member. A program that knows no marks may have given its slot to another one since, and left them as they were. */
+/* A mark is about a member. A program that knows no marks may have given its slot to another one since, and left them
+ * as they were. */
 static void end_mark(struct record_slot *slot, const json_t *members)
 {
     const char *text = json_string_value(json_object_get(members, slot->name));
@@ -128,7 +132,8 @@ static void end_mark(struct record_slot *slot, const json_t *members)
         slot->has_left = slot->is_empty = false;
 }
 
-/* `marked` says which member each marked slot had. Without it the marks are those of 0.1, and stand by their slots' names. */
+/* `marked` says which member each marked slot had. Without it the marks are those of 0.1, and stand by their slots'
+ * names. */
 static bool read_marked(const json_t *root, struct set_record *out, struct usher_error *err)
 {
     json_t *members = part_of(root, "marked");
@@ -159,7 +164,8 @@ static bool read_replaced(const json_t *root, struct set_record *out, struct ush
     size_t i;
 
     json_array_foreach(list, i, value) is_read =
-        is_read && json_is_string(value) && id_from_hex(json_string_value(value), &out->replaced[out->replaced_count++].value);
+        is_read && json_is_string(value) &&
+        id_from_hex(json_string_value(value), &out->replaced[out->replaced_count++].value);
     json_decref(list);
     return is_read || bad(err, "replaced");
 }
@@ -192,8 +198,8 @@ static bool read_restore(const json_t *root, struct set_record *out, struct ushe
     return is_read || bad(err, "restore");
 }
 
-/* While a restore is awaited, programs that know nothing of one find this claim, and wait: an empty record would have them found an empty cluster.
- * Today's take it for none. */
+/* While a restore is awaited, programs that know nothing of one find this claim, and wait: an empty record would have
+ * them found an empty cluster. Today's take it for none. */
 static const char restore_claim[] = "restore-awaited";
 
 static bool read_root(json_t *root, struct set_record *out, struct usher_error *err)
@@ -213,15 +219,17 @@ static bool read_root(json_t *root, struct set_record *out, struct usher_error *
         !read_text(claim, "nonce", out->claim.nonce, sizeof out->claim.nonce, err) ||
         !read_text(claim, "time", out->claim.time, sizeof out->claim.time, err))
         return false;
-    if (claim != NULL && out->claim.slot[0] == '\0') /* somebody's all the same: taken for none, it would let a second founder in */
+    if (claim != NULL &&
+        out->claim.slot[0] == '\0') /* somebody's all the same: taken for none, it would let a second founder in */
         return bad(err, "claim");
     if (strcmp(out->claim.nonce, restore_claim) == 0)
         memset(&out->claim, 0, sizeof out->claim);
     read_snapshot(root, out);
     return read_slots(json_object_get(root, "slots"), out, err) && read_arrays(root, out, err) &&
-           read_truth(root, "moved-away", &out->has_moved_away, err) && read_truth(root, "others", &out->has_others, err) &&
-           read_marks(root, "left", out, true, err) && read_marks(root, "empty", out, false, err) && read_marked(root, out, err) &&
-           read_replaced(root, out, err) && read_restore(root, out, err);
+           read_truth(root, "moved-away", &out->has_moved_away, err) &&
+           read_truth(root, "others", &out->has_others, err) && read_marks(root, "left", out, true, err) &&
+           read_marks(root, "empty", out, false, err) && read_marked(root, out, err) && read_replaced(root, out, err) &&
+           read_restore(root, out, err);
 }
 
 bool record_json_read(const char *text, size_t length_bytes, struct set_record *out, struct usher_error *err)
@@ -234,7 +242,8 @@ bool record_json_read(const char *text, size_t length_bytes, struct set_record *
     if (record == NULL)
         usher_error_set(err, "out of memory");
     else if (!json_is_object(root))
-        usher_error_set(err, "the set record is not a JSON object: %s", root == NULL ? problem.text : "found another JSON type");
+        usher_error_set(err, "the set record is not a JSON object: %s",
+                        root == NULL ? problem.text : "found another JSON type");
     else
         is_read = read_root(root, record, err);
     if (is_read) {
@@ -261,7 +270,8 @@ static json_t *permits_json(const struct permit_list *permits)
 
     bounded_text_init(&text, PERMITS_MAX * (PERMIT_NAME_BYTES + 16));
     for (size_t i = 0; i < permits->count; i++)
-        bounded_text_printf(&text, "%s%s=%s", i > 0 ? "," : "", permit_word(permits->permits[i].kind), permits->permits[i].name);
+        bounded_text_printf(&text, "%s%s=%s", i > 0 ? "," : "", permit_word(permits->permits[i].kind),
+                            permits->permits[i].name);
     value = json_string(bounded_text_c(&text));
     bounded_text_done(&text);
     return value;
@@ -301,7 +311,8 @@ static bool put_marks(json_t *root, const struct set_record *record)
         is_put &= !slot->has_left || json_array_append_new(left, json_string(slot->name)) == 0;
         is_put &= !slot->is_empty || json_array_append_new(empty, json_string(slot->name)) == 0;
         is_put &= !(slot->has_left || slot->is_empty) ||
-                  json_object_set_new(marked, slot->name, member_id_is_known(slot->id) ? hex(slot->id.value) : json_string("")) == 0;
+                  json_object_set_new(marked, slot->name,
+                                      member_id_is_known(slot->id) ? hex(slot->id.value) : json_string("")) == 0;
     }
     is_put &= json_object_set_new(root, "marked", marked) == 0;
     is_put &= json_object_set_new(root, "left", left) == 0;
@@ -310,8 +321,8 @@ static bool put_marks(json_t *root, const struct set_record *record)
     return json_object_set_new(root, "others", json_string(record->has_others ? "true" : "false")) == 0 && is_put;
 }
 
-/* Writes what we know over what stood there; keys that we do not know are kept. False: something could not be put (a name that is not
- * UTF-8, no memory). A claim that is left out in silence would let a second founder in. */
+/* Writes what we know over what stood there; keys that we do not know are kept. False: something could not be put (a
+ * name that is not UTF-8, no memory). A claim that is left out in silence would let a second founder in. */
 static bool put_all(json_t *root, const struct set_record *record)
 {
     bool is_put = put_lists(root, record) && put_marks(root, record);
@@ -321,10 +332,11 @@ static bool put_all(json_t *root, const struct set_record *record)
     json_object_del(root, "permit");
     if (record->claim.slot[0] != '\0')
         is_put &= json_object_set_new(root, "claim",
-                                      json_pack("{s:s, s:s, s:s}", "slot", record->claim.slot, "nonce", record->claim.nonce, "time",
-                                                record->claim.time)) == 0;
+                                      json_pack("{s:s, s:s, s:s}", "slot", record->claim.slot, "nonce",
+                                                record->claim.nonce, "time", record->claim.time)) == 0;
     else if (set_record_awaits_restore(record))
-        is_put &= json_object_set_new(root, "claim", json_pack("{s:s, s:s}", "slot", restore_claim, "nonce", restore_claim)) == 0;
+        is_put &= json_object_set_new(root, "claim",
+                                      json_pack("{s:s, s:s}", "slot", restore_claim, "nonce", restore_claim)) == 0;
     if (cluster_id_is_known(record->cluster))
         is_put &= json_object_set_new(root, "cluster-id", hex(record->cluster.value)) == 0;
     if (record->snapshot.at_s != 0)
@@ -336,8 +348,8 @@ static bool put_all(json_t *root, const struct set_record *record)
     return is_put;
 }
 
-bool record_json_write(const struct set_record *record, const char *old_text, size_t old_length_bytes, struct bounded_text *out_text,
-                       struct usher_error *err)
+bool record_json_write(const struct set_record *record, const char *old_text, size_t old_length_bytes,
+                       struct bounded_text *out_text, struct usher_error *err)
 {
     json_t *root = old_length_bytes > 0 ? json_loadb(old_text, old_length_bytes, 0, NULL) : NULL;
     char *dump = NULL;
@@ -354,5 +366,6 @@ bool record_json_write(const struct set_record *record, const char *old_text, si
     json_decref(root);
     is_added = dump != NULL && bounded_text_add_c(out_text, dump) && bounded_text_add_c(out_text, "\n");
     free(dump);
-    return is_added || usher_error_set(err, "cannot encode the set record: it is too large, or a name is not valid UTF-8");
+    return is_added ||
+           usher_error_set(err, "cannot encode the set record: it is too large, or a name is not valid UTF-8");
 }

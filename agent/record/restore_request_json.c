@@ -66,12 +66,15 @@ bool restore_request_read(const json_t *object, struct restore_request *out)
     out->accepts_newer_data = json_is_true(json_object_get(object, "accepts-newer-data"));
     /* The ID becomes part of a file name. */
     return read_state(object, &out->state) && json_read_text(object, "id", out->id, sizeof out->id) &&
-           out->id[strspn(out->id, "0123456789abcdef")] == '\0' && json_read_text(object, "slot", out->slot, sizeof out->slot) &&
+           out->id[strspn(out->id, "0123456789abcdef")] == '\0' &&
+           json_read_text(object, "slot", out->slot, sizeof out->slot) &&
            json_read_id(object, "replaces", &out->replaces.value) &&
            json_read_text(object, "location", out->location, sizeof out->location) &&
-           json_read_text(object, "sha256", out->sha256, sizeof out->sha256) && json_read_text(object, "why", out->why, sizeof out->why) &&
-           read_count(object, "revision", &out->revision) && read_count(object, "min-revision", &out->min_revision) &&
-           read_members(json_object_get(object, "members"), out) && read_old_endpoints(json_object_get(object, "old-endpoints"), out);
+           json_read_text(object, "sha256", out->sha256, sizeof out->sha256) &&
+           json_read_text(object, "why", out->why, sizeof out->why) && read_count(object, "revision", &out->revision) &&
+           read_count(object, "min-revision", &out->min_revision) &&
+           read_members(json_object_get(object, "members"), out) &&
+           read_old_endpoints(json_object_get(object, "old-endpoints"), out);
 }
 
 static bool put_lists(json_t *object, const struct restore_request *request)
@@ -81,9 +84,10 @@ static bool put_lists(json_t *object, const struct restore_request *request)
 
     for (size_t i = 0; i < request->member_count; i++) {
         const struct restore_member *member = &request->members[i];
-        is_put &= json_object_set_new(members, member->slot,
-                                      json_pack("{s:b, s:b, s:I}", "lost", (int)member->is_lost, "stopped", (int)member->has_stopped,
-                                                "revision", (json_int_t)member->revision)) == 0;
+        is_put &=
+            json_object_set_new(members, member->slot,
+                                json_pack("{s:b, s:b, s:I}", "lost", (int)member->is_lost, "stopped",
+                                          (int)member->has_stopped, "revision", (json_int_t)member->revision)) == 0;
     }
     for (size_t i = 0; i < request->old_endpoint_count; i++)
         is_put &= json_array_append_new(urls, json_string(request->old_endpoints[i])) == 0;
@@ -96,11 +100,12 @@ json_t *restore_request_new(const struct restore_request *request)
     json_t *object;
 
     id_to_hex(request->replaces.value, replaces);
-    object =
-        json_pack("{s:s, s:s, s:I, s:s, s:s, s:s, s:s, s:I, s:I, s:b, s:s, s:{}, s:[]}", "state", states[request->state], "id", request->id,
-                  "time", (json_int_t)request->at_s, "slot", request->slot, "replaces", replaces, "location", request->location, "sha256",
-                  request->sha256, "revision", (json_int_t)request->revision, "min-revision", (json_int_t)request->min_revision,
-                  "accepts-newer-data", (int)request->accepts_newer_data, "why", request->why, "members", "old-endpoints");
+    object = json_pack("{s:s, s:s, s:I, s:s, s:s, s:s, s:s, s:I, s:I, s:b, s:s, s:{}, s:[]}", "state",
+                       states[request->state], "id", request->id, "time", (json_int_t)request->at_s, "slot",
+                       request->slot, "replaces", replaces, "location", request->location, "sha256", request->sha256,
+                       "revision", (json_int_t)request->revision, "min-revision", (json_int_t)request->min_revision,
+                       "accepts-newer-data", (int)request->accepts_newer_data, "why", request->why, "members",
+                       "old-endpoints");
     if (!cluster_id_is_known(request->replaces)) /* only min-revision is recorded, and "0" is not a valid ID */
         (void)json_object_del(object, "replaces");
     if (object != NULL && put_lists(object, request))

@@ -55,7 +55,8 @@ static void finish(struct client *client, enum usher_exit exit, const char *reas
 static bool flush(struct client *client)
 {
     while (client->sent_bytes < client->out.length_bytes) {
-        ssize_t sent = send(client->fd, client->out.data + client->sent_bytes, client->out.length_bytes - client->sent_bytes, MSG_NOSIGNAL);
+        ssize_t sent = send(client->fd, client->out.data + client->sent_bytes,
+                            client->out.length_bytes - client->sent_bytes, MSG_NOSIGNAL);
         if (sent < 0)
             return errno == EAGAIN || errno == EINTR;
         client->sent_bytes += (size_t)sent;
@@ -88,7 +89,8 @@ static void answer_line(struct control *control, struct client *client)
     }
     bool is_order = strcmp(client->line, CONTROL_LEAVE_ORDER) == 0;
     if (!is_order && strcmp(client->line, CONTROL_LEAVE_HOOK) != 0) {
-        finish(client, USHER_EXIT_USAGE, "unknown", "unknown control request; supported: leave asked, leave evaluate exec-hook, status");
+        finish(client, USHER_EXIT_USAGE, "unknown",
+               "unknown control request; supported: leave asked, leave evaluate exec-hook, status");
         return;
     }
     client->state = CLIENT_WAITS;
@@ -131,7 +133,8 @@ static void tell_waiting(struct control *control, struct client *client)
                "the leave request timed out; check the member list to see whether the member was removed");
 }
 
-/* One that waits has nothing more to say: what it still sends is thrown away, so that the end of its stream can be seen behind it. */
+/* One that waits has nothing more to say: what it still sends is thrown away, so that the end of its stream can be seen
+ * behind it. */
 static bool is_gone(const struct client *client)
 {
     char bytes[CONTROL_REQUEST_BYTES];
@@ -150,7 +153,8 @@ static void client_run(struct control *control, struct client *client)
             tell_waiting(control, client);
     }
     is_well = is_well && flush(client);
-    bool is_finished = client->state == CLIENT_LEAVES && (client->out.length_bytes == 0 || deadline_is_over(client->deadline));
+    bool is_finished =
+        client->state == CLIENT_LEAVES && (client->out.length_bytes == 0 || deadline_is_over(client->deadline));
     if (!is_well || is_finished)
         client_end(client);
 }
@@ -222,7 +226,8 @@ static bool somebody_listens(const struct sockaddr_un *address)
     return is_taken;
 }
 
-bool control_new(const struct control_parts *parts, const char *plan_dir, struct control **out_control, struct usher_error *err)
+bool control_new(const struct control_parts *parts, const char *plan_dir, struct control **out_control,
+                 struct usher_error *err)
 {
     struct control *control = calloc(1, sizeof *control);
     if (!control)
@@ -234,7 +239,9 @@ bool control_new(const struct control_parts *parts, const char *plan_dir, struct
     }
     const char *path = control->address.sun_path;
     if (somebody_listens(&control->address)) {
-        usher_error_set(err, "another etcd-usher is using this --plan-dir and listens on %s: give each member its own directory", path);
+        usher_error_set(
+            err, "another etcd-usher is using this --plan-dir and listens on %s: give each member its own directory",
+            path);
         free(control);
         return false;
     }
@@ -265,7 +272,8 @@ void control_free(struct control *control)
             continue;
         if (client->state == CLIENT_WAITS)
             finish(client, USHER_EXIT_FAILED, "unknown",
-                   "the sidecar is exiting before the leave request finished; check the member list to see whether the member was removed");
+                   "the sidecar is exiting before the leave request finished; check the member list to see whether the "
+                   "member was removed");
         (void)flush(client);
         client_end(client);
     }

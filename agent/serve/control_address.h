@@ -7,6 +7,7 @@
 #include "usher/util/error.h"
 
 /* False: the path is longer than a UNIX socket's may be (107 bytes). */
-USHER_MUST_CHECK bool control_address_of(const char *plan_dir, struct sockaddr_un *out_address, struct usher_error *err);
+USHER_MUST_CHECK bool control_address_of(const char *plan_dir, struct sockaddr_un *out_address,
+                                         struct usher_error *err);
 
 #endif

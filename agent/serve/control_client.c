@@ -16,8 +16,9 @@ bool control_address_of(const char *plan_dir, struct sockaddr_un *out_address, s
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int length = snprintf(address.sun_path, sizeof address.sun_path, "%s/%s", plan_dir, CONTROL_SOCKET_NAME);
     if (length < 0 || (size_t)length >= sizeof address.sun_path)
-        return usher_error_set(err, "--plan-dir: the path '%s/%s' is too long for a socket (at most %zu bytes); choose a shorter one",
-                               plan_dir, CONTROL_SOCKET_NAME, sizeof address.sun_path - 1);
+        return usher_error_set(
+            err, "--plan-dir: the path '%s/%s' is too long for a socket (at most %zu bytes); choose a shorter one",
+            plan_dir, CONTROL_SOCKET_NAME, sizeof address.sun_path - 1);
     *out_address = address;
     return true;
 }
@@ -40,7 +41,8 @@ static bool wait_for(struct asking *asking, short events, struct usher_error *er
     struct pollfd one = {.fd = asking->fd, .events = events};
     for (;;) {
         if (deadline_is_over(asking->deadline)) {
-            usher_error_set(err, "timed out waiting for the sidecar; it may still carry out the request, so check the member list");
+            usher_error_set(
+                err, "timed out waiting for the sidecar; it may still carry out the request, so check the member list");
             if (err)
                 err->exit = USHER_EXIT_TIMEOUT;
             return false;
@@ -84,7 +86,8 @@ static bool ask(struct asking *asking, const struct sockaddr_un *address, const 
 }
 
 /* "done <exit> <reason> <text>" after the word. */
-static bool read_done(char *rest, struct control_verdict *out_verdict, struct bounded_text *text_or_null, struct usher_error *err)
+static bool read_done(char *rest, struct control_verdict *out_verdict, struct bounded_text *text_or_null,
+                      struct usher_error *err)
 {
     struct control_verdict verdict = {.exit = USHER_EXIT_FAILED};
     if (rest[0] < '0' || rest[0] > '4' || rest[1] != ' ')
@@ -102,7 +105,8 @@ static bool read_done(char *rest, struct control_verdict *out_verdict, struct bo
     return true;
 }
 
-/* One whole line into asking->line, without its newline. Byte by byte: there are few of them, and nothing is read past the line. */
+/* One whole line into asking->line, without its newline. Byte by byte: there are few of them, and nothing is read past
+ * the line. */
 static bool read_line(struct asking *asking, struct usher_error *err)
 {
     bounded_text_reset(&asking->line);
@@ -110,8 +114,8 @@ static bool read_line(struct asking *asking, struct usher_error *err)
         char block[4096];
         ssize_t got = recv(asking->fd, block, sizeof block, MSG_PEEK);
         if (got == 0)
-            return usher_error_set(
-                err, "the sidecar closed the connection without a result; check the member list to see whether it carried out the request");
+            return usher_error_set(err, "the sidecar closed the connection without a result; check the member list to "
+                                        "see whether it carried out the request");
         if (got < 0 && errno != EAGAIN && errno != EINTR)
             return usher_error_errno(err, errno, "cannot read the sidecar's response");
         if (got < 0) {
@@ -130,8 +134,9 @@ static bool read_line(struct asking *asking, struct usher_error *err)
     }
 }
 
-bool control_ask(const char *plan_dir, const char *line, struct deadline deadline, control_on_progress on_progress_or_null,
-                 void *progress_self, struct control_verdict *out_verdict, struct bounded_text *out_text_or_null, struct usher_error *err)
+bool control_ask(const char *plan_dir, const char *line, struct deadline deadline,
+                 control_on_progress on_progress_or_null, void *progress_self, struct control_verdict *out_verdict,
+                 struct bounded_text *out_text_or_null, struct usher_error *err)
 {
     struct sockaddr_un address;
     if (!control_address_of(plan_dir, &address, err))

@@ -27,7 +27,8 @@ static void refresh(struct http_server *server)
 static struct MHD_Response *response_of(const char *body, size_t length_bytes, enum content content)
 {
     /* The library copies (MUST_COPY) and does not write through the pointer; its old interface only lacks the const. */
-    struct MHD_Response *response = MHD_create_response_from_buffer(length_bytes, (void *)(uintptr_t)body, MHD_RESPMEM_MUST_COPY);
+    struct MHD_Response *response =
+        MHD_create_response_from_buffer(length_bytes, (void *)(uintptr_t)body, MHD_RESPMEM_MUST_COPY);
     if (!response)
         return NULL;
     if (MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, content_types[content]) != MHD_YES ||
@@ -48,7 +49,8 @@ static enum MHD_Result send_once(struct MHD_Connection *connection, unsigned sta
     return result;
 }
 
-static enum MHD_Result send_text(struct MHD_Connection *connection, unsigned status, const struct bounded_text *text, enum content content)
+static enum MHD_Result send_text(struct MHD_Connection *connection, unsigned status, const struct bounded_text *text,
+                                 enum content content)
 {
     return send_once(connection, status, response_of(bounded_text_c(text), text->length_bytes, content));
 }
@@ -131,16 +133,16 @@ static enum MHD_Result answer_version(struct http_server *server, struct MHD_Con
     return result;
 }
 
-#define PATHS_TEXT                                                                                                                         \
-    "/livez       liveness: the agent's main loop is running\n"                                                                            \
-    "/readyz      readiness: the member is a voter and serves linearizable reads (?verbose lists the checks)\n"                            \
-    "/startupz    startup: the agent has written the start plan\n"                                                                         \
-    "/healthz     the same as /readyz\n"                                                                                                   \
-    "/etcd/livez  liveness of etcd: its client port accepts connections, or its start is on hold\n"                                        \
-    "/            status page, in a browser\n"                                                                                             \
-    "/status      status of the member and the cluster, as JSON\n"                                                                         \
-    "/metrics     Prometheus metrics\n"                                                                                                    \
-    "/version     version of etcd-usher, as JSON\n"                                                                                        \
+#define PATHS_TEXT                                                                                                     \
+    "/livez       liveness: the agent's main loop is running\n"                                                        \
+    "/readyz      readiness: the member is a voter and serves linearizable reads (?verbose lists the checks)\n"        \
+    "/startupz    startup: the agent has written the start plan\n"                                                     \
+    "/healthz     the same as /readyz\n"                                                                               \
+    "/etcd/livez  liveness of etcd: its client port accepts connections, or its start is on hold\n"                    \
+    "/            status page, in a browser\n"                                                                         \
+    "/status      status of the member and the cluster, as JSON\n"                                                     \
+    "/metrics     Prometheus metrics\n"                                                                                \
+    "/version     version of etcd-usher, as JSON\n"                                                                    \
     "/prestop     preStop hook: decides whether the member leaves the cluster, and blocks until that is done\n"
 
 static bool wants_html(struct MHD_Connection *connection)
@@ -170,15 +172,17 @@ static enum MHD_Result answer_index(struct http_server *server, struct MHD_Conne
     bounded_text_init(&text, ANSWER_MAX_BYTES);
     if (!is_found)
         server->counters.not_found++;
-    (void)bounded_text_printf(
-        &text, "%s\n\n%s",
-        is_found ? "etcd-usher: manages the membership of this etcd member" : "path not found; available paths:", PATHS_TEXT);
+    (void)bounded_text_printf(&text, "%s\n\n%s",
+                              is_found ? "etcd-usher: manages the membership of this etcd member"
+                                       : "path not found; available paths:",
+                              PATHS_TEXT);
     enum MHD_Result result = send_text(connection, is_found ? MHD_HTTP_OK : MHD_HTTP_NOT_FOUND, &text, CONTENT_TEXT);
     bounded_text_done(&text);
     return result;
 }
 
-enum MHD_Result http_answer_bad_method(struct http_server *server, struct MHD_Connection *connection, const char *allowed)
+enum MHD_Result http_answer_bad_method(struct http_server *server, struct MHD_Connection *connection,
+                                       const char *allowed)
 {
     static const char words[] = "method not allowed: use GET or HEAD (only GET for /prestop)\n";
     server->counters.bad_methods++;
@@ -209,20 +213,23 @@ static enum MHD_Result send_no_verdict(struct MHD_Connection *connection, const 
 {
     struct bounded_text text;
     bounded_text_init(&text, ANSWER_MAX_BYTES);
-    (void)bounded_text_printf(&text, "the leave request has no result: %s\ncheck /status to see whether the member was removed\n", why);
+    (void)bounded_text_printf(
+        &text, "the leave request has no result: %s\ncheck /status to see whether the member was removed\n", why);
     enum MHD_Result result = send_text(connection, MHD_HTTP_SERVICE_UNAVAILABLE, &text, CONTENT_TEXT);
     bounded_text_done(&text);
     return result;
 }
 
 /* Called again by the library after the connection was resumed. */
-static enum MHD_Result answer_prestop(struct http_server *server, struct MHD_Connection *connection, struct place *place)
+static enum MHD_Result answer_prestop(struct http_server *server, struct MHD_Connection *connection,
+                                      struct place *place)
 {
     if (!place)
         return send_no_verdict(connection, "the agent has too many open connections");
     if (place->ticket == 0 && !place->has_answer) {
         if (server->waiting >= HTTP_PRESTOPS_MAX)
-            return send_no_verdict(connection, "too many requests to /prestop are already waiting; those are still being handled");
+            return send_no_verdict(connection,
+                                   "too many requests to /prestop are already waiting; those are still being handled");
         place->ticket = leave_request_ask(server->parts.leave, LEAVE_ASKED_HTTP);
         place->since_ms = monotonic_ms();
         place->has_answer = true; /* a ticket of 0 is a verdict that was there before */
@@ -231,7 +238,8 @@ static enum MHD_Result answer_prestop(struct http_server *server, struct MHD_Con
     if (leave_request_verdict(server->parts.leave, place->ticket, &verdict)) {
         struct bounded_text text;
         bounded_text_init(&text, ANSWER_MAX_BYTES);
-        (void)bounded_text_printf(&text, "%s\nreason: %s (%d)\n", verdict.text, reason_name(verdict.reason), (int)verdict.reason);
+        (void)bounded_text_printf(&text, "%s\nreason: %s (%d)\n", verdict.text, reason_name(verdict.reason),
+                                  (int)verdict.reason);
         enum MHD_Result result = send_text(connection, status_of(verdict.exit), &text, CONTENT_TEXT);
         bounded_text_done(&text);
         return result;
@@ -254,7 +262,8 @@ struct place *http_place_of(struct MHD_Connection *connection)
 
 struct MHD_Response *http_ok_response(void) { return response_of("ok\n", 3, CONTENT_TEXT); }
 
-enum MHD_Result http_answer(struct http_server *server, struct MHD_Connection *connection, const char *url, bool is_head)
+enum MHD_Result http_answer(struct http_server *server, struct MHD_Connection *connection, const char *url,
+                            bool is_head)
 {
     static const struct {
         const char *path;
@@ -274,7 +283,8 @@ enum MHD_Result http_answer(struct http_server *server, struct MHD_Connection *c
     if (strcmp(url, "/version") == 0)
         return answer_version(server, connection);
     if (strcmp(url, "/prestop") == 0)
-        return is_head ? http_answer_bad_method(server, connection, "GET") : answer_prestop(server, connection, http_place_of(connection));
+        return is_head ? http_answer_bad_method(server, connection, "GET")
+                       : answer_prestop(server, connection, http_place_of(connection));
     if (strcmp(url, "/") == 0 && wants_html(connection))
         return answer_page(server, connection);
     return answer_index(server, connection, strcmp(url, "/") == 0);

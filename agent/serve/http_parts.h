@@ -1,5 +1,5 @@
-/* The HTTP server in two parts: http_server.c has its connections and their time, http_answers.c what each address answers. Everything happens on the one
- * thread that runs the server. */
+/* The HTTP server in two parts: http_server.c has its connections and their time, http_answers.c what each address
+ * answers. Everything happens on the one thread that runs the server. */
 #ifndef AGENT_SERVE_HTTP_PARTS_H
 #define AGENT_SERVE_HTTP_PARTS_H
 
@@ -45,9 +45,11 @@ struct http_server {
 /* NULL = the library had no place for it. */
 struct place *http_place_of(struct MHD_Connection *connection);
 
-enum MHD_Result http_answer(struct http_server *server, struct MHD_Connection *connection, const char *url, bool is_head);
+enum MHD_Result http_answer(struct http_server *server, struct MHD_Connection *connection, const char *url,
+                            bool is_head);
 /* `allowed`: the methods, as the header Allow names them. */
-enum MHD_Result http_answer_bad_method(struct http_server *server, struct MHD_Connection *connection, const char *allowed);
+enum MHD_Result http_answer_bad_method(struct http_server *server, struct MHD_Connection *connection,
+                                       const char *allowed);
 /* What a probe gets while all is well, made once; the caller's. NULL: no memory. */
 struct MHD_Response *http_ok_response(void);
 

@@ -31,7 +31,8 @@ void http_server_leave_news(struct http_server *server)
 /* -- what the library calls -- */
 
 static enum MHD_Result on_request(void *self, struct MHD_Connection *connection, const char *url, const char *method,
-                                  const char *http_version, const char *upload, size_t *upload_bytes, void **request_state)
+                                  const char *http_version, const char *upload, size_t *upload_bytes,
+                                  void **request_state)
 {
     static char is_begun;
     struct http_server *server = self;
@@ -52,7 +53,8 @@ static enum MHD_Result on_request(void *self, struct MHD_Connection *connection,
     return http_answer(server, connection, url, is_head);
 }
 
-static void on_completed(void *self, struct MHD_Connection *connection, void **request_state, enum MHD_RequestTerminationCode how)
+static void on_completed(void *self, struct MHD_Connection *connection, void **request_state,
+                         enum MHD_RequestTerminationCode how)
 {
     struct http_server *server = self;
     (void)request_state;
@@ -91,7 +93,8 @@ static void make_room(struct http_server *server)
         cut(server, oldest);
 }
 
-static void on_connection(void *self, struct MHD_Connection *connection, void **socket_context, enum MHD_ConnectionNotificationCode what)
+static void on_connection(void *self, struct MHD_Connection *connection, void **socket_context,
+                          enum MHD_ConnectionNotificationCode what)
 {
     struct http_server *server = self;
     if (what == MHD_CONNECTION_NOTIFY_CLOSED) {
@@ -108,7 +111,8 @@ static void on_connection(void *self, struct MHD_Connection *connection, void **
     for (size_t i = 0; info && i < HTTP_CONNECTIONS_MAX; i++) {
         if (server->places[i].fd >= 0)
             continue;
-        server->places[i] = (struct place){.connection = connection, .fd = info->connect_fd, .since_ms = monotonic_ms()};
+        server->places[i] =
+            (struct place){.connection = connection, .fd = info->connect_fd, .since_ms = monotonic_ms()};
         *socket_context = &server->places[i];
         server->counters.connections++;
         return;
@@ -138,7 +142,8 @@ int http_server_wait_ms(struct http_server *server)
 {
     MHD_UNSIGNED_LONG_LONG library_ms;
     int wait_ms = server->counters.connections > 0 ? SWEEP_MS : -1;
-    if (MHD_get_timeout(server->daemon, &library_ms) == MHD_YES && (wait_ms < 0 || library_ms < (MHD_UNSIGNED_LONG_LONG)wait_ms))
+    if (MHD_get_timeout(server->daemon, &library_ms) == MHD_YES &&
+        (wait_ms < 0 || library_ms < (MHD_UNSIGNED_LONG_LONG)wait_ms))
         wait_ms = (int)(library_ms > SWEEP_MS ? SWEEP_MS : library_ms);
     return wait_ms;
 }
@@ -147,7 +152,8 @@ void http_server_run(struct http_server *server)
 {
     uint64_t before = server->counters.connections;
     (void)MHD_run(server->daemon);
-    /* A library that was short of places or descriptors listens again from its next run on, and nobody else would wake us for that. */
+    /* A library that was short of places or descriptors listens again from its next run on, and nobody else would wake
+     * us for that. */
     if (server->counters.connections == 0 && before > 0)
         (void)MHD_run(server->daemon);
     if (server->counters.connections == 0)
@@ -172,7 +178,8 @@ static void server_release(struct http_server *server)
     free(server);
 }
 
-bool http_server_new(const struct http_server_parts *parts, int listen_socket, struct http_server **out_server, struct usher_error *err)
+bool http_server_new(const struct http_server_parts *parts, int listen_socket, struct http_server **out_server,
+                     struct usher_error *err)
 {
     struct http_server *server = calloc(1, sizeof *server);
     if (!server) {
@@ -184,14 +191,15 @@ bool http_server_new(const struct http_server_parts *parts, int listen_socket, s
         server->places[i].fd = -1;
     server->seen_version = snapshot_board_read(parts->board, &server->seen);
     server->ok = http_ok_response();
-    unsigned flags = MHD_USE_EPOLL | MHD_USE_TURBO | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_SUPPRESS_DATE_NO_CLOCK | MHD_USE_ITC;
+    unsigned flags =
+        MHD_USE_EPOLL | MHD_USE_TURBO | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_SUPPRESS_DATE_NO_CLOCK | MHD_USE_ITC;
     if (server->ok)
-        server->daemon =
-            MHD_start_daemon(flags, 0, NULL, NULL, on_request, server, MHD_OPTION_LISTEN_SOCKET, listen_socket, MHD_OPTION_CONNECTION_LIMIT,
-                             (unsigned)HTTP_CONNECTIONS_MAX, MHD_OPTION_PER_IP_CONNECTION_LIMIT, (unsigned)HTTP_PER_ADDRESS_MAX,
-                             MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)LIBRARY_IDLE_SECONDS, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-                             (size_t)MEMORY_A_CONNECTION_BYTES, MHD_OPTION_NOTIFY_COMPLETED, on_completed, (void *)server,
-                             MHD_OPTION_NOTIFY_CONNECTION, on_connection, (void *)server, MHD_OPTION_END);
+        server->daemon = MHD_start_daemon(
+            flags, 0, NULL, NULL, on_request, server, MHD_OPTION_LISTEN_SOCKET, listen_socket,
+            MHD_OPTION_CONNECTION_LIMIT, (unsigned)HTTP_CONNECTIONS_MAX, MHD_OPTION_PER_IP_CONNECTION_LIMIT,
+            (unsigned)HTTP_PER_ADDRESS_MAX, MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)LIBRARY_IDLE_SECONDS,
+            MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)MEMORY_A_CONNECTION_BYTES, MHD_OPTION_NOTIFY_COMPLETED,
+            on_completed, (void *)server, MHD_OPTION_NOTIFY_CONNECTION, on_connection, (void *)server, MHD_OPTION_END);
     if (!server->daemon) {
         close(listen_socket);
         server_release(server);

@@ -14,7 +14,7 @@ struct leave_request {
     int notice_fd;
     /* -- under the lock -- */
     uint64_t last_ticket, seen_ticket, done_ticket; /* tickets count up; done <= seen <= last */
-    enum leave_asked unseen_how, seen_how;          /* the strongest of the tickets not seen yet; of those seen and not done */
+    enum leave_asked unseen_how, seen_how; /* the strongest of the tickets not seen yet; of those seen and not done */
     bool has_verdict;
     struct leave_verdict verdict;
     uint64_t progress_number;
@@ -141,7 +141,8 @@ void leave_request_say(struct leave_request *request, const char *text)
     give_notice(request);
 }
 
-void leave_request_done(struct leave_request *request, enum usher_exit exit, enum reason reason, const char *text, bool is_final)
+void leave_request_done(struct leave_request *request, enum usher_exit exit, enum reason reason, const char *text,
+                        bool is_final)
 {
     (void)pthread_mutex_lock(&request->lock);
     request->verdict = (struct leave_verdict){.exit = exit, .reason = reason, .is_final = is_final};

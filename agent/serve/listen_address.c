@@ -12,7 +12,10 @@ enum { BACKLOG = 1024 }; /* who finds it full tries again after a second: too la
 
 static bool bad_address(const char *text, struct usher_error *err)
 {
-    usher_error_set(err, "--listen: '%.200s' is not a valid listen address; examples: \":2383\", \"127.0.0.1:2383\", \"[::1]:2383\"", text);
+    usher_error_set(
+        err,
+        "--listen: '%.200s' is not a valid listen address; examples: \":2383\", \"127.0.0.1:2383\", \"[::1]:2383\"",
+        text);
     if (err)
         err->exit = USHER_EXIT_USAGE;
     return false;
@@ -77,7 +80,8 @@ static int open_bound(int family, const struct sockaddr *where, socklen_t where_
 
 static int open_ipv6(const struct listen_address *address)
 {
-    struct sockaddr_in6 where = {.sin6_family = AF_INET6, .sin6_port = htons(address->port), .sin6_addr = IN6ADDR_ANY_INIT};
+    struct sockaddr_in6 where = {
+        .sin6_family = AF_INET6, .sin6_port = htons(address->port), .sin6_addr = IN6ADDR_ANY_INIT};
     if (address->host[0])
         (void)inet_pton(AF_INET6, address->host, &where.sin6_addr);
     return open_bound(AF_INET6, (const struct sockaddr *)&where, sizeof where);
@@ -114,12 +118,14 @@ int listen_address_bind(const struct listen_address *address)
     return fd;
 }
 
-bool listen_address_open(const struct listen_address *address, int *out_socket, uint16_t *out_port, struct usher_error *err)
+bool listen_address_open(const struct listen_address *address, int *out_socket, uint16_t *out_port,
+                         struct usher_error *err)
 {
     int fd = listen_address_bind(address);
     if (fd < 0)
-        return usher_error_errno(err, errno, "cannot listen on %s%s%s:%u for probes and metrics (--listen)", address->is_ipv6 ? "[" : "",
-                                 address->host, address->is_ipv6 ? "]" : "", (unsigned)address->port);
+        return usher_error_errno(err, errno, "cannot listen on %s%s%s:%u for probes and metrics (--listen)",
+                                 address->is_ipv6 ? "[" : "", address->host, address->is_ipv6 ? "]" : "",
+                                 (unsigned)address->port);
     uint16_t port;
     if (!port_of(fd, &port)) {
         int number = errno;

@@ -38,15 +38,16 @@ static void age(struct bounded_text *text, const char *name, const char *help, i
     if (at_ms < 0)
         (void)bounded_text_printf(text, "etcd_usher_%s NaN\n", name);
     else
-        (void)bounded_text_printf(text, "etcd_usher_%s %.3f\n", name, (double)(now_ms > at_ms ? now_ms - at_ms : 0) / 1000.0);
+        (void)bounded_text_printf(text, "etcd_usher_%s %.3f\n", name,
+                                  (double)(now_ms > at_ms ? now_ms - at_ms : 0) / 1000.0);
 }
 
 /* Versions come from etcd: only what a version is made of reaches a label. */
 static void add_version(struct bounded_text *text, const char *version)
 {
     for (const char *c = version; *c; c++) {
-        bool is_plain =
-            (*c >= '0' && *c <= '9') || (*c >= 'a' && *c <= 'z') || (*c >= 'A' && *c <= 'Z') || *c == '.' || *c == '-' || *c == '+';
+        bool is_plain = (*c >= '0' && *c <= '9') || (*c >= 'a' && *c <= 'z') || (*c >= 'A' && *c <= 'Z') || *c == '.' ||
+                        *c == '-' || *c == '+';
         (void)bounded_text_add(text, is_plain ? c : "_", 1);
     }
 }
@@ -57,7 +58,8 @@ static void write_probes(struct bounded_text *text, const struct snapshot *snaps
           probe_judge(snapshot, PROBE_LIVE, now_ms) == 0);
     gauge(text, "ready", "1 if /readyz passes (the local member is ready for clients), otherwise 0.",
           probe_judge(snapshot, PROBE_READY, now_ms) == 0);
-    gauge(text, "startup_done", "1 if /startupz passes (the agent has written a start plan since it started), otherwise 0.",
+    gauge(text, "startup_done",
+          "1 if /startupz passes (the agent has written a start plan since it started), otherwise 0.",
           probe_judge(snapshot, PROBE_STARTUP, now_ms) == 0);
     gauge(text, "etcd_live", "1 if /etcd/livez, the liveness probe of the etcd container, passes, otherwise 0.",
           probe_judge(snapshot, PROBE_ETCD_LIVE, now_ms) == 0);
@@ -69,13 +71,15 @@ static void write_probes(struct bounded_text *text, const struct snapshot *snaps
     for (unsigned i = 0; probe_part(snapshot, PROBE_READY, i, &name, &why); i++)
         labelled(text, "ready_check", "check", name, !(failed & UINT32_C(1) << i));
 
-    age(text, "loop_turn_age_seconds", "Seconds since the last iteration of the agent's main loop. NaN before the first.",
+    age(text, "loop_turn_age_seconds",
+        "Seconds since the last iteration of the agent's main loop. NaN before the first.",
         snapshot->health.loop_turned_at_ms, now_ms);
     age(text, "quorum_read_age_seconds",
         "Seconds since the last successful linearizable read through the local etcd. NaN before the first.",
         snapshot->health.quorum_read_at_ms, now_ms);
     age(text, "etcd_port_accept_age_seconds",
-        "Seconds since the client port of the local etcd last accepted a connection from the agent. NaN before the first.",
+        "Seconds since the client port of the local etcd last accepted a connection from the agent. NaN before the "
+        "first.",
         snapshot->health.port_accepted_at_ms, now_ms);
     age(text, "member_list_age_seconds",
         "Seconds since the agent last read the member list from a cluster with quorum. NaN before the first read.",
@@ -85,33 +89,40 @@ static void write_probes(struct bounded_text *text, const struct snapshot *snaps
 
 static void write_states(struct bounded_text *text, const struct snapshot *snapshot, int64_t now_ms)
 {
-    static const enum snapshot_membership memberships[] = {SNAPSHOT_MEMBERSHIP_UNKNOWN, SNAPSHOT_NOT_LISTED, SNAPSHOT_LEARNER,
-                                                           SNAPSHOT_VOTER};
+    static const enum snapshot_membership memberships[] = {SNAPSHOT_MEMBERSHIP_UNKNOWN, SNAPSHOT_NOT_LISTED,
+                                                           SNAPSHOT_LEARNER, SNAPSHOT_VOTER};
     family(text, "membership", "gauge",
-           "1 for the role of the local member in the last member list, 0 for the others. Label state: voter, learner, not-listed or "
+           "1 for the role of the local member in the last member list, 0 for the others. Label state: voter, learner, "
+           "not-listed or "
            "unknown.");
     for (size_t i = 0; i < sizeof memberships / sizeof memberships[0]; i++)
-        labelled(text, "membership", "state", snapshot_membership_word(memberships[i]), snapshot->membership == memberships[i]);
+        labelled(text, "membership", "state", snapshot_membership_word(memberships[i]),
+                 snapshot->membership == memberships[i]);
 
     static const enum plan_state plans[] = {PLAN_UNKNOWN, PLAN_START, PLAN_HOLD, PLAN_REMOVED, PLAN_REFUSED};
     family(text, "plan_state", "gauge",
-           "1 for the current state of the start plan, 0 for the others. Label state: start, hold, removed, refused or unknown.");
+           "1 for the current state of the start plan, 0 for the others. Label state: start, hold, removed, refused or "
+           "unknown.");
     for (size_t i = 0; i < sizeof plans / sizeof plans[0]; i++)
         labelled(text, "plan_state", "state", plan_state_word(plans[i]), snapshot->plan == plans[i]);
 
     bool is_refused = snapshot->plan == PLAN_REFUSED;
     family(text, "refused", "gauge",
-           "1 while the agent refuses to start etcd until an operator intervenes, otherwise 0. Label reason: the name of the reason, or "
+           "1 while the agent refuses to start etcd until an operator intervenes, otherwise 0. Label reason: the name "
+           "of the reason, or "
            "none.");
     labelled(text, "refused", "reason", is_refused ? reason_name(snapshot->last_reason) : "none", is_refused);
 
     gauge(text, "is_leader", "1 if the local member is the Raft leader, otherwise 0.", snapshot->is_leader);
     gauge(text, "leaving",
-          "1 while the agent handles a leave request for the local member (for example from the preStop hook), otherwise 0.",
+          "1 while the agent handles a leave request for the local member (for example from the preStop hook), "
+          "otherwise 0.",
           snapshot->is_leaving);
-    gauge(text, "left", "1 if the agent has removed the local member from the cluster, for example in a scale-down, otherwise 0.",
+    gauge(text, "left",
+          "1 if the agent has removed the local member from the cluster, for example in a scale-down, otherwise 0.",
           snapshot->health.has_left);
-    gauge(text, "removed", "1 if the local member was removed from the cluster by anything other than its own agent, otherwise 0.",
+    gauge(text, "removed",
+          "1 if the local member was removed from the cluster by anything other than its own agent, otherwise 0.",
           snapshot->health.was_removed);
     gauge(text, "warnings", "Number of warnings that /status currently lists.", (double)snapshot->warning_count);
 
@@ -125,7 +136,8 @@ static void write_states(struct bounded_text *text, const struct snapshot *snaps
 }
 
 /* What is not known is NaN; for a voter nothing is left to do. */
-static void to_go(struct bounded_text *text, const char *name, const char *help, bool is_learner, bool is_known, double value)
+static void to_go(struct bounded_text *text, const char *name, const char *help, bool is_learner, bool is_known,
+                  double value)
 {
     family(text, name, "gauge", help);
     if (is_learner && !is_known)
@@ -139,26 +151,32 @@ static void write_learners(struct bounded_text *text, const struct snapshot *sna
     bool is_learner = snapshot->learner.is_known, is_measured = snapshot->learner.is_measured;
 
     gauge(text, "learner_progress_ratio",
-          "Catch-up progress of the local learner, from 0 to 1: its applied index divided by the leader's commit index, or the received "
+          "Catch-up progress of the local learner, from 0 to 1: its applied index divided by the leader's commit "
+          "index, or the received "
           "fraction of the initial snapshot. 1 for a voter.",
           is_learner ? snapshot->learner.fraction : (double)(snapshot->membership == SNAPSHOT_VOTER));
     to_go(text, "learner_entries_to_go",
-          "Number of committed Raft entries that the local learner has yet to apply. 0 if it is not a learner, NaN if unknown.", is_learner,
-          is_measured, (double)snapshot->learner.entries_to_go);
+          "Number of committed Raft entries that the local learner has yet to apply. 0 if it is not a learner, NaN if "
+          "unknown.",
+          is_learner, is_measured, (double)snapshot->learner.entries_to_go);
     to_go(text, "learner_bytes_to_go",
-          "Bytes by which the local learner's database is smaller than the leader's while it catches up. 0 if it is not a learner, NaN if "
+          "Bytes by which the local learner's database is smaller than the leader's while it catches up. 0 if it is "
+          "not a learner, NaN if "
           "unknown.",
           is_learner, is_measured, (double)snapshot->learner.bytes_to_go);
     to_go(text, "learner_seconds_to_go",
-          "Estimated seconds until the local learner has caught up, at its average rate so far. 0 if it is not a learner, NaN if unknown.",
+          "Estimated seconds until the local learner has caught up, at its average rate so far. 0 if it is not a "
+          "learner, NaN if unknown.",
           is_learner, snapshot->learner.left_ms >= 0, (double)snapshot->learner.left_ms / 1000.0);
-    to_go(text, "learner_idle_seconds", "Seconds since the local learner last made progress. 0 if it is not a learner.", is_learner, true,
-          (double)snapshot->learner.idle_ms / 1000.0);
-    gauge(text, "learner_stalled", "1 if the local member is a learner that has made no progress for 30 seconds, otherwise 0.",
+    to_go(text, "learner_idle_seconds", "Seconds since the local learner last made progress. 0 if it is not a learner.",
+          is_learner, true, (double)snapshot->learner.idle_ms / 1000.0);
+    gauge(text, "learner_stalled",
+          "1 if the local member is a learner that has made no progress for 30 seconds, otherwise 0.",
           is_learner && snapshot->learner.is_stalled);
 
     family(text, "other_learner_seconds", "gauge",
-           "Seconds since this agent first saw another member as a learner, which can block further joins. Absent if there is none. "
+           "Seconds since this agent first saw another member as a learner, which can block further joins. Absent if "
+           "there is none. "
            "Labels: member (its ID in hex), started (true once its etcd has started, otherwise false).");
     if (snapshot->other_learner.id.value == 0)
         return;
@@ -177,9 +195,11 @@ static void write_tolerance(struct bounded_text *text, const struct snapshot *sn
     for (size_t i = 0; i < snapshot->member_count; i++)
         is_known &= snapshot->members[i].is_learner || snapshot->members[i].is_healthy != TRI_UNKNOWN;
     family(text, "fault_tolerance_voters", "gauge",
-           "Number of healthy voters that can fail without a loss of quorum. NaN if it depends on voters whose health is unknown.");
+           "Number of healthy voters that can fail without a loss of quorum. NaN if it depends on voters whose health "
+           "is unknown.");
     if (healthy > quorum || is_known)
-        (void)bounded_text_printf(text, "etcd_usher_fault_tolerance_voters %zu\n", healthy > quorum ? healthy - quorum : 0);
+        (void)bounded_text_printf(text, "etcd_usher_fault_tolerance_voters %zu\n",
+                                  healthy > quorum ? healthy - quorum : 0);
     else
         (void)bounded_text_add_c(text, "etcd_usher_fault_tolerance_voters NaN\n");
 }
@@ -196,7 +216,8 @@ static void write_sides(struct bounded_text *text, const struct snapshot *snapsh
     }
     sides_find(members, snapshot->member_count, &sides);
     gauge(text, "side_has_quorum",
-          "1 if the voters span several sites (Kubernetes clusters or StatefulSets) and one site holds a majority, so that losing it loses "
+          "1 if the voters span several sites (Kubernetes clusters or StatefulSets) and one site holds a majority, so "
+          "that losing it loses "
           "quorum, otherwise 0.",
           sides_who_has_quorum(&sides) < sides.count);
 }
@@ -208,7 +229,8 @@ static void write_cluster(struct bounded_text *text, const struct snapshot *snap
     size_t quorum = quorum_size(voters);
     gauge(text, "voters", "Number of voting members in the last member list.", (double)voters);
     gauge(text, "learners", "Number of learners in the last member list.", (double)learners);
-    gauge(text, "healthy_voters", "Number of voters that were healthy when this agent last checked them.", (double)healthy);
+    gauge(text, "healthy_voters", "Number of voters that were healthy when this agent last checked them.",
+          (double)healthy);
     gauge(text, "quorum_voters", "Number of voters needed for quorum. 0 until the member list has been read.",
           voters ? (double)quorum : 0.0);
     write_tolerance(text, snapshot, healthy, quorum);
@@ -232,7 +254,8 @@ static void write_cluster(struct bounded_text *text, const struct snapshot *snap
 static void write_clients(struct bounded_text *text, const struct tcp_clients *clients)
 {
     family(text, "client_connections", "gauge",
-           "Number of open TCP connections to the client port of the local etcd, excluding those from this pod or host and from other "
+           "Number of open TCP connections to the client port of the local etcd, excluding those from this pod or host "
+           "and from other "
            "members. NaN if unknown.");
     if (clients->was_read)
         (void)bounded_text_printf(text, "etcd_usher_client_connections %" PRIu32 "\n", clients->connections);
@@ -243,7 +266,8 @@ static void write_clients(struct bounded_text *text, const struct tcp_clients *c
 static void write_certificates(struct bounded_text *text, int64_t until_s)
 {
     family(text, "certificate_end_timestamp_seconds", "gauge",
-           "Earliest expiry among the certificates that the local etcd serves and those that the agent uses, in Unix seconds. NaN if none "
+           "Earliest expiry among the certificates that the local etcd serves and those that the agent uses, in Unix "
+           "seconds. NaN if none "
            "is known.");
     if (until_s != 0)
         (void)bounded_text_printf(text, "etcd_usher_certificate_end_timestamp_seconds %" PRId64 "\n", until_s);
@@ -251,27 +275,33 @@ static void write_certificates(struct bounded_text *text, int64_t until_s)
         (void)bounded_text_add_c(text, "etcd_usher_certificate_end_timestamp_seconds NaN\n");
 }
 
-/* With a schedule, and without a snapshot that anybody knows of, the last one is from 1970: an alert about its age sees it. */
+/* With a schedule, and without a snapshot that anybody knows of, the last one is from 1970: an alert about its age sees
+ * it. */
 static void write_schedule(struct bounded_text *text, const struct snapshot_schedule *schedule)
 {
     family(text, "snapshot_timestamp_seconds", "gauge",
-           "Time of the last successful scheduled snapshot by any member, in Unix seconds. 0 if none is known, NaN without a schedule.");
+           "Time of the last successful scheduled snapshot by any member, in Unix seconds. 0 if none is known, NaN "
+           "without a schedule.");
     if (schedule->every_ms > 0)
         (void)bounded_text_printf(text, "etcd_usher_snapshot_timestamp_seconds %" PRId64 "\n", schedule->last.at_s);
     else
         (void)bounded_text_add_c(text, "etcd_usher_snapshot_timestamp_seconds NaN\n");
     gauge(text, "snapshot_bytes", "Size of the last successful scheduled snapshot in bytes. 0 if none is known.",
           (double)schedule->last.bytes);
-    gauge(text, "snapshot_schedule_seconds", "Configured interval between scheduled snapshots in seconds. 0 without a schedule.",
+    gauge(text, "snapshot_schedule_seconds",
+          "Configured interval between scheduled snapshots in seconds. 0 without a schedule.",
           (double)schedule->every_ms / 1000.0);
-    counter(text, "snapshots_taken_total", "Total number of scheduled snapshots that this agent has taken.", schedule->taken);
-    counter(text, "snapshot_failures_total", "Total number of scheduled snapshots that this agent has failed to take.", schedule->failures);
+    counter(text, "snapshots_taken_total", "Total number of scheduled snapshots that this agent has taken.",
+            schedule->taken);
+    counter(text, "snapshot_failures_total", "Total number of scheduled snapshots that this agent has failed to take.",
+            schedule->failures);
 }
 
 static void write_alarms(struct bounded_text *text, const struct alarm_list *list)
 {
     family(text, "alarms", "gauge",
-           "Number of active etcd alarms, including those of removed members. Absent if unknown. Label type: NOSPACE or CORRUPT.");
+           "Number of active etcd alarms, including those of removed members. Absent if unknown. Label type: NOSPACE "
+           "or CORRUPT.");
     if (!list->is_known)
         return;
     labelled(text, "alarms", "type", alarm_type_name(ALARM_NO_SPACE), alarm_list_count(list, ALARM_NO_SPACE));
@@ -281,7 +311,8 @@ static void write_alarms(struct bounded_text *text, const struct alarm_list *lis
 static void write_archives(struct bounded_text *text, const struct archive_usage *usage)
 {
     family(text, "archive_bytes", "gauge",
-           "Disk space used by archived data directories on this volume, in bytes. Absent if unknown. Label kind: replaced (by a restore; "
+           "Disk space used by archived data directories on this volume, in bytes. Absent if unknown. Label kind: "
+           "replaced (by a restore; "
            "deleted only on request) or other.");
     if (!usage->is_known)
         return;
@@ -292,26 +323,31 @@ static void write_archives(struct bounded_text *text, const struct archive_usage
 static void write_counters(struct bounded_text *text, const struct snapshot_counters *counters)
 {
     counter(text, "turns_total", "Total number of iterations of the agent's main loop.", counters->turns);
-    counter(text, "member_adds_total", "Total number of times that this agent has added its member to the cluster.", counters->adds);
+    counter(text, "member_adds_total", "Total number of times that this agent has added its member to the cluster.",
+            counters->adds);
     counter(text, "promotions_total", "Total number of learners that this agent has promoted.", counters->promotions);
     counter(text, "removals_total", "Total number of members that this agent has removed.", counters->removals);
-    counter(text, "url_updates_total", "Total number of peer URL updates that this agent has made.", counters->url_updates);
-    counter(text, "leader_moves_total", "Total number of leadership transfers that this agent has made.", counters->leader_moves);
-    counter(text, "archives_total", "Total number of data directories that this agent has archived or deleted.", counters->archives);
-    counter(text, "record_writes_total", "Total number of writes to the set record by this agent.", counters->record_writes);
+    counter(text, "url_updates_total", "Total number of peer URL updates that this agent has made.",
+            counters->url_updates);
+    counter(text, "leader_moves_total", "Total number of leadership transfers that this agent has made.",
+            counters->leader_moves);
+    counter(text, "archives_total", "Total number of data directories that this agent has archived or deleted.",
+            counters->archives);
+    counter(text, "record_writes_total", "Total number of writes to the set record by this agent.",
+            counters->record_writes);
     counter(text, "waits_total", "Total number of join attempts in which the agent had to wait.", counters->waits);
     counter(text, "errors_total", "Total number of polls of the cluster that failed.", counters->errors);
 
-    family(
-        text, "leave_evaluations_total", "counter",
-        "Total number of completed leave requests. Label result: left (the member was removed), stayed (it remains a member) or failed.");
+    family(text, "leave_evaluations_total", "counter",
+           "Total number of completed leave requests. Label result: left (the member was removed), stayed (it remains "
+           "a member) or failed.");
     labelled(text, "leave_evaluations_total", "result", "left", counters->leaves_done);
     labelled(text, "leave_evaluations_total", "result", "stayed", counters->leaves_stayed);
     labelled(text, "leave_evaluations_total", "result", "failed", counters->leaves_failed);
 }
 
-bool metrics_text_write(const struct snapshot *snapshot, const struct http_counters *http, const char *version, int64_t now_ms,
-                        struct bounded_text *out_text)
+bool metrics_text_write(const struct snapshot *snapshot, const struct http_counters *http, const char *version,
+                        int64_t now_ms, struct bounded_text *out_text)
 {
     family(out_text, "build_info", "gauge", "Always 1. Label version: the version of etcd-usher.");
     (void)bounded_text_printf(out_text, "etcd_usher_build_info{version=\"%s\"} 1\n", version);
@@ -323,21 +359,25 @@ bool metrics_text_write(const struct snapshot *snapshot, const struct http_count
     write_certificates(out_text, snapshot->certificate_until_s);
     write_schedule(out_text, &snapshot->schedule);
     gauge(out_text, "split_brain",
-          "1 while both this cluster and another one have quorum although a restore replaced one with the other, otherwise 0.",
+          "1 while both this cluster and another one have quorum although a restore replaced one with the other, "
+          "otherwise 0.",
           snapshot->other_cluster.has_quorum);
     gauge(out_text, "auth_disabled", "1 if --user is set but etcd has authentication disabled, otherwise 0.",
           snapshot->auth_is_enabled == TRI_NO);
     write_alarms(out_text, &snapshot->alarms);
     write_archives(out_text, &snapshot->archives);
     write_counters(out_text, &snapshot->counters);
-    counter(out_text, "http_requests_total", "Total number of HTTP requests that the agent has answered.", http->requests);
-    counter(out_text, "http_not_found_total", "Total number of HTTP requests to the agent for an unknown path.", http->not_found);
-    counter(out_text, "http_bad_methods_total", "Total number of HTTP requests to the agent that were rejected because of their method.",
+    counter(out_text, "http_requests_total", "Total number of HTTP requests that the agent has answered.",
+            http->requests);
+    counter(out_text, "http_not_found_total", "Total number of HTTP requests to the agent for an unknown path.",
+            http->not_found);
+    counter(out_text, "http_bad_methods_total",
+            "Total number of HTTP requests to the agent that were rejected because of their method.",
             http->bad_methods);
-    counter(
-        out_text, "http_cut_off_total",
-        "Total number of HTTP connections that the agent closed because a request arrived too slowly or the connection limit was reached.",
-        http->cut_off);
+    counter(out_text, "http_cut_off_total",
+            "Total number of HTTP connections that the agent closed because a request arrived too slowly or the "
+            "connection limit was reached.",
+            http->cut_off);
     gauge(out_text, "http_connections", "Number of open HTTP connections to the agent.", (double)http->connections);
     return !out_text->overflowed;
 }

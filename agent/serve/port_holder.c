@@ -42,7 +42,8 @@ static void note_caller(struct port_holder *holder, const struct sockaddr *addre
 }
 
 static enum MHD_Result on_request(void *self, struct MHD_Connection *connection, const char *url, const char *method,
-                                  const char *http_version, const char *upload, size_t *upload_bytes, void **request_state)
+                                  const char *http_version, const char *upload, size_t *upload_bytes,
+                                  void **request_state)
 {
     struct port_holder *holder = self;
 
@@ -51,7 +52,8 @@ static enum MHD_Result on_request(void *self, struct MHD_Connection *connection,
 }
 
 /* Whatever it speaks: an etcdctl that came here by gRPC has found the way, too. */
-static void on_connection(void *self, struct MHD_Connection *connection, void **state, enum MHD_ConnectionNotificationCode code)
+static void on_connection(void *self, struct MHD_Connection *connection, void **state,
+                          enum MHD_ConnectionNotificationCode code)
 {
     const union MHD_ConnectionInfo *info = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
 
@@ -90,8 +92,8 @@ enum tri port_is_called(const char *url, const struct url_place *place, int wait
     return is_called;
 }
 
-bool port_holder_new(const char *url, const struct url_place *place, const char *answer, struct port_holder **out_holder,
-                     bool *out_is_taken, struct usher_error *err)
+bool port_holder_new(const char *url, const struct url_place *place, const char *answer,
+                     struct port_holder **out_holder, bool *out_is_taken, struct usher_error *err)
 {
     int fd = bind_at(url, place);
     struct port_holder *holder;
@@ -102,14 +104,15 @@ bool port_holder_new(const char *url, const struct url_place *place, const char 
     holder = calloc(1, sizeof *holder);
     if (holder != NULL) {
         pthread_mutex_init(&holder->lock, NULL);
-        holder->answer = MHD_create_response_from_buffer(strlen(answer), (void *)(uintptr_t)answer, MHD_RESPMEM_MUST_COPY);
+        holder->answer =
+            MHD_create_response_from_buffer(strlen(answer), (void *)(uintptr_t)answer, MHD_RESPMEM_MUST_COPY);
     }
     if (holder != NULL && holder->answer != NULL)
-        holder->daemon =
-            MHD_start_daemon(MHD_USE_AUTO | MHD_USE_INTERNAL_POLLING_THREAD, 0, NULL, NULL, on_request, holder, MHD_OPTION_LISTEN_SOCKET,
-                             fd, MHD_OPTION_NOTIFY_CONNECTION, on_connection, holder, MHD_OPTION_CONNECTION_LIMIT,
-                             (unsigned)CONNECTIONS_MAX, MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_SECONDS,
-                             MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_BYTES, MHD_OPTION_END);
+        holder->daemon = MHD_start_daemon(MHD_USE_AUTO | MHD_USE_INTERNAL_POLLING_THREAD, 0, NULL, NULL, on_request,
+                                          holder, MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_NOTIFY_CONNECTION,
+                                          on_connection, holder, MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS_MAX,
+                                          MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_SECONDS,
+                                          MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_BYTES, MHD_OPTION_END);
     if (holder == NULL || holder->daemon == NULL) {
         close(fd);
         port_holder_free(holder);

@@ -48,7 +48,8 @@ void snapshot_add_warning(struct snapshot *snapshot, const char *format, ...)
     va_end(values);
 }
 
-void snapshot_count_members(const struct snapshot *snapshot, size_t *out_voters, size_t *out_learners, size_t *out_healthy_voters)
+void snapshot_count_members(const struct snapshot *snapshot, size_t *out_voters, size_t *out_learners,
+                            size_t *out_healthy_voters)
 {
     size_t voters = 0, learners = 0, healthy_voters = 0;
     for (size_t i = 0; i < snapshot->member_count; i++) {
@@ -121,7 +122,10 @@ void snapshot_board_publish(struct snapshot_board *board, const struct snapshot 
     (void)pthread_mutex_unlock(&board->lock);
 }
 
-uint64_t snapshot_board_version(const struct snapshot_board *board) { return atomic_load_explicit(&board->version, memory_order_acquire); }
+uint64_t snapshot_board_version(const struct snapshot_board *board)
+{
+    return atomic_load_explicit(&board->version, memory_order_acquire);
+}
 
 static size_t index_of(const struct snapshot *snapshot, struct member_id id)
 {
@@ -184,7 +188,8 @@ static void warn_of_version(struct snapshot *out, size_t first)
         if (i < first)
             return;
         if (used < sizeof names)
-            used += (size_t)snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "", out->members[i].name);
+            used +=
+                (size_t)snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "", out->members[i].name);
     }
     if (fault != NULL)
         snapshot_add_warning(out, "etcd %s (%s): %s", version, names, fault);

@@ -11,7 +11,8 @@
 #include <malloc.h>
 #endif
 
-/* What the thread's deepest call (jansson, printf with doubles) needs, several times over; only touched pages cost memory. */
+/* What the thread's deepest call (jansson, printf with doubles) needs, several times over; only touched pages cost
+ * memory. */
 enum { STACK_BYTES = 256 * 1024, POLLS_MAX = CONTROL_POLLS_MAX + 3 };
 
 struct serve {
@@ -77,10 +78,13 @@ static bool open_http(const struct serve_parts *parts, struct serve *serve, stru
     int listen_socket;
     if (!parts->listen[0])
         return true;
-    if (!listen_address_parse(parts->listen, &address, err) || !listen_address_open(&address, &listen_socket, &serve->port, err))
+    if (!listen_address_parse(parts->listen, &address, err) ||
+        !listen_address_open(&address, &listen_socket, &serve->port, err))
         return false;
-    struct http_server_parts http = {
-        .board = parts->board, .leave = parts->leave, .version = parts->version, .prestop_limit_ms = parts->leave_limit_ms};
+    struct http_server_parts http = {.board = parts->board,
+                                     .leave = parts->leave,
+                                     .version = parts->version,
+                                     .prestop_limit_ms = parts->leave_limit_ms};
     return http_server_new(&http, listen_socket, &serve->http, err);
 }
 
@@ -88,8 +92,10 @@ static bool open_control(const struct serve_parts *parts, struct serve *serve, s
 {
     if (!parts->plan_dir[0])
         return true;
-    struct control_parts control = {
-        .board = parts->board, .leave = parts->leave, .version = parts->version, .leave_limit_ms = parts->leave_limit_ms};
+    struct control_parts control = {.board = parts->board,
+                                    .leave = parts->leave,
+                                    .version = parts->version,
+                                    .leave_limit_ms = parts->leave_limit_ms};
     return control_new(&control, parts->plan_dir, &serve->control, err);
 }
 
@@ -129,7 +135,8 @@ bool serve_start(const struct serve_parts *parts, struct serve **out_serve, stru
     serve->stop_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (serve->stop_fd < 0)
         usher_error_errno(err, errno, "cannot create an eventfd");
-    if (serve->stop_fd < 0 || !open_http(parts, serve, err) || !open_control(parts, serve, err) || !start_thread(serve, err)) {
+    if (serve->stop_fd < 0 || !open_http(parts, serve, err) || !open_control(parts, serve, err) ||
+        !start_thread(serve, err)) {
         serve_release(serve);
         return false;
     }

@@ -99,7 +99,8 @@ static void sort(struct sides *sides, size_t count)
 }
 
 /* False: the names follow no rule. */
-static bool tell_apart(const struct side_member *members, size_t count, struct place places[SIDES_MAX], struct sides *sides)
+static bool tell_apart(const struct side_member *members, size_t count, struct place places[SIDES_MAX],
+                       struct sides *sides)
 {
     for (size_t i = 0; i < count; i++) {
         struct place place;

@@ -10,8 +10,8 @@
 #include "usher/serve/probe_verdict.h"
 #include "usher/util/foreign_text.h"
 
-/* "No memory" reported value by value would drown the shape of the document; jansson's *_new functions give the reference back in
- * each case, so one flag is enough: a document that misses a value is not sent. */
+/* "No memory" reported value by value would drown the shape of the document; jansson's *_new functions give the
+ * reference back in each case, so one flag is enough: a document that misses a value is not sent. */
 struct document {
     bool is_whole;
 };
@@ -39,7 +39,10 @@ static json_t *id_or_null(uint64_t id)
     return json_string(hex);
 }
 
-static json_t *tri_or_null(enum tri value) { return value == TRI_UNKNOWN ? json_null() : json_boolean(value == TRI_YES); }
+static json_t *tri_or_null(enum tri value)
+{
+    return value == TRI_UNKNOWN ? json_null() : json_boolean(value == TRI_YES);
+}
 
 static json_t *seconds_since(int64_t at_ms, int64_t now_ms)
 {
@@ -50,8 +53,8 @@ static json_t *seconds_since(int64_t at_ms, int64_t now_ms)
 
 static json_t *count_of(uint64_t value) { return json_integer((json_int_t)value); }
 
-static void put_probe(struct document *document, json_t *root, const struct snapshot *snapshot, enum probe probe, const char *key,
-                      json_t *checks, int64_t now_ms)
+static void put_probe(struct document *document, json_t *root, const struct snapshot *snapshot, enum probe probe,
+                      const char *key, json_t *checks, int64_t now_ms)
 {
     uint32_t failed = probe_judge(snapshot, probe, now_ms);
     put(document, root, key, json_boolean(failed == 0));
@@ -132,14 +135,16 @@ static json_t *learner_object(struct document *document, const struct snapshot_l
     put(document, object, "percent", is_measured ? json_real(learner->fraction * 100.0) : json_null());
     put(document, object, "entries_to_go", is_measured ? count_of(learner->entries_to_go) : json_null());
     put(document, object, "bytes_to_go", is_measured ? json_integer((json_int_t)learner->bytes_to_go) : json_null());
-    put(document, object, "seconds_to_go", learner->left_ms < 0 ? json_null() : json_real((double)learner->left_ms / 1000.0));
+    put(document, object, "seconds_to_go",
+        learner->left_ms < 0 ? json_null() : json_real((double)learner->left_ms / 1000.0));
     put(document, object, "seconds_without_progress", json_real((double)learner->idle_ms / 1000.0));
     put(document, object, "is_stalled", json_boolean(learner->is_stalled));
     return object;
 }
 
 /* A row of who reaches whom: by the others' IDs; null where that is not known, or nothing is. */
-static json_t *reaches_object(struct document *document, const struct snapshot *snapshot, const struct snapshot_member *member)
+static json_t *reaches_object(struct document *document, const struct snapshot *snapshot,
+                              const struct snapshot_member *member)
 {
     bool is_known = false;
     for (size_t i = 0; i < snapshot->member_count; i++)
@@ -157,7 +162,8 @@ static json_t *reaches_object(struct document *document, const struct snapshot *
 }
 
 /* Of our own member we know ourselves what its sidecar tells others. */
-static void put_told(struct document *document, json_t *object, const struct snapshot *snapshot, const struct snapshot_member *member)
+static void put_told(struct document *document, json_t *object, const struct snapshot *snapshot,
+                     const struct snapshot_member *member)
 {
     bool is_own = member->id.value != 0 && member->id.value == snapshot->member.value;
     bool has_connections = is_own ? snapshot->clients.was_read : member->has_connections;
@@ -167,12 +173,13 @@ static void put_told(struct document *document, json_t *object, const struct sna
     /* A member may have been promoted since it was asked. */
     put(document, object, "learner",
         member->is_learner ? learner_object(document, is_own ? &snapshot->learner : &member->learner) : json_null());
-    put(document, object, "snapshot_failed", json_boolean(is_own ? snapshot->schedule.failure[0] != '\0' : member->snapshot_failed));
+    put(document, object, "snapshot_failed",
+        json_boolean(is_own ? snapshot->schedule.failure[0] != '\0' : member->snapshot_failed));
     put(document, object, "reaches", reaches_object(document, snapshot, member));
 }
 
-static json_t *member_object(struct document *document, const struct snapshot *snapshot, const struct snapshot_member *member,
-                             int64_t now_ms)
+static json_t *member_object(struct document *document, const struct snapshot *snapshot,
+                             const struct snapshot_member *member, int64_t now_ms)
 {
     json_t *object = json_object(), *alarms = json_array();
     if (member->is_corrupt)
@@ -188,11 +195,13 @@ static json_t *member_object(struct document *document, const struct snapshot *s
     put(document, object, "has_no_quorum", json_boolean(member->has_no_quorum));
     put(document, object, "is_asked_by_grpc", json_boolean(member->is_asked_by_grpc));
     put(document, object, "version", text_or_null(member->version));
-    put(document, object, "db_size_bytes", member->db_size_bytes < 0 ? json_null() : json_integer((json_int_t)member->db_size_bytes));
+    put(document, object, "db_size_bytes",
+        member->db_size_bytes < 0 ? json_null() : json_integer((json_int_t)member->db_size_bytes));
     put(document, object, "db_in_use_bytes",
         member->db_in_use_bytes <= 0 ? json_null() : json_integer((json_int_t)member->db_in_use_bytes));
     put(document, object, "raft_index", member->raft_index ? count_of(member->raft_index) : json_null());
-    put(document, object, "raft_applied_index", member->raft_applied_index ? count_of(member->raft_applied_index) : json_null());
+    put(document, object, "raft_applied_index",
+        member->raft_applied_index ? count_of(member->raft_applied_index) : json_null());
     put(document, object, "alarms", alarms);
     put(document, object, "slot", text_or_null(member->slot));
     put(document, object, "client_url", text_or_null(member->client_url));
@@ -223,7 +232,8 @@ static json_t *address_text(const uint8_t address[TCP_ADDRESS_BYTES])
     static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
     bool is_ipv4 = memcmp(address, mapped, sizeof mapped) == 0;
     char text[INET6_ADDRSTRLEN];
-    return json_string(inet_ntop(is_ipv4 ? AF_INET : AF_INET6, is_ipv4 ? address + sizeof mapped : address, text, sizeof text));
+    return json_string(
+        inet_ntop(is_ipv4 ? AF_INET : AF_INET6, is_ipv4 ? address + sizeof mapped : address, text, sizeof text));
 }
 
 static void put_clients(struct document *document, json_t *root, const struct tcp_clients *clients)
@@ -232,7 +242,8 @@ static void put_clients(struct document *document, json_t *root, const struct tc
         put(document, root, "clients", json_null());
         return;
     }
-    json_t *told = json_object(), *addresses = clients->count > 0 || clients->connections == 0 ? json_array() : json_null();
+    json_t *told = json_object(),
+           *addresses = clients->count > 0 || clients->connections == 0 ? json_array() : json_null();
     for (size_t i = 0; i < clients->count; i++) {
         json_t *client = json_object();
         put(document, client, "address", address_text(clients->clients[i].address));
@@ -376,7 +387,8 @@ static void put_rest(struct document *document, json_t *root, const struct snaps
     put(document, leave, "text", text_or_null(snapshot->leave_text));
     put(document, leave, "pod_is_ending", json_boolean(snapshot->end.is_ending));
     put(document, leave, "set_uid", text_or_null(snapshot->end.set_uid));
-    put(document, leave, "ordinal", snapshot->end.set_uid[0] != '\0' ? json_integer((json_int_t)snapshot->end.ordinal) : json_null());
+    put(document, leave, "ordinal",
+        snapshot->end.set_uid[0] != '\0' ? json_integer((json_int_t)snapshot->end.ordinal) : json_null());
     put(document, root, "leave", leave);
 
     json_t *warnings = json_array();
@@ -398,7 +410,10 @@ static void put_rest(struct document *document, json_t *root, const struct snaps
 }
 
 /* A mount that is missing, and data that cannot be read, are no empty volume. */
-static const char *volume_word(enum wal_state state) { return state == WAL_UNKNOWN ? "unknown" : state == WAL_NONE ? "empty" : "data"; }
+static const char *volume_word(enum wal_state state)
+{
+    return state == WAL_UNKNOWN ? "unknown" : state == WAL_NONE ? "empty" : "data";
+}
 
 json_t *status_json_new(const struct snapshot *snapshot, const char *version, int64_t now_ms)
 {
@@ -438,13 +453,17 @@ json_t *status_json_new(const struct snapshot *snapshot, const char *version, in
     return NULL;
 }
 
-static int on_dump(const char *bytes, size_t length_bytes, void *text) { return bounded_text_add(text, bytes, length_bytes) ? 0 : -1; }
+static int on_dump(const char *bytes, size_t length_bytes, void *text)
+{
+    return bounded_text_add(text, bytes, length_bytes) ? 0 : -1;
+}
 
-bool status_json_write(const struct snapshot *snapshot, const char *version, int64_t now_ms, bool is_pretty, struct bounded_text *out_text,
-                       struct usher_error *err)
+bool status_json_write(const struct snapshot *snapshot, const char *version, int64_t now_ms, bool is_pretty,
+                       struct bounded_text *out_text, struct usher_error *err)
 {
     json_t *root = status_json_new(snapshot, version, now_ms);
-    bool is_written = root && json_dump_callback(root, on_dump, out_text, is_pretty ? JSON_INDENT(2) : JSON_COMPACT) == 0;
+    bool is_written =
+        root && json_dump_callback(root, on_dump, out_text, is_pretty ? JSON_INDENT(2) : JSON_COMPACT) == 0;
     json_decref(root);
     if (is_written && is_pretty)
         is_written = bounded_text_add_c(out_text, "\n");

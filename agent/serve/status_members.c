@@ -77,7 +77,9 @@ static void put_member(struct cell cells[COLUMNS], const json_t *member, const c
     put_text(&cells[COLUMN_ID], id);
     put_text(&cells[COLUMN_SLOT], value_text(member, "slot"));
     put_text(&cells[COLUMN_ROLE], value_is_true(member, "is_leader") ? "leader" : role);
-    cells[COLUMN_ROLE].tone = value_is_true(member, "is_leader") ? TONE_STRONG : strcmp(role, "learner") == 0 ? TONE_CARE : TONE_PLAIN;
+    cells[COLUMN_ROLE].tone = value_is_true(member, "is_leader") ? TONE_STRONG
+                              : strcmp(role, "learner") == 0     ? TONE_CARE
+                                                                 : TONE_PLAIN;
     if (value_text(member, "version")[0] != '\0')
         snprintf(cells[COLUMN_VERSION].text, CELL_BYTES, "%.16s", value_text(member, "version"));
     if (size >= 0)

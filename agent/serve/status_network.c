@@ -24,7 +24,8 @@ static void add_names(const struct picture *picture, members set, struct bounded
     }
 }
 
-static void say(const struct picture *picture, members who, const char *verb, members whom, const struct listener *listener)
+static void say(const struct picture *picture, members who, const char *verb, members whom,
+                const struct listener *listener)
 {
     struct bounded_text text;
 
@@ -36,7 +37,8 @@ static void say(const struct picture *picture, members who, const char *verb, me
     bounded_text_done(&text);
 }
 
-/* "etcd-0.etcd" or "etcd-0.etcd.NAMESPACE.svc...": such a name resolves in another Kubernetes cluster only if the plugin has copied it there. */
+/* "etcd-0.etcd" or "etcd-0.etcd.NAMESPACE.svc...": such a name resolves in another Kubernetes cluster only if the
+ * plugin has copied it there. */
 static bool has_cluster_local_name(const json_t *member)
 {
     const char *url = value_text(member, "peer_url"), *dot = strchr(url, '.');
@@ -83,6 +85,7 @@ void picture_say_network(const struct picture *picture, const struct listener *l
     }
     if (names_may_be_stale(picture, denied))
         listener->hear(listener->self, "next", TONE_STRONG,
-                       "if pods restarted during a paused migration, their DNS names in the other Kubernetes cluster are stale: run "
+                       "if pods restarted during a paused migration, their DNS names in the other Kubernetes cluster "
+                       "are stale: run "
                        "`kubectl usher names` with the --from and --to of the migration");
 }

@@ -1,5 +1,5 @@
-/* The cluster in one picture, as people get it on a terminal (status_table.c) and in a browser (page_html.c): the same members, words and colours, made
- * from the status document. Shared by the files of both only. */
+/* The cluster in one picture, as people get it on a terminal (status_table.c) and in a browser (page_html.c): the same
+ * members, words and colours, made from the status document. Shared by the files of both only. */
 #ifndef USHER_SERVE_STATUS_PICTURE_H
 #define USHER_SERVE_STATUS_PICTURE_H
 

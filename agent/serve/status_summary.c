@@ -1,4 +1,5 @@
-/* What stands below the table: may anything fail now, how this pod is, what it waits for and what comes next. The reasons have the words. */
+/* What stands below the table: may anything fail now, how this pod is, what it waits for and what comes next. The
+ * reasons have the words. */
 #include <stdio.h>
 
 #include "status_picture.h"
@@ -52,7 +53,8 @@ static json_int_t voters_not_asked(const json_t *members)
 
     json_array_foreach(members, i, member)
     {
-        if (strcmp(value_text(member, "role"), "learner") != 0 && !json_is_boolean(json_object_get(member, "is_healthy")))
+        if (strcmp(value_text(member, "role"), "learner") != 0 &&
+            !json_is_boolean(json_object_get(member, "is_healthy")))
             count++;
     }
     return count;
@@ -73,17 +75,18 @@ static void say_quorum(const json_t *status, const struct listener *listener)
         snprintf(text, sizeof text, "the member list has not been read yet");
         tone = TONE_CARE;
     } else if (healthy >= quorum && healthy > quorum) {
-        snprintf(text, sizeof text, "%lld voter%s, %lld healthy%s: %lld may fail", (long long)voters, voters == 1 ? "" : "s",
-                 (long long)healthy, left, (long long)(healthy - quorum));
+        snprintf(text, sizeof text, "%lld voter%s, %lld healthy%s: %lld may fail", (long long)voters,
+                 voters == 1 ? "" : "s", (long long)healthy, left, (long long)(healthy - quorum));
     } else if (healthy == quorum) {
-        snprintf(text, sizeof text, "%lld voter%s, %lld healthy%s: %s", (long long)voters, voters == 1 ? "" : "s", (long long)healthy, left,
-                 unknown > 0 ? "failure tolerance is unknown" : "none may fail");
+        snprintf(text, sizeof text, "%lld voter%s, %lld healthy%s: %s", (long long)voters, voters == 1 ? "" : "s",
+                 (long long)healthy, left, unknown > 0 ? "failure tolerance is unknown" : "none may fail");
         tone = TONE_CARE;
     } else if (check_passes(status, "quorum-read")) {
-        snprintf(text, sizeof text, "%lld voters, quorum is available%s: failure tolerance is unknown", (long long)voters, left);
+        snprintf(text, sizeof text, "%lld voters, quorum is available%s: failure tolerance is unknown",
+                 (long long)voters, left);
     } else {
-        snprintf(text, sizeof text, "LOST: %lld of %lld voters healthy%s, %lld needed", (long long)healthy, (long long)voters, left,
-                 (long long)quorum);
+        snprintf(text, sizeof text, "LOST: %lld of %lld voters healthy%s, %lld needed", (long long)healthy,
+                 (long long)voters, left, (long long)quorum);
         tone = TONE_BAD;
     }
     say(listener, "quorum", tone, text);
@@ -93,7 +96,8 @@ static void say_quorum(const json_t *status, const struct listener *listener)
     }
 }
 
-/* Without a quorum: who is to be brought back, and how many of them are enough. Who runs is not among them. False: it cannot be told. */
+/* Without a quorum: who is to be brought back, and how many of them are enough. Who runs is not among them. False: it
+ * cannot be told. */
 static bool say_who_is_missing(const struct picture *picture, const json_t *status, const struct listener *listener)
 {
     json_int_t needed = value_count(json_object_get(status, "cluster"), "quorum"), down = 0;
@@ -137,11 +141,12 @@ static void say_learner(const json_t *learner, const char *name, const struct li
     if (percent < 0 || entries < 0)
         snprintf(text, sizeof text, "%.100s%scatching up with the leader", name, name[0] != '\0' ? ": " : "");
     else
-        snprintf(text, sizeof text, "%.100s%s%.0f %% of the leader's log applied, %lld %s to go%s", name, name[0] != '\0' ? ": " : "",
-                 percent, (long long)entries, entries == 1 ? "entry" : "entries", when);
+        snprintf(text, sizeof text, "%.100s%s%.0f %% of the leader's log applied, %lld %s to go%s", name,
+                 name[0] != '\0' ? ": " : "", percent, (long long)entries, entries == 1 ? "entry" : "entries", when);
     say(listener, "learner", TONE_CARE, text);
     if (value_is_true(learner, "is_stalled")) {
-        snprintf(text, sizeof text, "no progress for %.0f s: check the etcd logs of the learner and of the leader", idle);
+        snprintf(text, sizeof text, "no progress for %.0f s: check the etcd logs of the learner and of the leader",
+                 idle);
         say(listener, "stalled", TONE_BAD, text);
     } else {
         say(listener, "next", TONE_STRONG, "the learner is promoted to voter automatically once it has caught up");
@@ -154,7 +159,8 @@ static void say_wait(const json_t *status, const json_t *waiting, const struct l
     const char *reason = value_text(waiting, "reason"), *text = value_text(waiting, "text");
     char label[32];
 
-    if (strcmp(reason, value_text(last, "reason")) == 0 && value_text(last, "text")[0] != '\0') /* the same words, and all of them */
+    if (strcmp(reason, value_text(last, "reason")) == 0 &&
+        value_text(last, "text")[0] != '\0') /* the same words, and all of them */
         text = value_text(last, "text");
     say_message(listener, "waiting", TONE_CARE, text[0] != '\0' ? text : value_text(waiting, "sentence"));
     snprintf(label, sizeof label, "%.0f s", value_seconds(waiting, "seconds"));
@@ -175,11 +181,13 @@ static void own_name(const struct picture *picture, const json_t *status, char o
 
     snprintf(out, CELL_BYTES, "%s", name[0] != '\0' ? name : "the member");
     for (size_t i = 0; i < picture->count; i++)
-        if (picture->rows[i].cells[COLUMN_HERE].text[0] != '\0' && strcmp(picture->rows[i].cells[COLUMN_NAME].text, "-") != 0)
+        if (picture->rows[i].cells[COLUMN_HERE].text[0] != '\0' &&
+            strcmp(picture->rows[i].cells[COLUMN_NAME].text, "-") != 0)
             picture_name(picture, i, out);
 }
 
-static void say_pod(const struct picture *picture, const json_t *status, bool next_is_said, const struct listener *listener)
+static void say_pod(const struct picture *picture, const json_t *status, bool next_is_said,
+                    const struct listener *listener)
 {
     const json_t *waiting = json_object_get(status, "waiting"), *last = json_object_get(status, "last_decision"),
                  *leave = json_object_get(status, "leave");
@@ -207,7 +215,8 @@ static void say_pod(const struct picture *picture, const json_t *status, bool ne
 
 static void say_clients(const json_t *status, const struct listener *listener)
 {
-    const json_t *clients = json_object_get(status, "clients"), *addresses = json_object_get(clients, "addresses"), *client;
+    const json_t *clients = json_object_get(status, "clients"), *addresses = json_object_get(clients, "addresses"),
+                 *client;
     char text[TEXT_BYTES] = "";
     size_t i, used = 0;
 
@@ -216,11 +225,12 @@ static void say_clients(const json_t *status, const struct listener *listener)
     json_array_foreach(addresses, i, client)
     {
         if (i < CLIENTS_SHOWN)
-            used += (size_t)snprintf(text + used, sizeof text - used, "%s%.64s (%lld)", i > 0 ? ", " : "", value_text(client, "address"),
-                                     (long long)value_count(client, "connections"));
+            used += (size_t)snprintf(text + used, sizeof text - used, "%s%.64s (%lld)", i > 0 ? ", " : "",
+                                     value_text(client, "address"), (long long)value_count(client, "connections"));
     }
     if (json_array_size(addresses) > CLIENTS_SHOWN)
-        snprintf(text + used, sizeof text - used, " and %zu more addresses", json_array_size(addresses) - CLIENTS_SHOWN);
+        snprintf(text + used, sizeof text - used, " and %zu more addresses",
+                 json_array_size(addresses) - CLIENTS_SHOWN);
     say(listener, "clients", TONE_PLAIN, text);
 }
 
@@ -239,7 +249,8 @@ static void write_age(json_int_t seconds, char out[32])
     }
     while (seconds < units[unit].seconds)
         unit++;
-    snprintf(out, 32, "%lld %s", (long long)(units[unit].seconds > 0 ? seconds / (units[unit].seconds / 2) : seconds), units[unit].name);
+    snprintf(out, 32, "%lld %s", (long long)(units[unit].seconds > 0 ? seconds / (units[unit].seconds / 2) : seconds),
+             units[unit].name);
 }
 
 /* What kept our own from it is among the warnings. */
@@ -248,11 +259,14 @@ static void say_who_failed(const struct picture *picture, const json_t *status, 
     for (size_t i = 0; i < picture->count; i++) {
         const json_t *member = picture->rows[i].member;
         char name[CELL_BYTES], text[TEXT_BYTES];
-        if (!value_is_true(member, "snapshot_failed") || strcmp(value_text(member, "id"), value_text(status, "member_id")) == 0)
+        if (!value_is_true(member, "snapshot_failed") ||
+            strcmp(value_text(member, "id"), value_text(status, "member_id")) == 0)
             continue;
         picture_name(picture, i, name);
         snprintf(text, sizeof text,
-                 "%s failed to take the last scheduled snapshot" TEXT_NEXT "run `etcd-usher status` on that member to see the error", name);
+                 "%s failed to take the last scheduled snapshot" TEXT_NEXT
+                 "run `etcd-usher status` on that member to see the error",
+                 name);
         say_message(listener, "warning", TONE_CARE, text);
     }
 }
@@ -267,10 +281,11 @@ static void say_snapshots(const struct picture *picture, const json_t *status, c
     if (json_is_object(last)) {
         write_age(value_count(last, "age_seconds"), age);
         picture_write_size(value_count(last, "bytes"), size);
-        snprintf(text, sizeof text, "%s ago, %s, revision %lld: %.2000s", age, size, (long long)value_count(last, "revision"),
-                 value_text(last, "place"));
+        snprintf(text, sizeof text, "%s ago, %s, revision %lld: %.2000s", age, size,
+                 (long long)value_count(last, "revision"), value_text(last, "place"));
     } else {
-        snprintf(text, sizeof text, "none yet%s", value_is_true(snapshots, "is_taking") ? "; the first snapshot is in progress" : "");
+        snprintf(text, sizeof text, "none yet%s",
+                 value_is_true(snapshots, "is_taking") ? "; the first snapshot is in progress" : "");
     }
     say(listener, "snapshot", value_is_true(snapshots, "is_late") ? TONE_BAD : TONE_PLAIN, text);
     say_who_failed(picture, status, listener);
@@ -286,7 +301,8 @@ static void say_archives(const json_t *status, const struct listener *listener)
     if (count <= 0)
         return;
     picture_write_size(value_count(archives, "replaced_bytes"), size);
-    snprintf(text, sizeof text, "%s on this volume, from before %lld restore%s; `etcd-usher archives --delete-replaced` deletes it", size,
+    snprintf(text, sizeof text,
+             "%s on this volume, from before %lld restore%s; `etcd-usher archives --delete-replaced` deletes it", size,
              (long long)count, count == 1 ? "" : "s");
     say(listener, "old data", TONE_PLAIN, text);
 }
@@ -311,7 +327,8 @@ static void say_other_learners(const struct picture *picture, const json_t *stat
     say(listener, "joining", TONE_CARE, value_text(other, "text"));
     if (!value_is_true(other, "is_started") && value_seconds(other, "seconds") >= (double)NOT_STARTED_SECONDS) {
         char next[128];
-        snprintf(next, sizeof next, "start the learner, or remove it with `etcd-usher remove-member %.20s`; it blocks other joins",
+        snprintf(next, sizeof next,
+                 "start the learner, or remove it with `etcd-usher remove-member %.20s`; it blocks other joins",
                  value_text(other, "id"));
         say(listener, "next", TONE_STRONG, next);
     }

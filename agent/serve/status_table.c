@@ -11,14 +11,16 @@ enum { INDENT = 10, TEXT_BYTES = 4096, GAP = 2, NAME_GOOD = 16, NAME_LEAST = 6 }
 static const struct {
     const char *title;
     bool is_number;
-} titles[COLUMNS] = {{"", false},        {"NAME", false},   {"SITE", false},  {"ID", false}, {"POD", false},    {"ROLE", false},
-                     {"VERSION", false}, {"DB SIZE", true}, {"IN USE", true}, {"LAG", true}, {"CLIENTS", true}, {"STATE", false}};
+} titles[COLUMNS] = {{"", false},      {"NAME", false}, {"SITE", false},    {"ID", false},
+                     {"POD", false},   {"ROLE", false}, {"VERSION", false}, {"DB SIZE", true},
+                     {"IN USE", true}, {"LAG", true},   {"CLIENTS", true},  {"STATE", false}};
 
 /* Where the terminal is narrow, in this order. */
-static const enum column spared[] = {COLUMN_SLOT, COLUMN_VERSION, COLUMN_IN_USE, COLUMN_CLIENTS, COLUMN_SIZE, COLUMN_LAG};
+static const enum column spared[] = {COLUMN_SLOT,    COLUMN_VERSION, COLUMN_IN_USE,
+                                     COLUMN_CLIENTS, COLUMN_SIZE,    COLUMN_LAG};
 
-static const char *const colours[] = {
-    [TONE_PLAIN] = NULL, [TONE_GOOD] = "32", [TONE_BAD] = "31", [TONE_CARE] = "33", [TONE_STRONG] = "1", [TONE_FAINT] = "2"};
+static const char *const colours[] = {[TONE_PLAIN] = NULL, [TONE_GOOD] = "32",  [TONE_BAD] = "31",
+                                      [TONE_CARE] = "33",  [TONE_STRONG] = "1", [TONE_FAINT] = "2"};
 
 struct grid {
     const struct terminal *terminal;

@@ -1,4 +1,5 @@
-/* Reading the status document: what is missing, null or of a wrong kind is unknown. Shared by the files that show it only. */
+/* Reading the status document: what is missing, null or of a wrong kind is unknown. Shared by the files that show it
+ * only. */
 #ifndef USHER_SERVE_STATUS_VALUE_H
 #define USHER_SERVE_STATUS_VALUE_H
 
@@ -12,7 +13,10 @@ static inline const char *value_text(const json_t *object, const char *key)
     return text != NULL ? text : "";
 }
 
-static inline bool value_is_true(const json_t *object, const char *key) { return json_is_true(json_object_get(object, key)); }
+static inline bool value_is_true(const json_t *object, const char *key)
+{
+    return json_is_true(json_object_get(object, key));
+}
 
 /* -1 = unknown. */
 static inline json_int_t value_count(const json_t *object, const char *key)

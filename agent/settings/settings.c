@@ -40,7 +40,10 @@ bool setting_is_for(enum settings_command command, const struct setting *setting
     return (setting->commands & commands[command].rows) != 0;
 }
 
-const char *spelling_at(size_t i) { return i < SETTING_COUNT ? settings_table[i].flag : setting_alias(&settings_table[i - SETTING_COUNT]); }
+const char *spelling_at(size_t i)
+{
+    return i < SETTING_COUNT ? settings_table[i].flag : setting_alias(&settings_table[i - SETTING_COUNT]);
+}
 
 static const char *find_variable(char *const environment[], const char *name)
 {
@@ -59,7 +62,8 @@ void variable_of(const char *program, const char *flag, char out[64])
         *at = *at == '-' ? '_' : (char)toupper((unsigned char)*at);
 }
 
-/* The environment's word for a setting and where it stands; NULL when it says nothing. An empty variable says nothing. */
+/* The environment's word for a setting and where it stands; NULL when it says nothing. An empty variable says nothing.
+ */
 static const char *from_environment(const struct setting *setting, char *const environment[], char out_source[64])
 {
     const char *value;
@@ -102,9 +106,10 @@ static void apply(const struct setting *setting, struct settings *settings, cons
     if (setting->parse(settings, value, &allowed))
         return;
     cause = what_does_not_belong(value);
-    settings_problem(problems, "%s: invalid value \"%.*s%s\": expected %s%s%s", source, is_secret(setting) ? 0 : SHOWN_BYTES, value,
-                     is_secret(setting) || strlen(value) > SHOWN_BYTES ? "..." : "", allowed.text, cause != NULL ? "; " : "",
-                     cause != NULL ? cause : "");
+    settings_problem(problems, "%s: invalid value \"%.*s%s\": expected %s%s%s", source,
+                     is_secret(setting) ? 0 : SHOWN_BYTES, value,
+                     is_secret(setting) || strlen(value) > SHOWN_BYTES ? "..." : "", allowed.text,
+                     cause != NULL ? "; " : "", cause != NULL ? cause : "");
 }
 
 /* getopt finds no completion if a flag of another command has the same beginning. */
@@ -121,7 +126,8 @@ static const char *only_completion(enum settings_command command, const char *na
     return count == 1 ? found : NULL;
 }
 
-/* A flag of this command that is one slip away from `word`, that has this name in etcd, or that alone begins so. NULL = none. */
+/* A flag of this command that is one slip away from `word`, that has this name in etcd, or that alone begins so. NULL =
+ * none. */
 static const char *meant_flag(enum settings_command command, const char *word)
 {
     char name[64], variable[64];
@@ -158,8 +164,10 @@ bool settings_is_typo(const char *variable, char out_meant[64])
     return is_near;
 }
 
-/* A flag that getopt did not take, or took for a longer one. What stands behind '=' may be a secret: it is not repeated. */
-static void unknown_flag(enum settings_command command, const char *word, const char *longer, struct usher_error *problems)
+/* A flag that getopt did not take, or took for a longer one. What stands behind '=' may be a secret: it is not
+ * repeated. */
+static void unknown_flag(enum settings_command command, const char *word, const char *longer,
+                         struct usher_error *problems)
 {
     int length = (int)strcspn(word, "=");
     const char *meant = longer != NULL || word[1] != '-' ? longer : meant_flag(command, word + 2);
@@ -192,13 +200,15 @@ static void take_flag(enum settings_command command, size_t spelling, const char
     }
 }
 
-static void take_word(enum settings_command command, const char *word, struct settings *settings, struct usher_error *problems)
+static void take_word(enum settings_command command, const char *word, struct settings *settings,
+                      struct usher_error *problems)
 {
     if (commands[command].words_max == 0)
         settings_problem(problems, "unexpected argument \"%.*s\": this command takes only flags%s", SHOWN_BYTES, word,
                          strstr(word, "://") != NULL ? "; separate URLs with commas" : "");
     else if (settings->word_count >= commands[command].words_max)
-        settings_problem(problems, "unexpected argument \"%.*s\": this command takes%s", SHOWN_BYTES, word, commands[command].words);
+        settings_problem(problems, "unexpected argument \"%.*s\": this command takes%s", SHOWN_BYTES, word,
+                         commands[command].words);
     else
         settings->words[settings->word_count++] = word;
 }
@@ -213,7 +223,8 @@ static void read_flags(enum settings_command command, int argc, char *const argv
     for (size_t i = 0; i < SPELLING_COUNT; i++) {
         bool is_switch = settings_table[i % SETTING_COUNT].value_name == NULL;
         if (spelling_at(i) != NULL)
-            *option++ = (struct option){spelling_at(i), is_switch ? optional_argument : required_argument, NULL, (int)i + 256};
+            *option++ =
+                (struct option){spelling_at(i), is_switch ? optional_argument : required_argument, NULL, (int)i + 256};
     }
     optind = 0; /* start anew: settings may be read more than once in a process */
     opterr = 0;
@@ -233,7 +244,8 @@ static void read_flags(enum settings_command command, int argc, char *const argv
         take_word(command, argv[optind], settings, problems);
 }
 
-static void fill_defaults_of_this_machine(struct settings *settings, char *const environment[], struct usher_error *problems)
+static void fill_defaults_of_this_machine(struct settings *settings, char *const environment[],
+                                          struct usher_error *problems)
 {
     const char *account = find_variable(environment, "USHER_SERVICE_ACCOUNT_DIR");
     const char *password = find_variable(environment, "ETCDCTL_PASSWORD");
@@ -245,9 +257,11 @@ static void fill_defaults_of_this_machine(struct settings *settings, char *const
     settings->in_kubernetes = find_variable(environment, "KUBERNETES_SERVICE_HOST") != NULL;
     if (settings->join.name[0] == '\0' && gethostname(settings->join.name, sizeof settings->join.name - 1) != 0)
         settings->join.name[0] = '\0';
-    snprintf(settings->join.slot_name, NAME_BYTES, "%s", settings->pod_name[0] != '\0' ? settings->pod_name : settings->join.name);
+    snprintf(settings->join.slot_name, NAME_BYTES, "%s",
+             settings->pod_name[0] != '\0' ? settings->pod_name : settings->join.name);
     if (password != NULL && strlen(password) >= sizeof settings->tls.password)
-        settings_problem(problems, "ETCDCTL_PASSWORD: invalid value \"...\": expected at most %d bytes", NAME_BYTES - 1);
+        settings_problem(problems, "ETCDCTL_PASSWORD: invalid value \"...\": expected at most %d bytes",
+                         NAME_BYTES - 1);
     else if (password != NULL)
         snprintf(settings->tls.password, sizeof settings->tls.password, "%s", password);
     if (settings->pod_namespace[0] == '\0') {
@@ -259,7 +273,8 @@ static void fill_defaults_of_this_machine(struct settings *settings, char *const
     }
     if (settings->local_endpoint[0] == '\0')
         snprintf(settings->local_endpoint, URL_BYTES, "%s://127.0.0.1:2379",
-                 settings->client_urls.count > 0 && strncmp(settings->client_urls.url[0], "https://", 8) == 0 ? "https" : "http");
+                 settings->client_urls.count > 0 && strncmp(settings->client_urls.url[0], "https://", 8) == 0 ? "https"
+                                                                                                              : "http");
     settings->join.has_set_record = settings->set_record[0] != '\0';
     if (settings->join.lost_data == DATA_POLICY_UNKNOWN)
         settings->join.lost_data = settings->join.has_set_record ? DATA_POLICY_ACT : DATA_POLICY_REFUSE;
@@ -267,10 +282,10 @@ static void fill_defaults_of_this_machine(struct settings *settings, char *const
         settings->leave = settings->in_kubernetes ? LEAVE_PROVEN : LEAVE_ASKED;
 }
 
-/* The value of a row and its source; NULL if it is not set. A flag overrides the variables, however either is spelled. Two flags, or two
- * variables, that spell the same setting must agree. */
-static const char *find_value(size_t row, const char *const values[SPELLING_COUNT], char *const environment[], char out_source[64],
-                              struct usher_error *problems)
+/* The value of a row and its source; NULL if it is not set. A flag overrides the variables, however either is spelled.
+ * Two flags, or two variables, that spell the same setting must agree. */
+static const char *find_value(size_t row, const char *const values[SPELLING_COUNT], char *const environment[],
+                              char out_source[64], struct usher_error *problems)
 {
     const struct setting *setting = &settings_table[row];
     const char *alias = setting_alias(setting), *value = values[row], *alias_value = values[SETTING_COUNT + row];
@@ -285,8 +300,8 @@ static const char *find_value(size_t row, const char *const values[SPELLING_COUN
             alias_value = from_environment(&(struct setting){.flag = alias}, environment, alias_source);
     }
     if (value != NULL && alias_value != NULL && strcmp(value, alias_value) != 0)
-        settings_problem(problems, "%s=%.*s conflicts with its alias %s=%.*s: set only one of them", out_source, SHOWN_BYTES, value,
-                         alias_source, SHOWN_BYTES, alias_value);
+        settings_problem(problems, "%s=%.*s conflicts with its alias %s=%.*s: set only one of them", out_source,
+                         SHOWN_BYTES, value, alias_source, SHOWN_BYTES, alias_value);
     if (value != NULL || alias_value == NULL)
         return value;
     memcpy(out_source, alias_source, sizeof alias_source);
@@ -295,8 +310,8 @@ static const char *find_value(size_t row, const char *const values[SPELLING_COUN
 
 static bool is(size_t i, const char *flag) { return strcmp(settings_table[i].flag, flag) == 0; }
 
-bool settings_read(enum settings_command command, int argc, char *const argv[], char *const environment[], struct settings *settings,
-                   struct usher_error *err)
+bool settings_read(enum settings_command command, int argc, char *const argv[], char *const environment[],
+                   struct settings *settings, struct usher_error *err)
 {
     const char *values[SPELLING_COUNT] = {NULL};
     struct usher_error problems = {0};
@@ -321,10 +336,11 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
         given.snapshot_every |= value != NULL && is(i, "snapshot-every");
         given.endpoints |= value != NULL && (is(i, "endpoints") || is(i, "remote-endpoints"));
     }
-    given.etcd_listen_urls =
-        find_variable(environment, "ETCD_LISTEN_CLIENT_URLS") != NULL && find_variable(environment, "ETCD_LISTEN_PEER_URLS") != NULL;
+    given.etcd_listen_urls = find_variable(environment, "ETCD_LISTEN_CLIENT_URLS") != NULL &&
+                             find_variable(environment, "ETCD_LISTEN_PEER_URLS") != NULL;
     /* Only retention reads the record. No other use of `snapshot` may depend on the Kubernetes API. */
-    if (command == SETTINGS_FOR_SNAPSHOT && (settings->snapshot_keep == 0 || settings->only_checks || settings->from_volume))
+    if (command == SETTINGS_FOR_SNAPSHOT &&
+        (settings->snapshot_keep == 0 || settings->only_checks || settings->from_volume))
         settings->set_record[0] = '\0';
     fill_defaults_of_this_machine(settings, environment, &problems);
     settings_check(command, settings, &given, &problems);

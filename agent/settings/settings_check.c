@@ -15,32 +15,37 @@ static void check_record(const struct settings *settings, struct usher_error *pr
 
     if (settings->set_record[0] == '\0') {
         if (settings->join.bootstrap == BOOTSTRAP_RECORD)
-            settings_problem(problems,
-                             "--bootstrap=record needs --set-record: the record shows whether a cluster was already bootstrapped");
+            settings_problem(
+                problems,
+                "--bootstrap=record needs --set-record: the record shows whether a cluster was already bootstrapped");
         if (settings->join.lost_data == DATA_POLICY_ACT)
-            settings_problem(problems,
-                             "--lost-data=replace needs --set-record: the record proves that the member to replace belongs to this pod");
+            settings_problem(problems, "--lost-data=replace needs --set-record: the record proves that the member to "
+                                       "replace belongs to this pod");
         return;
     }
     if (strncmp(settings->set_record, "configmap:", 10) == 0) {
         if (settings->set_record[10] == '\0' || strchr(settings->set_record + 10, '/') != NULL)
-            settings_problem(problems, "--set-record: invalid value \"%s\": expected configmap:NAME, in the pod's own namespace",
+            settings_problem(problems,
+                             "--set-record: invalid value \"%s\": expected configmap:NAME, in the pod's own namespace",
                              settings->set_record);
         if (!settings->in_kubernetes)
-            settings_problem(
-                problems,
-                "--set-record=%s: needs the Kubernetes API (KUBERNETES_SERVICE_HOST is not set); outside Kubernetes, use file:PATH",
-                settings->set_record);
+            settings_problem(problems,
+                             "--set-record=%s: needs the Kubernetes API (KUBERNETES_SERVICE_HOST is not set); outside "
+                             "Kubernetes, use file:PATH",
+                             settings->set_record);
         return;
     }
     if (strncmp(settings->set_record, "file:/", 6) != 0) {
-        settings_problem(problems, "--set-record: invalid value \"%s\": expected configmap:NAME, or file:PATH with an absolute path",
-                         settings->set_record);
+        settings_problem(
+            problems, "--set-record: invalid value \"%s\": expected configmap:NAME, or file:PATH with an absolute path",
+            settings->set_record);
         return;
     }
     if (lies_below(path, settings->data_dir) || lies_below(path, settings->wal_dir))
-        settings_problem(problems, "--set-record: %s is inside the data or WAL directory; the record must survive the loss of that volume",
-                         path);
+        settings_problem(
+            problems,
+            "--set-record: %s is inside the data or WAL directory; the record must survive the loss of that volume",
+            path);
 }
 
 static void check_tls(const char *prefix, const struct tls_settings *tls, struct usher_error *problems)
@@ -48,7 +53,8 @@ static void check_tls(const char *prefix, const struct tls_settings *tls, struct
     if ((tls->cert[0] == '\0') != (tls->key[0] == '\0'))
         settings_problem(problems, "--%scert and --%skey must be set together", prefix, prefix);
     if (tls->user[0] != '\0' && tls->password_file[0] == '\0' && tls->password[0] == '\0')
-        settings_problem(problems, "--%suser needs --%spassword-file%s", prefix, prefix, prefix[0] == '\0' ? " (or ETCDCTL_PASSWORD)" : "");
+        settings_problem(problems, "--%suser needs --%spassword-file%s", prefix, prefix,
+                         prefix[0] == '\0' ? " (or ETCDCTL_PASSWORD)" : "");
 }
 
 static void check_name(const struct settings *settings, struct usher_error *problems)
@@ -56,12 +62,14 @@ static void check_name(const struct settings *settings, struct usher_error *prob
     if (settings->join.name[0] == '\0')
         settings_problem(problems, "--name is missing, and this machine has no host name to use instead");
     if (strpbrk(settings->join.name, "=,") != NULL)
-        settings_problem(problems,
-                         "--name: invalid value \"%s\": expected a name without \"=\" or \",\", the separators of --initial-cluster",
-                         settings->join.name);
+        settings_problem(
+            problems,
+            "--name: invalid value \"%s\": expected a name without \"=\" or \",\", the separators of --initial-cluster",
+            settings->join.name);
 }
 
-static void check_schedule(const struct settings *settings, const struct settings_given *given, struct usher_error *problems)
+static void check_schedule(const struct settings *settings, const struct settings_given *given,
+                           struct usher_error *problems)
 {
     if (settings->snapshot_every_ms > 0 && settings->snapshot_to[0] == '\0')
         settings_problem(problems, "--snapshot-every needs --snapshot-to, the backup location");
@@ -72,8 +80,8 @@ static void check_schedule(const struct settings *settings, const struct setting
 static void check_retire(const struct settings *settings, struct usher_error *problems)
 {
     if (settings->word_count == 0 && !settings->other_side)
-        settings_problem(
-            problems, "MEMBER is missing: name the members to remove, or use --other-side for all members outside this pod's StatefulSet");
+        settings_problem(problems, "MEMBER is missing: name the members to remove, or use --other-side for all members "
+                                   "outside this pod's StatefulSet");
     if (settings->word_count > 0 && settings->other_side)
         settings_problem(problems, "--other-side cannot be combined with member names");
     check_record(settings, problems);
@@ -91,18 +99,21 @@ static void check_restore(const struct settings *settings, struct usher_error *p
     if (settings->word_count + settings->from_volume + settings->restore.joins + settings->restore.cancels > 1)
         settings_problem(problems, "give only one of: a snapshot, --from-volume, --join, --cancel");
     if (settings->set_record[0] == '\0')
-        settings_problem(problems, "--set-record is missing: run this with the agent's settings. Without a set record, follow "
-                                   "docs/without-kubernetes.md, Restore without a set record");
+        settings_problem(problems,
+                         "--set-record is missing: run this with the agent's settings. Without a set record, follow "
+                         "docs/without-kubernetes.md, Restore without a set record");
     else
         check_record(settings, problems);
 }
 
 static void check_secrets(const struct secrets_settings *secrets, struct usher_error *problems)
 {
-    bool has_ca = secrets->ca_secret[0] != '\0', has_certificate = secrets->server_secret[0] != '\0' || secrets->peer_secret[0] != '\0';
+    bool has_ca = secrets->ca_secret[0] != '\0',
+         has_certificate = secrets->server_secret[0] != '\0' || secrets->peer_secret[0] != '\0';
 
     if (secrets->inventory[0] == '\0')
-        settings_problem(problems, "--inventory is missing: without it, a deleted password or CA would be replaced by a new one");
+        settings_problem(problems,
+                         "--inventory is missing: without it, a deleted password or CA would be replaced by a new one");
     if (!has_ca && !has_certificate && secrets->password_secret[0] == '\0')
         settings_problem(problems, "nothing to generate: give --password-secret, --server-secret or --peer-secret");
     if (has_ca != has_certificate || has_ca != (secrets->hosts[0] != '\0'))
@@ -140,17 +151,19 @@ void settings_check(enum settings_command command, const struct settings *settin
     check_name(settings, problems);
     check_schedule(settings, given, problems);
     if (settings->join.peer_urls.count == 0 && !given->peer_url)
-        settings_problem(problems,
-                         "--peer-url is missing: the peer URLs that etcd will advertise (or set ETCD_INITIAL_ADVERTISE_PEER_URLS)");
-    if (is_init && settings->endpoint_count + settings->remote_endpoint_count == 0 && !given->endpoints)
         settings_problem(
             problems,
-            "--endpoints is missing: the client URLs of the running members, or of all planned members; they show whether a cluster "
-            "already exists");
+            "--peer-url is missing: the peer URLs that etcd will advertise (or set ETCD_INITIAL_ADVERTISE_PEER_URLS)");
+    if (is_init && settings->endpoint_count + settings->remote_endpoint_count == 0 && !given->endpoints)
+        settings_problem(problems, "--endpoints is missing: the client URLs of the running members, or of all planned "
+                                   "members; they show whether a cluster "
+                                   "already exists");
     if (!url_is_valid(settings->local_endpoint))
-        settings_problem(problems, "--local-endpoint: invalid value \"%s\": expected http(s)://HOST:PORT", settings->local_endpoint);
+        settings_problem(problems, "--local-endpoint: invalid value \"%s\": expected http(s)://HOST:PORT",
+                         settings->local_endpoint);
     if (settings->render_config && !given->etcd_listen_urls)
-        settings_problem(problems, "--render-config needs all of etcd's settings as ETCD_* variables of this container, and "
-                                   "ETCD_LISTEN_CLIENT_URLS or ETCD_LISTEN_PEER_URLS is missing");
+        settings_problem(problems,
+                         "--render-config needs all of etcd's settings as ETCD_* variables of this container, and "
+                         "ETCD_LISTEN_CLIENT_URLS or ETCD_LISTEN_PEER_URLS is missing");
     check_record(settings, problems);
 }

@@ -32,7 +32,8 @@ static const char *value_of(const struct settings *settings, int *at, char out_v
     return *at + 1 < settings->argument_count ? settings->arguments[++*at] : NULL;
 }
 
-/* They were read before: each is a flag of ours, or its value. Of a flag that comes twice the last counts, and of a variable the first. */
+/* They were read before: each is a flag of ours, or its value. Of a flag that comes twice the last counts, and of a
+ * variable the first. */
 static size_t put_flags(const struct settings *settings, char **variables, char *room, size_t room_bytes)
 {
     size_t count = 0;

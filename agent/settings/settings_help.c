@@ -1,5 +1,6 @@
 /* The flags in --help: their texts, groups and order. Names, defaults and variables come from settings_table.c.
- * The completions read the allowed values from a text that starts with "a | b". The reference reads "(default: ...)" at its end. */
+ * The completions read the allowed values from a text that starts with "a | b". The reference reads "(default: ...)" at
+ * its end. */
 #include <string.h>
 
 #include "settings_parse.h"
@@ -31,7 +32,8 @@ static const struct flag_help {
     {"transformer", "program that converts v2 nodes to v3 keys, as for `etcdctl migrate`"},
     {"writers-moved", "confirm that no client writes through v2 any more: compare every key and finish the import"},
     {"etcd-flags", "all flags of this pod's etcd, as one argument, to compare with those of the cluster"},
-    {"ignore-checks", "comma-separated checks to report only as warnings; not those of quorum, versions or cluster identity"},
+    {"ignore-checks",
+     "comma-separated checks to report only as warnings; not those of quorum, versions or cluster identity"},
     {"listen-for", "how long to listen on the peer port, so that the other site can test it with --reach"},
     {"reach", "only check whether these URLs are reachable from here"},
     {"inventory", "ConfigMap that lists the Secrets that must never be regenerated"},
@@ -53,33 +55,43 @@ static const struct flag_help {
     {"data-dir", "etcd's data directory"},
     {"wal-dir", "etcd's WAL directory (default: member/wal in the data directory)"},
     {"etcd-version", "version of the etcd that will run here, such as 3.6.17"},
-    {"set-record", "where the StatefulSet's state is stored: configmap:NAME in the pod's namespace, or file:PATH shared by all members"},
+    {"set-record", "where the StatefulSet's state is stored: configmap:NAME in the pod's namespace, or file:PATH "
+                   "shared by all members"},
     {"pod-name", "name of the pod or machine (default: the member name)"},
     {"pod-namespace", "namespace of the pod (default: that of its service account)"},
     {"pod-uid", "UID of the pod"},
 
     {NULL, "bootstrap and join flags"},
-    {"bootstrap", "never | record | once:NAME: which member may bootstrap a new cluster: none, the one that claims it in the set "
-                  "record, or member NAME"},
+    {"bootstrap",
+     "never | record | once:NAME: which member may bootstrap a new cluster: none, the one that claims it in the set "
+     "record, or member NAME"},
     {"initial-cluster-token", "etcd's --initial-cluster-token for a new cluster"},
-    {"restore-from", "bootstrap from a snapshot: the newest in s3://BUCKET/PREFIX or file:DIR, or one given by its full name"},
-    {"restore-bump", "raise the revision of a restored snapshot by N, so that watchers list their keys again; 0 keeps the revision"},
+    {"restore-from",
+     "bootstrap from a snapshot: the newest in s3://BUCKET/PREFIX or file:DIR, or one given by its full name"},
+    {"restore-bump",
+     "raise the revision of a restored snapshot by N, so that watchers list their keys again; 0 keeps the revision"},
     {"expect-cluster-id", "refuse to join a cluster with any other ID"},
-    {"rejoin", "at-start | always | never: when a removed member joins again: at the pod's next start, immediately, or never"},
+    {"rejoin",
+     "at-start | always | never: when a removed member joins again: at the pod's next start, immediately, or never"},
     {"stale-data", "archive | refuse: what to do with the data of a removed member"},
-    {"lost-data", "replace | refuse: whether to replace this member after its volume was lost (default: replace with --set-record, "
-                  "otherwise refuse)"},
+    {"lost-data",
+     "replace | refuse: whether to replace this member after its volume was lost (default: replace with --set-record, "
+     "otherwise refuse)"},
     {"unreadable-data", "refuse | archive: what to do with a corrupt WAL"},
     {"keep-archives", "number of archives with a WAL to keep; data that a restore replaced is not counted"},
     {"promote-samples", "consecutive polls in which a learner must be caught up before it is promoted"},
-    {"promote-orphans", "own | never: whether to promote learners of this StatefulSet that their own agent does not promote"},
+    {"promote-orphans",
+     "own | never: whether to promote learners of this StatefulSet that their own agent does not promote"},
     {"orphan-after", "how long to wait before promoting such a learner"},
     {"render-config", "also write etcd.json, a complete configuration file for etcd"},
 
     {NULL, "member removal flags"},
-    {"leave", "proven | always | asked | never: when this member leaves the cluster: when its pod or data provably will not return, "
-              "whenever its pod terminates, only on `etcd-usher leave`, or never (default: proven in Kubernetes, otherwise asked)"},
-    {"leave-timeout", "time limit for leaving; unless it is set, a terminating pod uses the rest of its grace period, less 3s"},
+    {"leave", "proven | always | asked | never: when this member leaves the cluster: when its pod or data provably "
+              "will not return, "
+              "whenever its pod terminates, only on `etcd-usher leave`, or never (default: proven in Kubernetes, "
+              "otherwise asked)"},
+    {"leave-timeout",
+     "time limit for leaving; unless it is set, a terminating pod uses the rest of its grace period, less 3s"},
     {"ghost-after", "remove the dead member of a scaled-down pod after this time; needs the Kubernetes API"},
     {"janitor-after", "off | time after which the leader's agent removes any dead member, at least 1m"},
     {"min-voters", "minimum number of voters that --janitor-after leaves"},
@@ -91,14 +103,17 @@ static const struct flag_help {
     {NULL, "backup and maintenance flags"},
     {"snapshot-every", "interval between scheduled snapshots; one member's agent takes each (default: off)"},
     {"snapshot-to", "backup location of scheduled snapshots: s3://BUCKET/PREFIX or file:DIR"},
-    {"snapshot-keep", "in file:DIR, keep only the newest N snapshots of this cluster and of those that it replaced in a restore; 0 "
-                      "keeps all"},
-    {"defrag-at", "off | daily window in UTC, such as 02:00-05:00, in which fragmented databases are defragmented; a NOSPACE alarm "
-                  "does not wait for the window"},
+    {"snapshot-keep",
+     "in file:DIR, keep only the newest N snapshots of this cluster and of those that it replaced in a restore; 0 "
+     "keeps all"},
+    {"defrag-at",
+     "off | daily window in UTC, such as 02:00-05:00, in which fragmented databases are defragmented; a NOSPACE alarm "
+     "does not wait for the window"},
 
     {NULL, "connection flags"},
     {"endpoints", "client URLs of the cluster's members; also dns:NAME:PORT and srv:DOMAIN"},
-    {"local-endpoint", "client URL of this pod's etcd (default: http://127.0.0.1:2379, or https if --client-url uses it)"},
+    {"local-endpoint",
+     "client URL of this pod's etcd (default: http://127.0.0.1:2379, or https if --client-url uses it)"},
     {"cacert", "CA bundle that verifies etcd's server certificates"},
     {"cert", "client certificate"},
     {"key", "private key of the client certificate"},
@@ -119,17 +134,21 @@ static const struct flag_help {
     {"s3-endpoint", "URL of an S3-compatible server, such as https://minio.example:9000 (default: AWS)"},
     {"s3-region", "region of the bucket (default: us-east-1)"},
     {"s3-cacert", "CA bundle that verifies the S3 server (default: the system's CAs)"},
-    {"s3-credentials", "AWS credentials file, directory of a mounted Secret, or - for standard input; alternatively set "
-                       "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"},
-    {"s3-identity", "auto | web-identity | container | ec2 | gke: source of credentials if there are no static ones; auto never uses "
-                    "ec2 or gke"},
+    {"s3-credentials",
+     "AWS credentials file, directory of a mounted Secret, or - for standard input; alternatively set "
+     "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"},
+    {"s3-identity",
+     "auto | web-identity | container | ec2 | gke: source of credentials if there are no static ones; auto never uses "
+     "ec2 or gke"},
     {"s3-addressing", "auto | path | virtual: whether the bucket is named in the path or in the host name"},
     {"s3-sse", "AES256 | aws:kms: server-side encryption of new snapshots (default: the bucket's setting)"},
     {"s3-sse-kms-key-id", "ID, alias or ARN of the KMS key; implies --s3-sse=aws:kms"},
 
     {NULL, "general flags"},
-    {"timeout", "time limit for the command; with 0, `init` waits indefinitely, and most other commands stop after 1m without progress"},
-    {"listen", "address at which the sidecar serves probes, status and metrics; other agents are contacted on the same port"},
+    {"timeout", "time limit for the command; with 0, `init` waits indefinitely, and most other commands stop after 1m "
+                "without progress"},
+    {"listen",
+     "address at which the sidecar serves probes, status and metrics; other agents are contacted on the same port"},
     {"plan-dir", "directory of the start plan and the control socket, shared with etcd's container"},
     {"log-format", "text | json: log format (default: text on a terminal, otherwise json)"},
     {"log-level", "debug | info | warn | error: lowest level that is logged"},
@@ -215,7 +234,8 @@ void settings_print_flags(FILE *to, enum settings_command command, const char *o
     for (; *own != '\0'; own += strspn(own, " ")) {
         size_t length = strcspn(own, " ");
         for (size_t i = 0; i < ROW_COUNT; i++)
-            if (!is_own[i] && is_accepted(command, &rows[i]) && strlen(rows[i].flag) == length && strncmp(rows[i].flag, own, length) == 0) {
+            if (!is_own[i] && is_accepted(command, &rows[i]) && strlen(rows[i].flag) == length &&
+                strncmp(rows[i].flag, own, length) == 0) {
                 is_own[i] = true;
                 section.flags[section.count++] = &rows[i];
             }

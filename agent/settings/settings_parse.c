@@ -1,4 +1,5 @@
-/* The parsers of single values. Each says what is allowed when it refuses; settings_problem() collects what they all say. */
+/* The parsers of single values. Each says what is allowed when it refuses; settings_problem() collects what they all
+ * say. */
 #include "settings_parse.h"
 
 #include <errno.h>
@@ -45,7 +46,8 @@ bool duration_parse(const char *text, int64_t *out_ms, struct usher_error *err)
         int64_t factor;
     } units[] = {{"ms", 1}, {"s", 1000}, {"m", 60 * 1000}, {"h", 60 * 60 * 1000}};
     static const char allowed[] = "a duration such as 250ms, 5s, 2m or 1h";
-    static const int64_t max_ms = (int64_t)10 * 365 * 24 * 60 * 60 * 1000; /* sums of a few of them stay far from the type's end */
+    static const int64_t max_ms =
+        (int64_t)10 * 365 * 24 * 60 * 60 * 1000; /* sums of a few of them stay far from the type's end */
     char *end = NULL;
     long long value;
 
@@ -114,7 +116,8 @@ bool url_is_valid(const char *url)
 }
 
 /* Splits at commas; blanks around an entry are dropped, empty entries skipped. */
-bool split_list(const char *text, bool (*add)(void *self, const char *entry, struct usher_error *err), void *self, struct usher_error *err)
+bool split_list(const char *text, bool (*add)(void *self, const char *entry, struct usher_error *err), void *self,
+                struct usher_error *err)
 {
     while (*text != '\0') {
         size_t length = strcspn(text, ",");
@@ -178,7 +181,8 @@ static bool add_endpoint(void *self, const char *entry, struct usher_error *err)
     const char *port = is_dns ? strrchr(entry + 4, ':') : NULL;
 
     if (strlen(entry) >= URL_BYTES ||
-        (is_dns && (port == NULL || !is_host_text(entry + 4, (size_t)(port - entry - 4)) || !is_port(port + 1, strlen(port + 1)))) ||
+        (is_dns && (port == NULL || !is_host_text(entry + 4, (size_t)(port - entry - 4)) ||
+                    !is_port(port + 1, strlen(port + 1)))) ||
         (is_srv && !is_host_text(entry + 4, strlen(entry + 4))) || (!is_dns && !is_srv && !url_is_valid(entry)))
         return usher_error_set(err, "entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN");
     if (endpoints->count >= ENDPOINT_TEXTS_MAX)
@@ -207,7 +211,11 @@ bool parse_word(const char *text, const struct word_value *words, size_t count, 
             *out = words[i].value;
             return true;
         }
-        snprintf(allowed + used, sizeof allowed - used, "%s%s", i == 0 ? "" : i + 1 == count ? " or " : ", ", words[i].word);
+        snprintf(allowed + used, sizeof allowed - used, "%s%s",
+                 i == 0           ? ""
+                 : i + 1 == count ? " or "
+                                  : ", ",
+                 words[i].word);
     }
     return usher_error_set(err, "%s", allowed);
 }

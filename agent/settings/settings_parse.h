@@ -14,7 +14,8 @@ bool parse_unsigned(const char *text, unsigned max, unsigned *out, struct usher_
 bool parse_urls(const char *text, struct url_list *out, struct usher_error *err);
 bool parse_endpoints(const char *text, char (*out_texts)[URL_BYTES], size_t *out_count, struct usher_error *err);
 bool parse_word(const char *text, const struct word_value *words, size_t count, int *out, struct usher_error *err);
-bool split_list(const char *text, bool (*add)(void *self, const char *entry, struct usher_error *err), void *self, struct usher_error *err);
+bool split_list(const char *text, bool (*add)(void *self, const char *entry, struct usher_error *err), void *self,
+                struct usher_error *err);
 bool url_is_valid(const char *url);
 
 enum {

@@ -1,38 +1,39 @@
-/* One table holds each setting: name, parser, default, unit (docs/design.md, Settings). Its help is in settings_help.c. */
+/* One table holds each setting: name, parser, default, unit (docs/design.md, Settings). Its help is in settings_help.c.
+ */
 #include <string.h>
 
 #include "settings_parse.h"
 #include "settings_values.h"
 
-#define TEXT_SETTING(name, field)                                                                                                          \
-    static bool name(struct settings *settings, const char *text, struct usher_error *err)                                                 \
-    {                                                                                                                                      \
-        return parse_text(text, settings->field, sizeof settings->field, err);                                                             \
+#define TEXT_SETTING(name, field)                                                                                      \
+    static bool name(struct settings *settings, const char *text, struct usher_error *err)                             \
+    {                                                                                                                  \
+        return parse_text(text, settings->field, sizeof settings->field, err);                                         \
     }
-#define URLS_SETTING(name, field)                                                                                                          \
-    static bool name(struct settings *settings, const char *text, struct usher_error *err)                                                 \
-    {                                                                                                                                      \
-        return parse_urls(text, &settings->field, err);                                                                                    \
+#define URLS_SETTING(name, field)                                                                                      \
+    static bool name(struct settings *settings, const char *text, struct usher_error *err)                             \
+    {                                                                                                                  \
+        return parse_urls(text, &settings->field, err);                                                                \
     }
-#define DURATION_SETTING(name, field)                                                                                                      \
-    static bool name(struct settings *settings, const char *text, struct usher_error *err)                                                 \
-    {                                                                                                                                      \
-        return duration_parse(text, &settings->field, err);                                                                                \
+#define DURATION_SETTING(name, field)                                                                                  \
+    static bool name(struct settings *settings, const char *text, struct usher_error *err)                             \
+    {                                                                                                                  \
+        return duration_parse(text, &settings->field, err);                                                            \
     }
-#define NUMBER_SETTING(name, field, max)                                                                                                   \
-    static bool name(struct settings *settings, const char *text, struct usher_error *err)                                                 \
-    {                                                                                                                                      \
-        return parse_unsigned(text, max, &settings->field, err);                                                                           \
+#define NUMBER_SETTING(name, field, max)                                                                               \
+    static bool name(struct settings *settings, const char *text, struct usher_error *err)                             \
+    {                                                                                                                  \
+        return parse_unsigned(text, max, &settings->field, err);                                                       \
     }
-#define WORD_SETTING(name, field, type, ...)                                                                                               \
-    static bool name(struct settings *settings, const char *text, struct usher_error *err)                                                 \
-    {                                                                                                                                      \
-        static const struct word_value words[] = {__VA_ARGS__};                                                                            \
-        int value = 0;                                                                                                                     \
-        if (!parse_word(text, words, sizeof words / sizeof words[0], &value, err))                                                         \
-            return false;                                                                                                                  \
-        settings->field = (type)value;                                                                                                     \
-        return true;                                                                                                                       \
+#define WORD_SETTING(name, field, type, ...)                                                                           \
+    static bool name(struct settings *settings, const char *text, struct usher_error *err)                             \
+    {                                                                                                                  \
+        static const struct word_value words[] = {__VA_ARGS__};                                                        \
+        int value = 0;                                                                                                 \
+        if (!parse_word(text, words, sizeof words / sizeof words[0], &value, err))                                     \
+            return false;                                                                                              \
+        settings->field = (type)value;                                                                                 \
+        return true;                                                                                                   \
     }
 
 TEXT_SETTING(set_name, join.name)
@@ -76,17 +77,19 @@ NUMBER_SETTING(set_keep_archives, keep_archives, 1000)
 NUMBER_SETTING(set_min_voters, min_voters, 100)
 NUMBER_SETTING(set_snapshot_keep, snapshot_keep, 1000000)
 NUMBER_SETTING(set_restore_bump, restore_bump, 4000 * 1000 * 1000U)
-WORD_SETTING(set_leave, leave, enum leave_policy, {"proven", LEAVE_PROVEN}, {"always", LEAVE_ALWAYS}, {"asked", LEAVE_ASKED},
-             {"never", LEAVE_NEVER})
-WORD_SETTING(set_rejoin, join.rejoin, enum rejoin_policy, {"at-start", REJOIN_AT_START}, {"always", REJOIN_ALWAYS}, {"never", REJOIN_NEVER})
+WORD_SETTING(set_leave, leave, enum leave_policy, {"proven", LEAVE_PROVEN}, {"always", LEAVE_ALWAYS},
+             {"asked", LEAVE_ASKED}, {"never", LEAVE_NEVER})
+WORD_SETTING(set_rejoin, join.rejoin, enum rejoin_policy, {"at-start", REJOIN_AT_START}, {"always", REJOIN_ALWAYS},
+             {"never", REJOIN_NEVER})
 WORD_SETTING(set_stale, join.stale_data, enum data_policy, {"archive", DATA_POLICY_ACT}, {"refuse", DATA_POLICY_REFUSE})
 WORD_SETTING(set_lost, join.lost_data, enum data_policy, {"replace", DATA_POLICY_ACT}, {"refuse", DATA_POLICY_REFUSE})
-WORD_SETTING(set_unreadable, join.unreadable_data, enum data_policy, {"refuse", DATA_POLICY_REFUSE}, {"archive", DATA_POLICY_ACT})
+WORD_SETTING(set_unreadable, join.unreadable_data, enum data_policy, {"refuse", DATA_POLICY_REFUSE},
+             {"archive", DATA_POLICY_ACT})
 WORD_SETTING(set_orphans, promotes_orphans, bool, {"own", 1}, {"never", 0})
 WORD_SETTING(set_leader_side, wants_to_lead, bool, {"any", 0}, {"ours", 1})
 WORD_SETTING(set_log_format, log_format, enum log_format, {"text", LOG_FORMAT_TEXT}, {"json", LOG_FORMAT_JSON})
-WORD_SETTING(set_log_level, log_level, enum log_level, {"debug", LOG_LEVEL_DEBUG}, {"info", LOG_LEVEL_INFO}, {"warn", LOG_LEVEL_WARN},
-             {"error", LOG_LEVEL_ERROR})
+WORD_SETTING(set_log_level, log_level, enum log_level, {"debug", LOG_LEVEL_DEBUG}, {"info", LOG_LEVEL_INFO},
+             {"warn", LOG_LEVEL_WARN}, {"error", LOG_LEVEL_ERROR})
 WORD_SETTING(set_render_config, render_config, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_enable_auth, enables_auth, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_with_init, with_init, bool, {"true", 1}, {"false", 0})
@@ -105,8 +108,8 @@ WORD_SETTING(set_check, only_checks, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_writers_moved, writers_moved, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_watch, watches, bool, {"true", 1}, {"false", 0})
 
-/* For the snapshots alone, and looked at when one is made: whatever another program's variable holds, it keeps no member from starting. The line end that comes with a value
- * from a file goes. */
+/* For the snapshots alone, and looked at when one is made: whatever another program's variable holds, it keeps no
+ * member from starting. The line end that comes with a value from a file goes. */
 static bool set_loosely(char *out, const char *text)
 {
     size_t length;
@@ -118,22 +121,24 @@ static bool set_loosely(char *out, const char *text)
     snprintf(out, PATH_BYTES, "%.*s", (int)(length < PATH_BYTES ? length : PATH_BYTES - 1), text);
     return true;
 }
-#define LOOSE_SETTING(name, field)                                                                                                         \
-    static bool name(struct settings *settings, const char *text, struct usher_error *err)                                                 \
-    {                                                                                                                                      \
-        (void)err;                                                                                                                         \
-        return set_loosely(settings->field, text);                                                                                         \
+#define LOOSE_SETTING(name, field)                                                                                     \
+    static bool name(struct settings *settings, const char *text, struct usher_error *err)                             \
+    {                                                                                                                  \
+        (void)err;                                                                                                     \
+        return set_loosely(settings->field, text);                                                                     \
     }
 LOOSE_SETTING(set_s3_endpoint, s3.endpoint)
 LOOSE_SETTING(set_s3_region, s3.region)
 LOOSE_SETTING(set_s3_cacert, s3.cacert)
 LOOSE_SETTING(set_s3_credentials, s3.credentials_file)
 LOOSE_SETTING(set_s3_kms_key_id, s3.kms_key_id)
-WORD_SETTING(set_s3_addressing, s3.addressing, enum s3_addressing, {"auto", S3_ADDRESSING_UNKNOWN}, {"path", S3_ADDRESSING_PATH},
-             {"virtual", S3_ADDRESSING_VIRTUAL})
-WORD_SETTING(set_s3_identity, s3.identity, enum s3_identity_kind, {"auto", S3_IDENTITY_UNKNOWN}, {"web-identity", S3_IDENTITY_WEB},
-             {"container", S3_IDENTITY_CONTAINER}, {"ec2", S3_IDENTITY_EC2}, {"gke", S3_IDENTITY_GKE})
-WORD_SETTING(set_s3_sse, s3.encryption, enum s3_encryption, {"AES256", S3_ENCRYPTION_AES256}, {"aws:kms", S3_ENCRYPTION_KMS})
+WORD_SETTING(set_s3_addressing, s3.addressing, enum s3_addressing, {"auto", S3_ADDRESSING_UNKNOWN},
+             {"path", S3_ADDRESSING_PATH}, {"virtual", S3_ADDRESSING_VIRTUAL})
+WORD_SETTING(set_s3_identity, s3.identity, enum s3_identity_kind, {"auto", S3_IDENTITY_UNKNOWN},
+             {"web-identity", S3_IDENTITY_WEB}, {"container", S3_IDENTITY_CONTAINER}, {"ec2", S3_IDENTITY_EC2},
+             {"gke", S3_IDENTITY_GKE})
+WORD_SETTING(set_s3_sse, s3.encryption, enum s3_encryption, {"AES256", S3_ENCRYPTION_AES256},
+             {"aws:kms", S3_ENCRYPTION_KMS})
 WORD_SETTING(set_list, only_lists, bool, {"true", 1}, {"false", 0})
 
 const struct setting settings_table[] = {
@@ -220,8 +225,8 @@ const struct setting settings_table[] = {
      set_output,
      NULL,
      "FORMAT",
-     FOR_STATUS | FOR_PREFLIGHT | FOR_SNAPSHOT | FOR_SHRINK | FOR_VERIFY | FOR_ARCHIVES | FOR_RESTORE | FOR_RESCUE | FOR_MOVE |
-         FOR_REPLACE},
+     FOR_STATUS | FOR_PREFLIGHT | FOR_SNAPSHOT | FOR_SHRINK | FOR_VERIFY | FOR_ARCHIVES | FOR_RESTORE | FOR_RESCUE |
+         FOR_MOVE | FOR_REPLACE},
     {"snapshot-every", {NULL}, set_snapshot_every, NULL, "DURATION", FOR_SIDECAR},
     {"snapshot-to", {NULL}, set_snapshot_to, NULL, "LOCATION", FOR_SIDECAR | FOR_RESTORE},
     {"snapshot-keep", {NULL}, set_snapshot_keep, "0", "N", FOR_SIDECAR | FOR_SNAPSHOT},
@@ -241,4 +246,7 @@ const struct setting settings_table[] = {
     {"watch", {NULL}, set_watch, "false", NULL, FOR_STATUS},
 };
 
-const char *setting_alias(const struct setting *setting) { return setting->parse == set_shrink_at ? "shrink-at" : NULL; }
+const char *setting_alias(const struct setting *setting)
+{
+    return setting->parse == set_shrink_at ? "shrink-at" : NULL;
+}

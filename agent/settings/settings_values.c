@@ -83,7 +83,8 @@ bool set_bootstrap(struct settings *settings, const char *text, struct usher_err
 
 bool set_expected_cluster(struct settings *settings, const char *text, struct usher_error *err)
 {
-    return id_from_hex(text, &settings->join.expected_cluster.value) || usher_error_set(err, "a cluster ID in hex, as etcdctl shows it");
+    return id_from_hex(text, &settings->join.expected_cluster.value) ||
+           usher_error_set(err, "a cluster ID in hex, as etcdctl shows it");
 }
 
 static bool add_gone(void *self, const char *entry, struct usher_error *err)
@@ -95,7 +96,10 @@ static bool add_gone(void *self, const char *entry, struct usher_error *err)
     return parse_text(entry, settings->gone[settings->gone_count++], NAME_BYTES, err);
 }
 
-bool set_gone(struct settings *settings, const char *text, struct usher_error *err) { return split_list(text, add_gone, settings, err); }
+bool set_gone(struct settings *settings, const char *text, struct usher_error *err)
+{
+    return split_list(text, add_gone, settings, err);
+}
 
 static bool add_preference(void *self, const char *entry, struct usher_error *err)
 {
@@ -115,7 +119,8 @@ bool set_restore_from(struct settings *settings, const char *text, struct usher_
 {
     if (text[0] != '\0' && strncmp(text, "file:/", 6) != 0 &&
         strncmp(text, "s3://", 5) != 0) /* the rest the store says (usher/store/location.h) */
-        return usher_error_set(err, "s3://BUCKET/PREFIX or file:/DIR for the newest snapshot, or a snapshot's full name, ending in .db");
+        return usher_error_set(
+            err, "s3://BUCKET/PREFIX or file:/DIR for the newest snapshot, or a snapshot's full name, ending in .db");
     settings->join.restores = text[0] != '\0';
     return parse_text(text, settings->restore_from, sizeof settings->restore_from, err);
 }
@@ -142,7 +147,9 @@ static int read_minute(const char **at)
     memcpy(hours, text, (size_t)(colon - text));
     memcpy(minutes, colon + 1, 2);
     *at = colon + 3;
-    return parse_unsigned(hours, 24, &hour, NULL) && parse_unsigned(minutes, 59, &minute, NULL) ? (int)(hour * 60 + minute) : -1;
+    return parse_unsigned(hours, 24, &hour, NULL) && parse_unsigned(minutes, 59, &minute, NULL)
+               ? (int)(hour * 60 + minute)
+               : -1;
 }
 
 bool set_shrink_at(struct settings *settings, const char *text, struct usher_error *err)
@@ -155,7 +162,8 @@ bool set_shrink_at(struct settings *settings, const char *text, struct usher_err
         return true;
     span.from = read_minute(&at);
     span.until = span.from >= 0 && *at == '-' ? (at++, read_minute(&at)) : -1;
-    if (span.until < 0 || *at != '\0' || span.from >= DAY_MINUTES || span.until > DAY_MINUTES || span.from == span.until)
+    if (span.until < 0 || *at != '\0' || span.from >= DAY_MINUTES || span.until > DAY_MINUTES ||
+        span.from == span.until)
         return usher_error_set(err, "off, or a daily window in UTC, such as 02:00-05:00");
     settings->shrink_at = span;
     return true;
@@ -167,7 +175,8 @@ bool set_snapshot_to(struct settings *settings, const char *text, struct usher_e
     bool is_place = strncmp(text, "file:/", 6) == 0 || strncmp(text, "s3://", 5) == 0;
 
     if (text[0] != '\0' && (!is_place || (length > 3 && strcmp(text + length - 3, ".db") == 0)))
-        return usher_error_set(err, "s3://BUCKET/PREFIX or file:/DIR, without a file name: snapshots are named automatically");
+        return usher_error_set(
+            err, "s3://BUCKET/PREFIX or file:/DIR, without a file name: snapshots are named automatically");
     return parse_text(text, settings->snapshot_to, sizeof settings->snapshot_to, err);
 }
 

@@ -1,4 +1,5 @@
-/* The parsers of settings_table.c that no macro generates. Each stores its value in `settings`, or returns false with err saying what is allowed. */
+/* The parsers of settings_table.c that no macro generates. Each stores its value in `settings`, or returns false with
+ * err saying what is allowed. */
 #ifndef USHER_SETTINGS_SETTINGS_VALUES_H
 #define USHER_SETTINGS_SETTINGS_VALUES_H
 

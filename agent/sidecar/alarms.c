@@ -1,5 +1,5 @@
-/* Reports every active alarm, whichever member it names, with the remedy that applies. etcd never clears an alarm by itself: not when the quota
- * is raised, and not when the member leaves. */
+/* Reports every active alarm, whichever member it names, with the remedy that applies. etcd never clears an alarm by
+ * itself: not when the quota is raised, and not when the member leaves. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -8,7 +8,13 @@
 #include "usher/util/log.h"
 #include "usher/util/text_parts.h"
 
-enum { MEASURE_EVERY_MS = 10 * 1000, CALL_MS = 500, ASKED_MAX = ALARMS_MAX + 1, NAMES_BYTES = 200, WARNING_BYTES = 512 };
+enum {
+    MEASURE_EVERY_MS = 10 * 1000,
+    CALL_MS = 500,
+    ASKED_MAX = ALARMS_MAX + 1,
+    NAMES_BYTES = 200,
+    WARNING_BYTES = 512
+};
 
 struct memory {
     struct alarm_list list; /* as our etcd last reported them */
@@ -29,7 +35,8 @@ static bool has_left(const struct turn *turn, struct member_id id)
 }
 
 /* Lists the members that the alarms of this type name. Returns true if all of them have left. */
-static bool name_members(const struct turn *turn, const struct alarm_list *list, enum alarm_type type, char out[NAMES_BYTES])
+static bool name_members(const struct turn *turn, const struct alarm_list *list, enum alarm_type type,
+                         char out[NAMES_BYTES])
 {
     bool all_have_left = true;
     size_t used = 0;
@@ -57,7 +64,8 @@ static size_t choose_addresses(const struct turn *turn, const struct alarm_list 
     out[count++] = turn->usher->settings->local_endpoint;
     for (size_t i = 0; i < list->count; i++) {
         const struct alarm *alarm = &list->alarms[i];
-        if (alarm->type != ALARM_NO_SPACE || member_id_equals(alarm->member, turn->id) || find_member(turn, alarm->member) == NULL)
+        if (alarm->type != ALARM_NO_SPACE || member_id_equals(alarm->member, turn->id) ||
+            find_member(turn, alarm->member) == NULL)
             continue;
         out[count] = usher_address_of(turn->usher, alarm->member);
         if (out[count++] == NULL)
@@ -74,7 +82,8 @@ static bool are_below_quota(const struct turn *turn, const struct alarm_list *li
     size_t count = choose_addresses(turn, list, addresses);
     struct etcd_status statuses[ASKED_MAX];
     struct started_how *how = calloc(ASKED_MAX, sizeof *how);
-    bool known[ASKED_MAX] = {false}, is_below = how != NULL && count > 0 && world->ask_flags != NULL && turn_is_listed(turn);
+    bool known[ASKED_MAX] = {false},
+         is_below = how != NULL && count > 0 && world->ask_flags != NULL && turn_is_listed(turn);
 
     if (is_below) {
         world->statuses(world->self, addresses, count, deadline_in_ms(CALL_MS), statuses, known);
@@ -118,7 +127,8 @@ static void describe_corrupt(struct memory *memory, const struct turn *turn)
 
     memory->corrupt_text[0] = '\0';
     if (names[0] != '\0')
-        snprintf(memory->corrupt_text, sizeof memory->corrupt_text, "a CORRUPT alarm is active for member %s" TEXT_NEXT "%s", names,
+        snprintf(memory->corrupt_text, sizeof memory->corrupt_text,
+                 "a CORRUPT alarm is active for member %s" TEXT_NEXT "%s", names,
                  all_have_left ? "run `etcd-usher verify`. If the remaining members agree, run `etcdctl alarm disarm`"
                                : reason_remedy(REASON_UNREADY_CORRUPT));
 }

@@ -1,5 +1,6 @@
-/* Measures the archives of old data for status and metrics. Creating or deleting one changes the data directory's modification time, so the
- * archives are walked only then, and at a long interval in case files inside them were deleted by hand. */
+/* Measures the archives of old data for status and metrics. Creating or deleting one changes the data directory's
+ * modification time, so the archives are walked only then, and at a long interval in case files inside them were
+ * deleted by hand. */
 #include <sys/stat.h>
 
 #include "usher/disk/archives.h"

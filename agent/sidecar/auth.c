@@ -1,5 +1,5 @@
-/* The agent has credentials (--user), but etcd's authentication is disabled: enables it (--enable-auth), or warns. That setting is part of the
- * data, so restoring a snapshot from before `auth enable` opens the cluster to every client. */
+/* The agent has credentials (--user), but etcd's authentication is disabled: enables it (--enable-auth), or warns. That
+ * setting is part of the data, so restoring a snapshot from before `auth enable` opens the cluster to every client. */
 #include <stdio.h>
 
 #include "usher/core/sidecar/auth_decision.h"
@@ -29,7 +29,8 @@ static enum tri enable(const struct turn *turn, struct usher_error *problem)
     enum tri is_enabled;
 
     usher_error_set(problem, "authentication was disabled again right after it was enabled");
-    is_done = usher->world->enable_auth(usher->world->self, usher->settings->local_endpoint, deadline_in_ms(ENABLE_MS), problem);
+    is_done = usher->world->enable_auth(usher->world->self, usher->settings->local_endpoint, deadline_in_ms(ENABLE_MS),
+                                        problem);
     is_enabled = check(usher);
     if (is_done && is_enabled == TRI_YES) {
         log_info("enabled etcd's authentication; the user %s has the root role", usher->settings->tls.user);

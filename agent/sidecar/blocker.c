@@ -1,5 +1,5 @@
-/* A learner that was added and never started blocks the next join. Every voter's sidecar says so, since nobody knows who still has one; the leader's
- * makes the event. */
+/* A learner that was added and never started blocks the next join. Every voter's sidecar says so, since nobody knows
+ * who still has one; the leader's makes the event. */
 #include <stdio.h>
 
 #include "usher/core/sidecar/promote_decision.h"

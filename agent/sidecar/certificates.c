@@ -1,5 +1,6 @@
-/* A certificate that ends takes its member out of the cluster in that moment, and the others a minute later: it is said days before. Looked at: what our own etcd
- * shows to clients and to the other members, and the files that etcd-usher uses itself. */
+/* A certificate that ends takes its member out of the cluster in that moment, and the others a minute later: it is said
+ * days before. Looked at: what our own etcd shows to clients and to the other members, and the files that etcd-usher
+ * uses itself. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -58,7 +59,8 @@ static void look(struct memory *memory, const struct turn *turn)
     memory->until_s = 0;
     memory->text[0] = '\0';
     if (world->certificates != NULL)
-        world->certificates(world->self, urls, settings->join.peer_urls.count > 0 ? SHOWN : 1, deadline_in_ms(ASK_MS), shown);
+        world->certificates(world->self, urls, settings->join.peer_urls.count > 0 ? SHOWN : 1, deadline_in_ms(ASK_MS),
+                            shown);
     for (size_t i = 0; i < SHOWN; i++)
         take(memory, &shown[i], whose[i], urls[i]);
     for (size_t i = 0; i < FILES; i++) {

@@ -1,4 +1,5 @@
-/* Without a set record, only its volume keeps a member with --bootstrap=once from bootstrapping a second cluster: warn about that. */
+/* Without a set record, only its volume keeps a member with --bootstrap=once from bootstrapping a second cluster: warn
+ * about that. */
 #include <string.h>
 
 #include "usher/sidecar/task.h"
@@ -15,7 +16,8 @@ static bool may_found_again(const struct turn *turn)
     const struct join_settings *join = &turn->usher->settings->join;
     const char *founder = join->bootstrap_once_name;
 
-    return join->bootstrap == BOOTSTRAP_ONCE && (strcmp(founder, join->slot_name) == 0 || strcmp(founder, join->name) == 0) &&
+    return join->bootstrap == BOOTSTRAP_ONCE &&
+           (strcmp(founder, join->slot_name) == 0 || strcmp(founder, join->name) == 0) &&
            member_list_voter_count(&turn->usher->view.list) > 1;
 }
 
@@ -25,8 +27,8 @@ static void warn_founder(struct memory *memory, const struct turn *turn)
 
     memory->may_found_again = may_found_again(turn);
     if (memory->may_found_again && !was_told)
-        log_line(LOG_LEVEL_WARN, reason_name(REASON_MAY_FOUND_AGAIN), "%s" TEXT_NEXT "%s", reason_sentence(REASON_MAY_FOUND_AGAIN),
-                 reason_remedy(REASON_MAY_FOUND_AGAIN));
+        log_line(LOG_LEVEL_WARN, reason_name(REASON_MAY_FOUND_AGAIN), "%s" TEXT_NEXT "%s",
+                 reason_sentence(REASON_MAY_FOUND_AGAIN), reason_remedy(REASON_MAY_FOUND_AGAIN));
 }
 
 static void take_turn(void *own, const struct turn *turn)

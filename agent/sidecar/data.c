@@ -1,5 +1,6 @@
-/* An etcd that ends again and again without ever serving: is it its data? A wrong flag or certificate looks the same from outside and must never
- * cost a volume, so the data itself is read, as etcd reads it, while no etcd holds it. etcd's own last words are quoted, and decide nothing. */
+/* An etcd that ends again and again without ever serving: is it its data? A wrong flag or certificate looks the same
+ * from outside and must never cost a volume, so the data itself is read, as etcd reads it, while no etcd holds it.
+ * etcd's own last words are quoted, and decide nothing. */
 #include <stdio.h>
 #include <string.h>
 
@@ -22,7 +23,8 @@ struct memory {
     char words[LAST_WORDS_BYTES]; /* with it: etcd may end of something else the next time */
 };
 
-/* An etcd that replays a long log holds its lock meanwhile and is not down; one that the kubelet starts again comes within seconds at first. */
+/* An etcd that replays a long log holds its lock meanwhile and is not down; one that the kubelet starts again comes
+ * within seconds at first. */
 enum { DOWN_MS = 20 * 1000, LOOK_AGAIN_MS = 5 * 1000, READ_MS = 10 * 1000, LITTLE_ROOM_BYTES = 64 * 1000 * 1000 };
 
 static bool is_down(struct memory *memory, const struct turn *turn)
@@ -53,7 +55,8 @@ static void describe(const struct memory *memory, const struct usher *usher, cha
     char room[64] = "";
 
     if (usher->facts.free_bytes >= 0 && usher->facts.free_bytes < LITTLE_ROOM_BYTES)
-        snprintf(room, sizeof room, "only %lld KB are free on the volume; ", (long long)(usher->facts.free_bytes / 1000));
+        snprintf(room, sizeof room, "only %lld KB are free on the volume; ",
+                 (long long)(usher->facts.free_bytes / 1000));
     if (memory->health == DATA_DAMAGED)
         snprintf(out, out_bytes, TEXT_SEEN "%.400s", memory->what.text);
     else if (memory->words[0] != '\0')
@@ -62,7 +65,8 @@ static void describe(const struct memory *memory, const struct usher *usher, cha
         snprintf(out, out_bytes, TEXT_SEEN "%sno output was captured; see etcd's log", room);
 }
 
-static void say(struct memory *memory, const struct turn *turn, const struct join_decision *decision, const char words[LAST_WORDS_BYTES])
+static void say(struct memory *memory, const struct turn *turn, const struct join_decision *decision,
+                const char words[LAST_WORDS_BYTES])
 {
     bool is_repeated = memory->said == decision->reason && strcmp(memory->words, words) == 0;
     char text[2000], seen[1000], hex[ID_TEXT_BYTES];
@@ -112,14 +116,16 @@ static void take_turn(void *own, const struct turn *turn)
     }
     if (!memory->was_read) {
         memory->what = (struct usher_error){0};
-        memory->health =
-            usher->world->read_data(usher->settings->data_dir, usher->settings->wal_dir, deadline_in_ms(READ_MS), &memory->what);
+        memory->health = usher->world->read_data(usher->settings->data_dir, usher->settings->wal_dir,
+                                                 deadline_in_ms(READ_MS), &memory->what);
         memory->was_read = memory->health != DATA_HEALTH_UNKNOWN;
     }
     last_words_of_etcd(usher->settings, words);
     decision = damage_decide(&usher->facts, memory->health);
-    if (decision.action == JOIN_UNKNOWN && memory->health == DATA_SOUND && words[0] != '\0') /* nothing to decide, and something to tell */
-        decision = (struct join_decision){.action = JOIN_WAIT, .reason = REASON_ETCD_ENDS, .target = usher->facts.wal.member};
+    if (decision.action == JOIN_UNKNOWN && memory->health == DATA_SOUND &&
+        words[0] != '\0') /* nothing to decide, and something to tell */
+        decision =
+            (struct join_decision){.action = JOIN_WAIT, .reason = REASON_ETCD_ENDS, .target = usher->facts.wal.member};
     if (decision.action == JOIN_UNKNOWN) {
         question_withdraw(usher);
         return;

@@ -10,12 +10,19 @@
 #include "usher/sidecar/task.h"
 #include "usher/util/log.h"
 
-enum { STATUS_MS = 1000, ROUNDS_IN_AFTER = 10, ROUND_LEAST_MS = 5000, ROUND_MOST_MS = 30 * 1000, GAUGES_MS = 10 * 1000 };
+enum {
+    STATUS_MS = 1000,
+    ROUNDS_IN_AFTER = 10,
+    ROUND_LEAST_MS = 5000,
+    ROUND_MOST_MS = 30 * 1000,
+    GAUGES_MS = 10 * 1000
+};
 
 bool dead_find_down(const struct turn *turn, bool only_ours, bool out_is_down[MEMBERS_MAX])
 {
     const struct stateful_set_facts set = stateful_set_named(turn->usher->settings->pod_name);
-    const struct seat_book book = {.record = &turn->usher->record, .set = &set, .peer_urls = &turn->usher->settings->join.peer_urls};
+    const struct seat_book book = {
+        .record = &turn->usher->record, .set = &set, .peer_urls = &turn->usher->settings->join.peer_urls};
     const struct usher *usher = turn->usher;
     const struct member_list *list = &usher->view.list;
     struct member_answers answers;
@@ -33,7 +40,8 @@ bool dead_find_down(const struct turn *turn, bool only_ours, bool out_is_down[ME
     return some_down;
 }
 
-static void say(struct dead_care *care, const struct dead_kind *kind, const struct turn *turn, const struct dead_decision *decision)
+static void say(struct dead_care *care, const struct dead_kind *kind, const struct turn *turn,
+                const struct dead_decision *decision)
 {
     char name[NAME_BYTES];
 
@@ -46,8 +54,8 @@ static void say(struct dead_care *care, const struct dead_kind *kind, const stru
     log_line(LOG_LEVEL_INFO, reason_name(decision->reason), "%s: %s", name, reason_sentence(decision->reason));
 }
 
-static void tell_removed(struct dead_care *care, const struct dead_kind *kind, const struct turn *turn, struct member_id id,
-                         const char *name)
+static void tell_removed(struct dead_care *care, const struct dead_kind *kind, const struct turn *turn,
+                         struct member_id id, const char *name)
 {
     char hex[ID_TEXT_BYTES], text[NAME_BYTES + 256];
 
@@ -58,7 +66,8 @@ static void tell_removed(struct dead_care *care, const struct dead_kind *kind, c
     usher_warn(turn->usher, kind->remove, kind->event, text);
 }
 
-static void remove_dead(struct dead_care *care, const struct dead_kind *kind, const struct turn *turn, struct member_id target)
+static void remove_dead(struct dead_care *care, const struct dead_kind *kind, const struct turn *turn,
+                        struct member_id target)
 {
     struct usher *usher = turn->usher;
     const struct world *world = usher->world;
@@ -86,13 +95,15 @@ static void set_due(struct dead_care *care, const struct turn *turn, bool is_due
     turn_look_wide(turn, is_due);
 }
 
-/* Due: everybody is looked at while the gauges are read, twice; then everything is asked once more, right before the removal. */
+/* Due: everybody is looked at while the gauges are read, twice; then everything is asked once more, right before the
+ * removal. */
 static void read_gauges(struct dead_care *care, const struct dead_kind *kind, const struct turn *turn, int64_t now_ms)
 {
     struct usher *usher = turn->usher;
     struct member_id asked = care->watch.target, target = asked; /* the gauges are about `asked` alone */
     bool is_second = gauge_is_second(&care->gauge, asked, now_ms);
-    enum gauge_verdict gauge = gauge_watch_read(&care->gauge, usher->world, &usher->view, asked, deadline_in_ms(GAUGE_READ_MS));
+    enum gauge_verdict gauge =
+        gauge_watch_read(&care->gauge, usher->world, &usher->view, asked, deadline_in_ms(GAUGE_READ_MS));
     struct dead_decision decision;
 
     if (gauge == GAUGE_CONNECTED && !is_second && kind->silence_outweighs)

@@ -1,5 +1,5 @@
-/* We leave, and a colleague that is dead would have left with us: it goes first. Else the quorum rule holds us back until our pod ends all the same, or
- * a set that ends leaves a dead member to those who carry the cluster on. */
+/* We leave, and a colleague that is dead would have left with us: it goes first. Else the quorum rule holds us back
+ * until our pod ends all the same, or a set that ends leaves a dead member to those who carry the cluster on. */
 #include <stdio.h>
 
 #include "leave.h"
@@ -17,7 +17,8 @@ static enum gauge_verdict read_gauge(struct leaving *leaving, const struct turn 
     const struct usher *usher = turn->usher;
     struct gauge_watch *watch = &leaving->gauge;
     bool is_second = gauge_is_second(watch, dead, usher->world->now_ms(usher->world->self));
-    enum gauge_verdict verdict = gauge_watch_read(watch, usher->world, &usher->view, dead, deadline_in_ms(GAUGE_READ_MS));
+    enum gauge_verdict verdict =
+        gauge_watch_read(watch, usher->world, &usher->view, dead, deadline_in_ms(GAUGE_READ_MS));
 
     return verdict == GAUGE_CONNECTED && !is_second ? GAUGE_UNKNOWN : verdict;
 }
@@ -35,12 +36,13 @@ static void remove_dead(const struct turn *turn, struct member_id dead, const ch
     id_to_hex(dead.value, hex);
     usher->world->remove(usher->world->self, address, dead, deadline_in_ms(WRITE_CALL_MS), &answer);
     if (answer.outcome != CALL_OK) {
-        log_line(LOG_LEVEL_INFO, reason_name(REASON_LEAVE_DEAD_FIRST), "removing member %s (%.200s) failed: %s", hex, pod_name,
-                 answer.message);
+        log_line(LOG_LEVEL_INFO, reason_name(REASON_LEAVE_DEAD_FIRST), "removing member %s (%.200s) failed: %s", hex,
+                 pod_name, answer.message);
         return;
     }
     usher->counters.removals++;
-    snprintf(text, sizeof text, "member %s (%.200s) was removed: %s", hex, pod_name, reason_sentence(REASON_LEAVE_DEAD_FIRST));
+    snprintf(text, sizeof text, "member %s (%.200s) was removed: %s", hex, pod_name,
+             reason_sentence(REASON_LEAVE_DEAD_FIRST));
     usher_warn(usher, REASON_LEAVE_DEAD_FIRST, "GhostRemoved", text);
 }
 
@@ -52,7 +54,8 @@ static bool has_time(const struct leaving *leaving, const struct turn *turn)
 }
 
 /* A turn comes twenty times a second. What the API said a moment ago is known, and stays so while it fails. */
-static const struct pod_facts *read_pod_of(struct leaving *leaving, const struct turn *turn, struct member_id dead, const char *pod_name)
+static const struct pod_facts *read_pod_of(struct leaving *leaving, const struct turn *turn, struct member_id dead,
+                                           const char *pod_name)
 {
     const struct world *world = turn->usher->world;
     struct dead_pod *known = &leaving->dead;

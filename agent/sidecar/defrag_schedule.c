@@ -1,4 +1,5 @@
-/* Room on disk (--shrink-at): the one beside the leader has the databases made small, at a quiet hour where that is worth it, and at once where one is full. */
+/* Room on disk (--shrink-at): the one beside the leader has the databases made small, at a quiet hour where that is
+ * worth it, and at once where one is full. */
 #include <stdio.h>
 #include <time.h>
 
@@ -74,7 +75,8 @@ static int64_t read_quota(const struct usher *usher)
 static struct leave_facts look(const struct turn *turn)
 {
     struct usher *usher = turn->usher;
-    struct leave_facts cluster = {.view = &usher->view, .record = &usher->record, .ours = turn->id, .cluster = turn->cluster};
+    struct leave_facts cluster = {
+        .view = &usher->view, .record = &usher->record, .ours = turn->id, .cluster = turn->cluster};
 
     turn_look_at_all(turn);
     cluster.leader = turn->own.leader;
@@ -82,7 +84,8 @@ static struct leave_facts look(const struct turn *turn)
     return cluster;
 }
 
-static bool wants_at_its_hour(struct memory *memory, const struct turn *turn, const struct room_facts *known, int64_t now_ms)
+static bool wants_at_its_hour(struct memory *memory, const struct turn *turn, const struct room_facts *known,
+                              int64_t now_ms)
 {
     struct room_facts facts = *known;
     struct leave_facts cluster;
@@ -97,7 +100,8 @@ static bool wants_at_its_hour(struct memory *memory, const struct turn *turn, co
     return room_wants_shrink(&facts);
 }
 
-static bool wants_at_once(struct memory *memory, const struct turn *turn, const struct room_facts *facts, int64_t now_ms)
+static bool wants_at_once(struct memory *memory, const struct turn *turn, const struct room_facts *facts,
+                          int64_t now_ms)
 {
     struct leave_facts cluster;
 
@@ -123,7 +127,8 @@ static void take_turn(void *own, const struct turn *turn)
     memory->leads_since_ms = !leads ? 0 : memory->leads_since_ms == 0 ? now_ms : memory->leads_since_ms;
     facts.led_ms = leads ? now_ms - memory->leads_since_ms : -1;
     facts.since_last_ms = memory->began_at_ms == 0 ? -1 : now_ms - memory->began_at_ms;
-    if (!memory->is_shrinking && (wants_at_once(memory, turn, &facts, now_ms) || wants_at_its_hour(memory, turn, &facts, now_ms)))
+    if (!memory->is_shrinking &&
+        (wants_at_once(memory, turn, &facts, now_ms) || wants_at_its_hour(memory, turn, &facts, now_ms)))
         begin(memory, turn, now_ms);
 }
 

@@ -1,4 +1,5 @@
-/* Who has just joined compares how its etcd was started with the other members, once, and says what differs: nobody else would tell. */
+/* Who has just joined compares how its etcd was started with the other members, once, and says what differs: nobody
+ * else would tell. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -15,19 +16,23 @@ struct memory {
     int64_t again_at_ms;
 };
 
-static void add_difference(struct bounded_text *text, const char *whose, const char *flag, const char *theirs, const char *ours)
+static void add_difference(struct bounded_text *text, const char *whose, const char *flag, const char *theirs,
+                           const char *ours)
 {
-    bounded_text_printf(text, "%s%s has --%s=%s, but this member has %s", text->length_bytes > 0 ? "; " : "", whose, flag, theirs, ours);
+    bounded_text_printf(text, "%s%s has --%s=%s, but this member has %s", text->length_bytes > 0 ? "; " : "", whose,
+                        flag, theirs, ours);
 }
 
-static void compare(const struct started_how *ours, const struct started_how *theirs, const char *whose, struct bounded_text *text)
+static void compare(const struct started_how *ours, const struct started_how *theirs, const char *whose,
+                    struct bounded_text *text)
 {
     char quota[2][24];
 
     for (int i = 0; i < FLAGS_SHARED; i++) {
         enum etcd_flag flag = (enum etcd_flag)i;
         if (etcd_flags_differ(&ours->flags, &theirs->flags, flag))
-            add_difference(text, whose, etcd_flag_name(flag), etcd_flags_value(&theirs->flags, flag), etcd_flags_value(&ours->flags, flag));
+            add_difference(text, whose, etcd_flag_name(flag), etcd_flags_value(&theirs->flags, flag),
+                           etcd_flags_value(&ours->flags, flag));
     }
     if (ours->quota_bytes <= 0 || theirs->quota_bytes <= 0 || ours->quota_bytes == theirs->quota_bytes)
         return;
@@ -44,7 +49,8 @@ static void tell(const struct turn *turn, const struct bounded_text *differences
     bounded_text_init(&text, TEXT_BYTES);
     bounded_text_printf(&text,
                         "this member's etcd flags differ from those of an existing member" TEXT_SEEN "%s" TEXT_NEXT
-                        "use the same flags on all members: the smallest quota limits the whole cluster, and other differences make its "
+                        "use the same flags on all members: the smallest quota limits the whole cluster, and other "
+                        "differences make its "
                         "behaviour depend on the member that a client connects to",
                         bounded_text_c(differences));
     log_warn("%s", bounded_text_c(&text));
@@ -86,8 +92,8 @@ static void take_turn(void *own, const struct turn *turn)
     struct started_how *how;
 
     memory->has_joined |= turn->membership == MEMBERSHIP_LEARNER;
-    if (!memory->has_joined || turn->membership != MEMBERSHIP_VOTER || memory->tries >= TRIES || world->ask_flags == NULL ||
-        !turn_is_listed(turn) || world->now_ms(world->self) < memory->again_at_ms)
+    if (!memory->has_joined || turn->membership != MEMBERSHIP_VOTER || memory->tries >= TRIES ||
+        world->ask_flags == NULL || !turn_is_listed(turn) || world->now_ms(world->self) < memory->again_at_ms)
         return;
     memory->again_at_ms = world->now_ms(world->self) + AGAIN_MS;
     memory->tries++;

@@ -1,5 +1,5 @@
-/* A voter's care for seats of its own set that were given up without their member leaving. While all members of our set answer, the API is asked
- * nothing, and they are asked for their status a few times in --ghost-after. */
+/* A voter's care for seats of its own set that were given up without their member leaving. While all members of our set
+ * answer, the API is asked nothing, and they are asked for their status a few times in --ghost-after. */
 #include <stdio.h>
 
 #include "dead.h"
@@ -22,9 +22,10 @@ static bool may_care(const struct turn *turn)
 {
     const struct usher *usher = turn->usher;
 
-    return usher->world->read_set != NULL && turn->membership == MEMBERSHIP_VOTER && turn->own.answered && turn->own.has_quorum &&
-           !turn->is_stopping && !turn->standing.other_cluster_is_recorded && usher->record.state == RECORD_CLUSTER &&
-           cluster_id_equals(usher->record.cluster, turn->cluster) && cluster_id_equals(usher->view.cluster, turn->cluster);
+    return usher->world->read_set != NULL && turn->membership == MEMBERSHIP_VOTER && turn->own.answered &&
+           turn->own.has_quorum && !turn->is_stopping && !turn->standing.other_cluster_is_recorded &&
+           usher->record.state == RECORD_CLUSTER && cluster_id_equals(usher->record.cluster, turn->cluster) &&
+           cluster_id_equals(usher->view.cluster, turn->cluster);
 }
 
 /* Our pod, its set, and the pod of the seat that was given up. An answer that is missing proves nothing. */
@@ -61,26 +62,30 @@ static struct dead_decision tell_suspect(struct memory *memory, const struct tur
     char hex[ID_TEXT_BYTES], text[NAME_BYTES + 512];
 
     id_to_hex(target.value, hex);
-    snprintf(text, sizeof text,
-             "member %s is down, and is not removed automatically because it may belong to another StatefulSet" TEXT_SEEN
-             "it is named like the scaled-down pod %.200s, but the set record does not have its ID" TEXT_NEXT
-             "keep it if another site has a pod of that name, as in a migration. Otherwise run `etcd-usher remove-member %s`",
-             hex, memory->slot, hex);
+    snprintf(
+        text, sizeof text,
+        "member %s is down, and is not removed automatically because it may belong to another StatefulSet" TEXT_SEEN
+        "it is named like the scaled-down pod %.200s, but the set record does not have its ID" TEXT_NEXT
+        "keep it if another site has a pod of that name, as in a migration. Otherwise run `etcd-usher remove-member "
+        "%s`",
+        hex, memory->slot, hex);
     log_warn("%s", text);
     usher_event(turn->usher, true, "GhostUnproven", text);
     memory->said = target;
     return dead_forget(&memory->care.watch);
 }
 
-static struct dead_decision look(void *own, const struct turn *turn, enum gauge_verdict gauge, struct member_id *out_target)
+static struct dead_decision look(void *own, const struct turn *turn, enum gauge_verdict gauge,
+                                 struct member_id *out_target)
 {
     struct memory *memory = own;
     struct usher *usher = turn->usher;
-    struct ghost_facts facts = {.dead = {.view = &usher->view, .gauge = gauge, .now_ms = usher->world->now_ms(usher->world->self)},
-                                .record = &usher->record,
-                                .peer_urls = &usher->settings->join.peer_urls,
-                                .ours = turn->id,
-                                .our_uid = usher->settings->pod_uid};
+    struct ghost_facts facts = {
+        .dead = {.view = &usher->view, .gauge = gauge, .now_ms = usher->world->now_ms(usher->world->self)},
+        .record = &usher->record,
+        .peer_urls = &usher->settings->join.peer_urls,
+        .ours = turn->id,
+        .our_uid = usher->settings->pod_uid};
     struct dead_decision decision;
 
     *out_target = dead_find_down(turn, true, facts.is_down) ? ask_api(memory, turn, &facts) : (struct member_id){0};

@@ -15,7 +15,10 @@ int64_t grace_for_leaving_ms(int64_t grace_ms)
     return grace_ms - STOP_RESERVE_MS > LAST_WORD_MS ? grace_ms - STOP_RESERVE_MS : LAST_WORD_MS;
 }
 
-static int64_t last_word_ms(const struct turn *turn) { return turn->leave_limit_ms < LAST_WORD_MS ? turn->leave_limit_ms : LAST_WORD_MS; }
+static int64_t last_word_ms(const struct turn *turn)
+{
+    return turn->leave_limit_ms < LAST_WORD_MS ? turn->leave_limit_ms : LAST_WORD_MS;
+}
 
 void grace_begin_stop(struct turn *turn, int64_t now_ms)
 {
@@ -55,13 +58,15 @@ bool grace_ends_stop(const struct turn *turn, int64_t now_ms)
     return grace_is_over(turn, now_ms) && now_ms - turn->stopping_since_ms >= last_word_ms(turn);
 }
 
-/* --- the pod's own grace period ------------------------------------------------------------------------------------------------------------- */
+/* --- the pod's own grace period
+ * ------------------------------------------------------------------------------------------------------------- */
 struct memory {
     bool is_known;
     int64_t again_at_ms;
 };
 
-/* Once: it does not change while the pod lives, and whoever ends it otherwise is seen at the end, where the API answers then. */
+/* Once: it does not change while the pod lives, and whoever ends it otherwise is seen at the end, where the API answers
+ * then. */
 static void take_turn(void *own, const struct turn *turn)
 {
     struct memory *memory = own;

@@ -1,4 +1,5 @@
-/* How long may our pod's end take? A hook and the stop signal that follows it are one end with one deadline: the kubelet's clock runs from the first. */
+/* How long may our pod's end take? A hook and the stop signal that follows it are one end with one deadline: the
+ * kubelet's clock runs from the first. */
 #ifndef AGENT_SIDECAR_GRACE_H
 #define AGENT_SIDECAR_GRACE_H
 

@@ -1,8 +1,9 @@
 /* Clears the alarms that a new cluster inherited from its snapshot, before the bootstrap member reports ready.
  *
- * usher.json marks the bootstrap as unconfirmed until reconcile.c has recorded the cluster. This duty runs before keep.c. If its work is not finished
- * at that point, it leaves a marker file with the cluster ID, so that it resumes after a restart. It does not wait for a member list from a
- * linearizable read, because etcd can refuse reads while a CORRUPT alarm is active. */
+ * usher.json marks the bootstrap as unconfirmed until reconcile.c has recorded the cluster. This duty runs before
+ * keep.c. If its work is not finished at that point, it leaves a marker file with the cluster ID, so that it resumes
+ * after a restart. It does not wait for a member list from a linearizable read, because etcd can refuse reads while a
+ * CORRUPT alarm is active. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,7 +37,8 @@ static bool marker_names_our_cluster(const struct turn *turn)
     marker_path(turn, path);
     id_to_hex(turn->cluster.value, hex);
     bounded_text_init(&text, ID_TEXT_BYTES);
-    is_ours = text_file_read(path, ID_TEXT_BYTES, &text, NULL) == TEXT_FILE_READ && strcmp(bounded_text_c(&text), hex) == 0;
+    is_ours =
+        text_file_read(path, ID_TEXT_BYTES, &text, NULL) == TEXT_FILE_READ && strcmp(bounded_text_c(&text), hex) == 0;
     bounded_text_done(&text);
     return is_ours;
 }
@@ -84,7 +86,8 @@ static bool select_inherited(const struct turn *turn, struct alarm_list *list)
     struct member_id from = {0};
     size_t count = 0;
     bool is_read = members != NULL &&
-                   world->own_list(world->self, turn->usher->settings->local_endpoint, deadline_in_ms(CALL_MS), &cluster, &from, members) &&
+                   world->own_list(world->self, turn->usher->settings->local_endpoint, deadline_in_ms(CALL_MS),
+                                   &cluster, &from, members) &&
                    cluster_id_equals(cluster, turn->cluster) && member_list_find(members, turn->id) != NULL;
 
     for (size_t i = 0; is_read && i < list->count; i++)
@@ -102,7 +105,8 @@ static void disarm_all(struct memory *memory, const struct turn *turn, const str
 
     for (size_t i = 0; i < list->count; i++) {
         struct etcd_answer answer = {0};
-        usher->world->disarm(usher->world->self, usher->settings->local_endpoint, list->alarms[i], deadline_in_ms(CALL_MS), &answer);
+        usher->world->disarm(usher->world->self, usher->settings->local_endpoint, list->alarms[i],
+                             deadline_in_ms(CALL_MS), &answer);
         if (answer.outcome != CALL_OK) {
             warn_once(memory, answer.message);
             return;
@@ -125,7 +129,8 @@ static void take_turn(void *own, const struct turn *turn)
         return;
     if (!cluster_id_equals(memory->cluster, turn->cluster))
         *memory = (struct memory){.cluster = turn->cluster, .has_marker = marker_names_our_cluster(turn)};
-    memory->is_pending |= !memory->is_done && (memory->has_marker || founding_is_unconfirmed(usher->notes.nonce, usher->notes.was_voter));
+    memory->is_pending |=
+        !memory->is_done && (memory->has_marker || founding_is_unconfirmed(usher->notes.nonce, usher->notes.was_voter));
     if (!memory->is_pending)
         return;
     list = alarm_list_of(&usher->view.endpoints[0]);

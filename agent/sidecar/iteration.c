@@ -10,8 +10,9 @@ bool turn_is_listed(const struct turn *turn)
 {
     const struct cluster_view *view = &turn->usher->view;
 
-    return view->live == LIVE_REACHABLE && cluster_id_equals(view->cluster, turn->cluster) && member_id_is_known(turn->id) &&
-           turn->own.answered && (turn->membership == MEMBERSHIP_LEARNER || turn->membership == MEMBERSHIP_VOTER);
+    return view->live == LIVE_REACHABLE && cluster_id_equals(view->cluster, turn->cluster) &&
+           member_id_is_known(turn->id) && turn->own.answered &&
+           (turn->membership == MEMBERSHIP_LEARNER || turn->membership == MEMBERSHIP_VOTER);
 }
 
 void turn_note(const struct turn *turn, const char *action, enum reason reason, const char *text)
@@ -47,7 +48,10 @@ void turn_go_on_alone(const struct turn *turn, int64_t at_ms)
     turn->sidecar->alone_at_ms = at_ms;
 }
 
-void turn_look_wide(const struct turn *turn, bool looks_wide) { turn->sidecar->looks_wide[turn->sidecar->at_duty] = looks_wide; }
+void turn_look_wide(const struct turn *turn, bool looks_wide)
+{
+    turn->sidecar->looks_wide[turn->sidecar->at_duty] = looks_wide;
+}
 
 void turn_ask_ourselves(const struct turn *turn) { turn->sidecar->look.own_is_enough = true; }
 
@@ -60,7 +64,10 @@ void turn_look_at_all(const struct turn *turn)
     turn->sidecar->look.is_patient = false;
 }
 
-void turn_change(const struct turn *turn, enum standing_change change) { standing_change(&turn->sidecar->turn.standing, change); }
+void turn_change(const struct turn *turn, enum standing_change change)
+{
+    standing_change(&turn->sidecar->turn.standing, change);
+}
 
 bool turn_read_record(const struct turn *turn)
 {

@@ -1,5 +1,5 @@
-/* The janitor (--janitor-after): the sidecar beside the leader takes out any dead member. It asks everybody for a status a few times in that
- * time, and the Kubernetes API nothing. */
+/* The janitor (--janitor-after): the sidecar beside the leader takes out any dead member. It asks everybody for a
+ * status a few times in that time, and the Kubernetes API nothing. */
 #include <stdio.h>
 
 #include "dead.h"
@@ -16,9 +16,9 @@ static bool may_care(const struct turn *turn)
 {
     const struct usher *usher = turn->usher;
 
-    return usher->settings->janitor_after_ms > 0 && turn->membership == MEMBERSHIP_VOTER && turn->own.answered && turn->own.has_quorum &&
-           member_id_equals(turn->own.leader, turn->id) && !turn->is_stopping && !turn->standing.other_cluster_is_recorded &&
-           cluster_id_equals(usher->view.cluster, turn->cluster);
+    return usher->settings->janitor_after_ms > 0 && turn->membership == MEMBERSHIP_VOTER && turn->own.answered &&
+           turn->own.has_quorum && member_id_equals(turn->own.leader, turn->id) && !turn->is_stopping &&
+           !turn->standing.other_cluster_is_recorded && cluster_id_equals(usher->view.cluster, turn->cluster);
 }
 
 /* Who answers nobody is down only when our etcd has heard nothing from it either, since the last round. */
@@ -41,14 +41,16 @@ static void listen(struct memory *memory, const struct turn *turn, bool is_down[
     }
 }
 
-static struct dead_decision look(void *own, const struct turn *turn, enum gauge_verdict gauge, struct member_id *out_target)
+static struct dead_decision look(void *own, const struct turn *turn, enum gauge_verdict gauge,
+                                 struct member_id *out_target)
 {
     struct memory *memory = own;
     struct usher *usher = turn->usher;
-    struct janitor_facts facts = {.dead = {.view = &usher->view, .gauge = gauge, .now_ms = usher->world->now_ms(usher->world->self)},
-                                  .ours = turn->id,
-                                  .leader = turn->own.leader,
-                                  .min_voters = usher->settings->min_voters};
+    struct janitor_facts facts = {
+        .dead = {.view = &usher->view, .gauge = gauge, .now_ms = usher->world->now_ms(usher->world->self)},
+        .ours = turn->id,
+        .leader = turn->own.leader,
+        .min_voters = usher->settings->min_voters};
 
     dead_find_down(turn, false, facts.is_down);
     listen(memory, turn, facts.is_down);

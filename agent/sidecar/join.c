@@ -4,17 +4,20 @@
 
 enum { AGAIN_MS = 500 };
 
-/* A founding plan is started once: the etcd that it started has a WAL and ended, so it needs the plan of one that exists. */
+/* A founding plan is started once: the etcd that it started has a WAL and ended, so it needs the plan of one that
+ * exists. */
 static bool comes_back_by_itself(const struct turn *turn)
 {
-    return turn->usher->facts.wal.state == WAL_IDS && turn->plan == PLAN_START && !turn->plan_founds && !turn->standing.was_removed;
+    return turn->usher->facts.wal.state == WAL_IDS && turn->plan == PLAN_START && !turn->plan_founds &&
+           !turn->standing.was_removed;
 }
 
 static bool may_join(const struct turn *turn)
 {
     const struct standing *standing = &turn->standing;
 
-    return !standing->has_left && (!standing->was_removed || turn->usher->settings->join.rejoin == REJOIN_ALWAYS || standing->rejoins);
+    return !standing->has_left &&
+           (!standing->was_removed || turn->usher->settings->join.rejoin == REJOIN_ALWAYS || standing->rejoins);
 }
 
 static int64_t join(const struct turn *turn)
@@ -29,8 +32,10 @@ static int64_t join(const struct turn *turn)
     }
     turn_note(turn, join_action_name(joined.decision.action), joined.decision.reason, usher->message);
     if (joined.is_finished && joined.decision.action != JOIN_HOLD_REMOVED && joined.decision.action != JOIN_KEEP)
-        turn_change(turn, joined.decision.action == JOIN_FOUND && usher->record_store.read != NULL ? STANDING_FOUNDS : STANDING_JOINS);
-    /* A founding that waits for etcd's container: its port is tried meanwhile, and an API server is not asked twice a second. */
+        turn_change(turn, joined.decision.action == JOIN_FOUND && usher->record_store.read != NULL ? STANDING_FOUNDS
+                                                                                                   : STANDING_JOINS);
+    /* A founding that waits for etcd's container: its port is tried meanwhile, and an API server is not asked twice a
+     * second. */
     if (joined.is_finished && joined.decision.action == JOIN_FOUND && usher->record_store.keep_ms > 0)
         return usher->record_store.keep_ms;
     return joined.again_in_ms > 0 ? joined.again_in_ms : joined.is_finished || joined.is_refused ? AGAIN_MS : 1;
@@ -41,7 +46,8 @@ static void take_turn(void *memory, const struct turn *turn)
     (void)memory;
     if (turn->own.port_accepts == TRI_YES)
         turn->usher->waiting_for = REASON_UNKNOWN; /* what the join waited for is over */
-    if (turn->own.port_accepts != TRI_NO || turn->usher->facts.etcd_lives_here == TRI_YES || turn->asked != LEAVE_NOT_ASKED)
+    if (turn->own.port_accepts != TRI_NO || turn->usher->facts.etcd_lives_here == TRI_YES ||
+        turn->asked != LEAVE_NOT_ASKED)
         return;
     turn_change(turn, STANDING_START_OPEN);
     turn_again_in(turn, may_join(turn) && !comes_back_by_itself(turn) ? join(turn) : AGAIN_MS);

@@ -1,5 +1,5 @@
-/* No quorum for a while: what our volume holds is told in /status, for `etcd-usher rescue`, which chooses among the volumes that are left. etcd itself tells
- * nobody before it has had a quorum once. */
+/* No quorum for a while: what our volume holds is told in /status, for `etcd-usher rescue`, which chooses among the
+ * volumes that are left. etcd itself tells nobody before it has had a quorum once. */
 #include <string.h>
 
 #include "usher/disk/data_health.h"
@@ -46,7 +46,8 @@ static void take_members(const struct memory *memory, struct last_data *out)
             out->members[out->member_count++] = (struct last_member){.id = database->known[i], .is_learner = true};
 }
 
-/* What cannot be copied must not be chosen, nor count as a volume that is there. All pages are read until they were found whole once. */
+/* What cannot be copied must not be chosen, nor count as a volume that is there. All pages are read until they were
+ * found whole once. */
 static bool has_whole_database(struct memory *memory, const char *data_dir)
 {
     struct usher_error err = {0};
@@ -76,7 +77,8 @@ static void take_turn(void *own, const struct turn *turn)
         return;
     voters_read(turn, &memory->voters);
     data_read_past(usher->settings->data_dir, &memory->database);
-    if (memory->voters.count == 0 || memory->database.applied_index == 0 || member_id_equals(memory->database.corrupt, turn->id))
+    if (memory->voters.count == 0 || memory->database.applied_index == 0 ||
+        member_id_equals(memory->database.corrupt, turn->id))
         return;
     memory->data.revision = data_newest_revision(usher->settings->data_dir);
     take_members(memory, &memory->data);

@@ -1,4 +1,5 @@
-/* --leader-side=ours: the leadership comes back to where the clients are. Asks nobody anything while our own side leads, or another one that wants it, too. */
+/* --leader-side=ours: the leadership comes back to where the clients are. Asks nobody anything while our own side
+ * leads, or another one that wants it, too. */
 #include "usher/core/sidecar/leader_site_decision.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
@@ -18,8 +19,9 @@ struct memory {
 
 static bool can_lead(const struct turn *turn)
 {
-    return turn->usher->settings->wants_to_lead && turn->usher->world->told_ends != NULL && turn->membership == MEMBERSHIP_VOTER &&
-           turn->own.has_quorum && turn_is_listed(turn) && !turn->is_stopping && !turn->standing.pod_ends;
+    return turn->usher->settings->wants_to_lead && turn->usher->world->told_ends != NULL &&
+           turn->membership == MEMBERSHIP_VOTER && turn->own.has_quorum && turn_is_listed(turn) && !turn->is_stopping &&
+           !turn->standing.pod_ends;
 }
 
 static void watch(struct memory *memory, const struct turn *turn, int64_t now_ms)

@@ -27,7 +27,8 @@ static const char *answer_for(enum reason reason, bool is_asked_for, char out[AN
     const char *remedy = reason_remedy(reason);
     bool is_worth_it = is_asked_for || strncmp(remedy, "nothing", strlen("nothing")) != 0;
 
-    snprintf(out, ANSWER_BYTES, "%s%s%s", reason_sentence(reason), is_worth_it ? TEXT_NEXT : "", is_worth_it ? remedy : "");
+    snprintf(out, ANSWER_BYTES, "%s%s%s", reason_sentence(reason), is_worth_it ? TEXT_NEXT : "",
+             is_worth_it ? remedy : "");
     return out;
 }
 
@@ -158,14 +159,15 @@ static void remove_ourselves(struct leaving *leaving, const struct turn *turn)
         mark_as_left(turn);
     } else if (answer.refusal == REFUSAL_UNHEALTHY_CLUSTER) {
         say_progress(leaving, turn,
-                     "retrying the removal: etcd requires a quorum that has been connected for 5 s (etcdserver: unhealthy cluster)");
+                     "retrying the removal: etcd requires a quorum that has been connected for 5 s (etcdserver: "
+                     "unhealthy cluster)");
     } else {
         say_progress(leaving, turn, answer.message);
     }
 }
 
-/* No other duty reads the record during a request. An uninstall may delete it, so a copy that names our cluster is never given up for one that
- * does not. */
+/* No other duty reads the record during a request. An uninstall may delete it, so a copy that names our cluster is
+ * never given up for one that does not. */
 static void read_record_sometimes(struct leaving *leaving, const struct turn *turn)
 {
     struct usher *usher = turn->usher;
@@ -179,12 +181,13 @@ static void read_record_sometimes(struct leaving *leaving, const struct turn *tu
     leaving->record_again_at_ms = world->now_ms(world->self) + RECORD_AGAIN_MS;
 }
 
-/* A member that joined just before the request is missing from our copy of the record. It would pass for a member of another site: it would not
- * be removed when dead, and it would count as a voter that carries on after our StatefulSet is scaled to 0. */
+/* A member that joined just before the request is missing from our copy of the record. It would pass for a member of
+ * another site: it would not be removed when dead, and it would count as a voter that carries on after our StatefulSet
+ * is scaled to 0. */
 static void refresh_record(struct leaving *leaving, const struct turn *turn)
 {
-    if (leaving->record_read_for_ms == turn->leaving_since_ms || turn->usher->record.state != RECORD_CLUSTER || is_deadline_over(turn) ||
-        !other_pods_include_other_sites(turn, &turn->usher->view.list))
+    if (leaving->record_read_for_ms == turn->leaving_since_ms || turn->usher->record.state != RECORD_CLUSTER ||
+        is_deadline_over(turn) || !other_pods_include_other_sites(turn, &turn->usher->view.list))
         return;
     read_record_sometimes(leaving, turn);
     leaving->record_read_for_ms = turn->leaving_since_ms;
@@ -205,7 +208,8 @@ static enum usher_exit stay_exit(const struct leave_facts *facts, enum reason re
     return USHER_EXIT_REFUSED;
 }
 
-static void finish(struct leaving *leaving, const struct turn *turn, enum usher_exit exit, enum reason reason, bool is_final)
+static void finish(struct leaving *leaving, const struct turn *turn, enum usher_exit exit, enum reason reason,
+                   bool is_final)
 {
     struct usher_counters *counters = &turn->usher->counters;
     char text[ANSWER_BYTES];
@@ -222,8 +226,8 @@ static void finish(struct leaving *leaving, const struct turn *turn, enum usher_
     leaving->wait = (struct leave_wait){0};
 }
 
-/* The end of a move: whoever finds the record later, beside an empty volume, must not take the cluster that lives elsewhere for its own. False: once
- * more at the next turn. */
+/* The end of a move: whoever finds the record later, beside an empty volume, must not take the cluster that lives
+ * elsewhere for its own. False: once more at the next turn. */
 static bool note_moved(struct leaving *leaving, const struct turn *turn)
 {
     struct leave_facts facts = {.view = &turn->usher->view,
@@ -247,7 +251,8 @@ static void finish_gone(struct leaving *leaving, const struct turn *turn)
 {
     if (!note_moved(leaving, turn))
         return;
-    finish(leaving, turn, USHER_EXIT_DONE, REASON_LEFT, turn->standing.has_left); /* who was removed by others may join again */
+    finish(leaving, turn, USHER_EXIT_DONE, REASON_LEFT,
+           turn->standing.has_left); /* who was removed by others may join again */
     if (!leaving->leaving_was_told)
         usher_event(turn->usher, false, "Left", "this member left the cluster; its data is marked as stale");
     leaving->leaving_was_told = true;
@@ -346,7 +351,8 @@ static void take_turn(void *own, const struct turn *turn)
     leave_believe_voters(&usher->view, turn->id);
     if (leave_can_be_judged(usher->view.live, is_deadline_over(turn)))
         decide_and_act(leaving, turn);
-    /* Whatever our verdict: an agent that cannot read the set record takes us for a pod of another site, and asks us. */
+    /* Whatever our verdict: an agent that cannot read the set record takes us for a pod of another site, and asks us.
+     */
     leaving->end_is_shown |= leave_pod_is_deleted(&leaving->pod, usher->settings->pod_uid) == TRI_YES;
 }
 

@@ -81,29 +81,32 @@ struct leaving {
 
     /* -- what was told -- */
     struct member_id acknowledged_removal; /* our member, once etcd has answered its removal with success */
-    bool moved_was_noted;                  /* the set record says that the set has moved away, or it was tried until the deadline */
-    bool leaving_was_told;                 /* as an event */
-    enum reason stayed_for;                /* the last verdict, when it was STAY */
+    bool moved_was_noted;   /* the set record says that the set has moved away, or it was tried until the deadline */
+    bool leaving_was_told;  /* as an event */
+    enum reason stayed_for; /* the last verdict, when it was STAY */
 };
 
 /* proof.c: asks the API, where it is time to. */
 void leaving_read_proof(struct leaving *leaving, const struct turn *turn);
 
-/* dead_first.c: a dead colleague whose seat is given up as well goes before us (leave_choose_dead). Then `leaving->last` says so, this turn went to it, and
- * the next one looks again. */
+/* dead_first.c: a dead colleague whose seat is given up as well goes before us (leave_choose_dead). Then
+ * `leaving->last` says so, this turn went to it, and the next one looks again. */
 void leaving_take_dead_first(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts);
 
-/* proof.c: it answers, and has refused us for longer than an API server needs to start: the rights of our pod are gone, or never were. */
+/* proof.c: it answers, and has refused us for longer than an API server needs to start: the rights of our pod are gone,
+ * or never were. */
 bool leaving_is_forbidden(const struct leaving *leaving);
 
 /* restart.c: the verdict is STAY; true = not yet, stopping now would cost the quorum. */
 bool leaving_holds_restart(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts);
 
-/* other_pods.c: is any member missing from the set record? Only its own agent can report on the pod of such a member. */
+/* other_pods.c: is any member missing from the set record? Only its own agent can report on the pod of such a member.
+ */
 bool other_pods_include_other_sites(const struct turn *turn, const struct member_list *list);
 
 /* other_pods.c: continues the round, if one is due. True: it was completed just now, or there is nothing to read. */
-bool other_pods_read(struct other_pods *others, const struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts);
+bool other_pods_read(struct other_pods *others, const struct leaving *leaving, const struct turn *turn,
+                     const struct leave_facts *facts);
 
 /* other_pods.c: fills `facts->others` and `facts->others_end_for_ms`. Needs `facts->health`. */
 void other_pods_fill(struct other_pods *others, const struct turn *turn, struct restart_facts *facts);
@@ -111,10 +114,12 @@ void other_pods_fill(struct other_pods *others, const struct turn *turn, struct 
 /* other_pods.c: NULL if nothing is known about this member's pod. */
 const struct heard_pod *other_pods_find(const struct other_pods *others, struct member_id member);
 
-/* wait_text.c: the messages for a HOLD, and for the WAIT in `leaving->last`. They name each missing member with its pod, node and cause, and the
- * remaining fault tolerance. Both probe peer URLs, and the second reads pods, so do not call them in every turn. */
+/* wait_text.c: the messages for a HOLD, and for the WAIT in `leaving->last`. They name each missing member with its
+ * pod, node and cause, and the remaining fault tolerance. Both probe peer URLs, and the second reads pods, so do not
+ * call them in every turn. */
 void restart_describe(const struct turn *turn, const struct restart_care *care, const struct restart_facts *facts,
                       const struct restart_decision *decision, char out[WAIT_TEXT_BYTES]);
-void leave_describe(const struct turn *turn, const struct leaving *leaving, const struct leave_facts *facts, char out[WAIT_TEXT_BYTES]);
+void leave_describe(const struct turn *turn, const struct leaving *leaving, const struct leave_facts *facts,
+                    char out[WAIT_TEXT_BYTES]);
 
 #endif

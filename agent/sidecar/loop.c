@@ -9,7 +9,8 @@
 #include "usher/util/log.h"
 
 enum { TURN_MS = 1000, TURN_LEAVING_MS = 50 };
-/* What our own etcd showed ages while others keep silent: then no further duty of those begins in this turn, and the next turn comes soon. */
+/* What our own etcd showed ages while others keep silent: then no further duty of those begins in this turn, and the
+ * next turn comes soon. */
 enum { TURN_LONG_MS = 500, TURN_AFTER_LONG_MS = 100 };
 /* An etcd that was started a moment ago, or died a moment ago, is watched closely. */
 enum { KNOCK_EVERY_MS = 25, TURN_COMING_UP_MS = 50, COMING_UP_MS = 60 * 1000 };
@@ -28,32 +29,32 @@ static const struct {
     const struct duty *duty;
     enum when when;
 } duties[] = {
-    {&duty_restore, EACH_TURN},           /* a restore request stops etcd; during an outage, name the best source */
-    {&duty_join, EACH_TURN},              /* etcd is down: may it start, join, found a cluster? */
-    {&duty_inherited_alarms, EACH_TURN},  /* from the snapshot; must run before duty_keep confirms the bootstrap */
-    {&duty_keep, EACH_TURN},              /* the plan, the notes, the set record; and what follows when our member was removed */
-    {&duty_snapshot, EACH_TURN},          /* by the schedule: is one due, and is it our turn? */
+    {&duty_restore, EACH_TURN},          /* a restore request stops etcd; during an outage, name the best source */
+    {&duty_join, EACH_TURN},             /* etcd is down: may it start, join, found a cluster? */
+    {&duty_inherited_alarms, EACH_TURN}, /* from the snapshot; must run before duty_keep confirms the bootstrap */
+    {&duty_keep, EACH_TURN},     /* the plan, the notes, the set record; and what follows when our member was removed */
+    {&duty_snapshot, EACH_TURN}, /* by the schedule: is one due, and is it our turn? */
     {&duty_missed_publish, UNLESS_ASKED}, /* our learner has its data, and its etcd waits for a timeout */
     {&duty_promote, UNLESS_ASKED},        /* our learner becomes a voter, and our voter ready */
-    {&duty_peers, UNLESS_ASKED},          /* no quorum: has the StatefulSet created the others, and does it want them? */
-    {&duty_last_data, AS_TIME_ALLOWS},    /* no quorum for a while: what does our volume hold? */
-    {&duty_orphan, AS_TIME_ALLOWS},       /* a learner of our set that nobody promotes */
-    {&duty_blocker, AS_TIME_ALLOWS},      /* a learner that was added and never started */
-    {&duty_ghost, AS_TIME_ALLOWS},        /* a dead member of our set whose seat was given up */
-    {&duty_janitor, AS_TIME_ALLOWS},      /* any dead member, where a person said so */
-    {&duty_urls, AS_TIME_ALLOWS},         /* our own entry in the list */
-    {&duty_data, AS_TIME_ALLOWS},         /* an etcd that ends again and again: is it its data? */
-    {&duty_flags, AS_TIME_ALLOWS},        /* we have just joined: was our etcd started like the others? */
-    {&duty_clusters, AS_TIME_ALLOWS},     /* without a set record: could our member bootstrap a second cluster? */
-    {&duty_split_brain, AS_TIME_ALLOWS},  /* is a cluster that ours replaced, or that replaced ours, running too? */
+    {&duty_peers, UNLESS_ASKED},         /* no quorum: has the StatefulSet created the others, and does it want them? */
+    {&duty_last_data, AS_TIME_ALLOWS},   /* no quorum for a while: what does our volume hold? */
+    {&duty_orphan, AS_TIME_ALLOWS},      /* a learner of our set that nobody promotes */
+    {&duty_blocker, AS_TIME_ALLOWS},     /* a learner that was added and never started */
+    {&duty_ghost, AS_TIME_ALLOWS},       /* a dead member of our set whose seat was given up */
+    {&duty_janitor, AS_TIME_ALLOWS},     /* any dead member, where a person said so */
+    {&duty_urls, AS_TIME_ALLOWS},        /* our own entry in the list */
+    {&duty_data, AS_TIME_ALLOWS},        /* an etcd that ends again and again: is it its data? */
+    {&duty_flags, AS_TIME_ALLOWS},       /* we have just joined: was our etcd started like the others? */
+    {&duty_clusters, AS_TIME_ALLOWS},    /* without a set record: could our member bootstrap a second cluster? */
+    {&duty_split_brain, AS_TIME_ALLOWS}, /* is a cluster that ours replaced, or that replaced ours, running too? */
     {&duty_certificates, AS_TIME_ALLOWS}, /* one that ends soon */
     {&duty_archives, AS_TIME_ALLOWS},     /* how much space does old data take? */
     {&duty_auth, AS_TIME_ALLOWS},         /* we have credentials: does etcd require them? */
     {&duty_grace, AS_TIME_ALLOWS},        /* how long our pod's end may take: when it comes, the API may be away */
     {&duty_alarms, AS_TIME_ALLOWS},       /* which alarms are active, and what clears them? */
     {&duty_quota, AS_TIME_ALLOWS},        /* is our database nearly full? */
-    {&duty_room,
-     AS_TIME_ALLOWS}, /* at the hour for it: are files of the databases half empty? And at once: can a full one be made small? */
+    {&duty_room, AS_TIME_ALLOWS}, /* at the hour for it: are files of the databases half empty? And at once: can a full
+                                     one be made small? */
     {&duty_lead, AS_TIME_ALLOWS}, /* does the leadership come back to our side? */
     {&duty_leave, WHEN_ASKED},    /* may our member leave, and may our etcd stop now? */
 };
@@ -70,7 +71,8 @@ bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, cons
     turn->usher = &sidecar->usher;
     turn->sidecar = sidecar;
     turn->started_at_ms = world->now_ms(world->self);
-    turn->turned_at_ms = turn->port_accepted_at_ms = turn->quorum_read_at_ms = turn->list_read_at_ms = turn->three_voters_at_ms = -1;
+    turn->turned_at_ms = turn->port_accepted_at_ms = turn->quorum_read_at_ms = turn->list_read_at_ms =
+        turn->three_voters_at_ms = -1;
     turn->etcd_expected_since_ms = turn->stopping_since_ms = turn->leaving_since_ms = turn->end_since_ms = -1;
     turn->leave_limit_ms = settings->leave_timeout_ms;
     if (store_or_null == NULL)
@@ -99,7 +101,8 @@ static void read_plan(struct sidecar *sidecar)
 
     sidecar->turn.plan = plan_read(usher->settings, &state, &is_new) == PLAN_FILE_READ ? state : PLAN_UNKNOWN;
     sidecar->turn.plan_founds = sidecar->turn.plan == PLAN_START && is_new;
-    if (sidecar->turn.plan != PLAN_START || wal_is_restored_now(usher->settings->data_dir)) /* not before it has its data */
+    if (sidecar->turn.plan != PLAN_START ||
+        wal_is_restored_now(usher->settings->data_dir)) /* not before it has its data */
         sidecar->turn.etcd_expected_since_ms = -1;
     else if (sidecar->turn.etcd_expected_since_ms < 0)
         sidecar->turn.etcd_expected_since_ms = usher->world->now_ms(usher->world->self);
@@ -136,7 +139,8 @@ static void take_all(struct sidecar *sidecar, enum when when)
             take(sidecar, i);
 }
 
-/* Each may have to wait for somebody who keeps silent. The turn after one that did goes on behind it, so that all get their chance. */
+/* Each may have to wait for somebody who keeps silent. The turn after one that did goes on behind it, so that all get
+ * their chance. */
 static void take_as_time_allows(struct sidecar *sidecar)
 {
     const struct world *world = sidecar->usher.world;
@@ -225,9 +229,9 @@ static bool answer_who_asks(struct sidecar *sidecar)
     return sidecar->turn.leaving_since_ms < 0;
 }
 
-/* After a stop signal the sidecar keeps serving until etcd's client port is closed, or the deadline, where somebody may still need it: as a plain
- * container it gets SIGTERM at the moment when etcd's hook starts, and --leave=always takes a member out whose etcd ends as well. On a machine it is
- * restarted alone, and nothing hangs on etcd's end. */
+/* After a stop signal the sidecar keeps serving until etcd's client port is closed, or the deadline, where somebody may
+ * still need it: as a plain container it gets SIGTERM at the moment when etcd's hook starts, and --leave=always takes a
+ * member out whose etcd ends as well. On a machine it is restarted alone, and nothing hangs on etcd's end. */
 static bool waits_for_etcd(const struct settings *settings)
 {
     return settings->in_kubernetes || (settings->leave != LEAVE_ASKED && settings->leave != LEAVE_NEVER);
@@ -260,7 +264,8 @@ static enum leave_asked who_asks(struct sidecar *sidecar)
         else
             log_info("received a stop signal; only the agent stops: etcd keeps running and stays a member");
     }
-    if (!sidecar->door.is_asked(sidecar->door.self, &how) && sidecar->turn.is_stopping && waits_for_etcd(usher->settings))
+    if (!sidecar->door.is_asked(sidecar->door.self, &how) && sidecar->turn.is_stopping &&
+        waits_for_etcd(usher->settings))
         how = LEAVE_ASKED_SIGNAL;
     if (how != LEAVE_NOT_ASKED && sidecar->turn.leaving_since_ms < 0) {
         grace_begin_request(&sidecar->turn, how, usher->world->now_ms(usher->world->self));
@@ -270,14 +275,16 @@ static enum leave_asked who_asks(struct sidecar *sidecar)
     return how;
 }
 
-/* Between turns. While etcd's port is closed, it alone is tried, so that etcd is seen at once and nobody else is asked. */
+/* Between turns. While etcd's port is closed, it alone is tried, so that etcd is seen at once and nobody else is asked.
+ */
 static void wait_for_turn(const struct sidecar *sidecar)
 {
     const struct world *world = sidecar->usher.world;
     struct deadline next_turn = deadline_in_ms(sidecar->again_in_ms);
     bool knocks = is_coming_up(sidecar) && sidecar->turn.own.port_accepts == TRI_NO;
 
-    while (!world->wait(world->self, knocks ? deadline_earlier(next_turn, deadline_in_ms(KNOCK_EVERY_MS)) : next_turn)) {
+    while (
+        !world->wait(world->self, knocks ? deadline_earlier(next_turn, deadline_in_ms(KNOCK_EVERY_MS)) : next_turn)) {
         if (deadline_left_ms(next_turn) == 0)
             return;
         if (knocks && world->port_accepts(world->self, sidecar->usher.settings->local_endpoint, next_turn) == TRI_YES)
@@ -290,8 +297,8 @@ enum usher_exit sidecar_run(struct sidecar *sidecar, struct usher_error *err)
     const struct world *world = sidecar->usher.world;
 
     (void)err;
-    /* Alive, and nothing known yet but what the volume says: the first look may take its whole time, and no probe shall wait for it, nor anybody who
-     * asks whether there is a cluster. */
+    /* Alive, and nothing known yet but what the volume says: the first look may take its whole time, and no probe shall
+     * wait for it, nor anybody who asks whether there is a cluster. */
     sidecar->turn.turned_at_ms = sidecar->turn.started_at_ms;
     sidecar_remember(sidecar);
     publish(sidecar);

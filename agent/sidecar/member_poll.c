@@ -27,8 +27,8 @@ void voices_add_voters(struct voices *voices, const struct turn *turn)
     voices->tells_gauges = true;
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
-        const char *address =
-            member_id_equals(member->id, turn->id) ? usher->settings->local_endpoint : usher_address_of(usher, member->id);
+        const char *address = member_id_equals(member->id, turn->id) ? usher->settings->local_endpoint
+                                                                     : usher_address_of(usher, member->id);
         bool votes = !member->is_learner || (is_wrong && cluster_view_may_vote(&usher->view, turn->cluster, member));
         if (!votes || member_id_equals(member->id, voices->about))
             continue;
@@ -46,10 +46,11 @@ void voices_ask(struct voices *voices, const struct turn *turn)
     if (voices->addresses[0] == NULL)
         return;
     if (voices->tells_gauges)
-        world->hear(world->self, voices->addresses, voices->count, voices->about, deadline_in_ms(ASK_MS), voices->statuses, voices->known,
-                    voices->gauges);
+        world->hear(world->self, voices->addresses, voices->count, voices->about, deadline_in_ms(ASK_MS),
+                    voices->statuses, voices->known, voices->gauges);
     else
-        world->statuses(world->self, voices->addresses, voices->count, deadline_in_ms(ASK_MS), voices->statuses, voices->known);
+        world->statuses(world->self, voices->addresses, voices->count, deadline_in_ms(ASK_MS), voices->statuses,
+                        voices->known);
     voices->took_ms = world->now_ms(world->self) - began_ms;
 }
 

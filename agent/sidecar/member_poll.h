@@ -1,5 +1,5 @@
-/* One round of questions about a member: what it says itself, and what the others say of themselves and of it. All at once: who lives far away costs one way
- * there and back. */
+/* One round of questions about a member: what it says itself, and what the others say of themselves and of it. All at
+ * once: who lives far away costs one way there and back. */
 #ifndef USHER_SIDECAR_MEMBER_POLL_H
 #define USHER_SIDECAR_MEMBER_POLL_H
 
@@ -27,7 +27,8 @@ void voices_add_voters(struct voices *voices, const struct turn *turn);
 /* One more, unless it is asked already. Returns its index. */
 size_t voices_add(struct voices *voices, const char *address);
 void voices_ask(struct voices *voices, const struct turn *turn);
-/* Who answered as this member, and for our cluster; 0 = nobody. A client URL may lead elsewhere, to ourselves even (etcd's default is localhost). */
+/* Who answered as this member, and for our cluster; 0 = nobody. A client URL may lead elsewhere, to ourselves even
+ * (etcd's default is localhost). */
 size_t voices_find(const struct voices *voices, const struct turn *turn, struct member_id id);
 
 #endif

@@ -66,7 +66,8 @@ static void take_turn(void *memory, const struct turn *turn)
     /* The launcher accepts one request, and then closes its socket. */
     if (etcd_restart_is_possible(plan_dir) && needs_restart(memory, turn, facts) && etcd_restart_request(plan_dir))
         log_line(LOG_LEVEL_INFO, reason_name(REASON_LEARNER_NOT_STARTED),
-                 "restarting etcd once: the learner has its data and does not serve, probably because it missed its own publish entry");
+                 "restarting etcd once: the learner has its data and does not serve, probably because it missed its "
+                 "own publish entry");
 }
 
 const struct duty duty_missed_publish = {take_turn, NULL, sizeof(struct memory)};

@@ -54,8 +54,8 @@ static bool read_quotas(const struct usher *usher, struct no_space_facts *facts)
     return keeps;
 }
 
-static void describe(const struct turn *turn, const struct no_space_facts *facts, const struct no_space_decision *decision, bool keeps,
-                     char out[SEEN_BYTES])
+static void describe(const struct turn *turn, const struct no_space_facts *facts,
+                     const struct no_space_decision *decision, bool keeps, char out[SEEN_BYTES])
 {
     const struct usher *usher = turn->usher;
     const struct member *member = member_list_find(&usher->view.list, decision->target);
@@ -65,22 +65,26 @@ static void describe(const struct turn *turn, const struct no_space_facts *facts
     if (member == NULL)
         snprintf(out, SEEN_BYTES, "the alarm was raised again, although no database is close to its quota");
     else if (decision->reason == REASON_ROOM_HELD_UP || endpoint == NULL)
-        snprintf(out, SEEN_BYTES, "%.100s %s", name, member->is_learner ? "is still a learner" : "is unreachable, lagging or corrupt");
+        snprintf(out, SEEN_BYTES, "%.100s %s", name,
+                 member->is_learner ? "is still a learner" : "is unreachable, lagging or corrupt");
     else
         snprintf(out, SEEN_BYTES, "%.100s has %.1f MB on disk, %.1f MB of them in use, and a quota of %.1f MB%s", name,
-                 MB(endpoint->db_size_bytes), MB(endpoint->db_in_use_bytes), MB(facts->quota_bytes[member - usher->view.list.members]),
+                 MB(endpoint->db_size_bytes), MB(endpoint->db_in_use_bytes),
+                 MB(facts->quota_bytes[member - usher->view.list.members]),
                  keeps ? "; --auto-compaction-retention is off" : "");
 }
 
 /* The log and an event have it once, when it has lasted. */
-static void tell(struct no_space_memory *memory, const struct turn *turn, enum reason reason, const char *seen, int64_t now_ms)
+static void tell(struct no_space_memory *memory, const struct turn *turn, enum reason reason, const char *seen,
+                 int64_t now_ms)
 {
     if (memory->reason != reason) {
         memory->reason = reason;
         memory->since_ms = now_ms;
         memory->is_told = false;
     }
-    snprintf(memory->text, sizeof memory->text, "%s" TEXT_SEEN "%s" TEXT_NEXT "%s", reason_sentence(reason), seen, reason_remedy(reason));
+    snprintf(memory->text, sizeof memory->text, "%s" TEXT_SEEN "%s" TEXT_NEXT "%s", reason_sentence(reason), seen,
+             reason_remedy(reason));
     if (memory->is_told || now_ms - memory->since_ms < TELL_AFTER_MS)
         return;
     memory->is_told = true;
@@ -98,8 +102,8 @@ static void disarm(struct no_space_memory *memory, const struct turn *turn, int6
     int64_t largest_bytes = 0;
 
     for (size_t i = 0; i < alarms->count && (i == 0 || answer.outcome == CALL_OK); i++)
-        usher->world->disarm(usher->world->self, usher->settings->local_endpoint, (struct alarm){ALARM_NO_SPACE, alarms->members[i]},
-                             deadline_in_ms(WRITE_MS), &answer);
+        usher->world->disarm(usher->world->self, usher->settings->local_endpoint,
+                             (struct alarm){ALARM_NO_SPACE, alarms->members[i]}, deadline_in_ms(WRITE_MS), &answer);
     if (answer.outcome != CALL_OK) {
         memory->again_at_ms = now_ms + REFUSED_AGAIN_MS;
         log_warn("cannot disarm the NOSPACE alarm: %s", answer.message);
@@ -130,8 +134,8 @@ bool a_snapshot_is_read(const struct usher *usher)
     return is_read;
 }
 
-bool no_space_care(struct no_space_memory *memory, const struct turn *turn, const struct leave_facts *cluster, int64_t led_ms,
-                   int64_t since_shrink_ms)
+bool no_space_care(struct no_space_memory *memory, const struct turn *turn, const struct leave_facts *cluster,
+                   int64_t led_ms, int64_t since_shrink_ms)
 {
     int64_t now_ms = turn->usher->world->now_ms(turn->usher->world->self);
     struct no_space_facts facts = {

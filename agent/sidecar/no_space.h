@@ -14,11 +14,13 @@ struct no_space_memory {
     char text[512]; /* why writes are not taken, and what to do; "" = there is nothing to say */
 };
 
-/* Is it time to look at all members for it? Not where no alarm stands, or another one leads: then what was said is forgotten. */
+/* Is it time to look at all members for it? Not where no alarm stands, or another one leads: then what was said is
+ * forgotten. */
 bool no_space_is_due(struct no_space_memory *memory, const struct turn *turn, bool leads, int64_t now_ms);
-/* After that look, which `cluster` is of. Takes the alarm off, or says why it stays. True: the files are to be made small now. */
-bool no_space_care(struct no_space_memory *memory, const struct turn *turn, const struct leave_facts *cluster, int64_t led_ms,
-                   int64_t since_shrink_ms);
+/* After that look, which `cluster` is of. Takes the alarm off, or says why it stays. True: the files are to be made
+ * small now. */
+bool no_space_care(struct no_space_memory *memory, const struct turn *turn, const struct leave_facts *cluster,
+                   int64_t led_ms, int64_t since_shrink_ms);
 
 /* One of the schedule, from any member of the list. */
 bool a_snapshot_is_read(const struct usher *usher);

@@ -1,4 +1,5 @@
-/* A voter's care for a learner of its own set that nobody promotes. Asks etcd nothing while there is no such learner. */
+/* A voter's care for a learner of its own set that nobody promotes. Asks etcd nothing while there is no such learner.
+ */
 #include "progress.h"
 #include "reached.h"
 #include "usher/core/sidecar/orphan_decision.h"
@@ -25,22 +26,26 @@ static void promote(const struct memory *memory, const struct turn *turn, struct
     progress_promote(turn, &memory->leader, orphan, &answer);
     if (answer.outcome == CALL_OK) {
         usher->counters.promotions++;
-        log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE_ORPHAN), "promoted learner %s, which its own agent had not promoted", hex);
+        log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE_ORPHAN),
+                 "promoted learner %s, which its own agent had not promoted", hex);
     } else {
-        log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE_ORPHAN), "promoting learner %s failed: %s", hex, answer.message);
+        log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE_ORPHAN), "promoting learner %s failed: %s", hex,
+                 answer.message);
     }
 }
 
-/* A joiner is written into the set record after it was added: who read the record in between knows nothing of it. A learner that the record lacks has
- * it read once more after a few seconds, and then each time that its age has doubled: those of other sets stay strangers. */
+/* A joiner is written into the set record after it was added: who read the record in between knows nothing of it. A
+ * learner that the record lacks has it read once more after a few seconds, and then each time that its age has doubled:
+ * those of other sets stay strangers. */
 static void read_record_anew(const struct turn *turn)
 {
     struct usher *usher = turn->usher;
     const struct learner_watch *learner = &usher->other_learner;
     int64_t now_ms = usher->world->now_ms(usher->world->self), age_ms = now_ms - learner->since_ms;
 
-    if (!member_id_is_known(learner->id) || usher->record.state != RECORD_CLUSTER || set_record_has_id(&usher->record, learner->id) ||
-        age_ms < STRANGER_MS || now_ms - usher->record_read_at_ms < age_ms / 2 || turn->record_again_at_ms <= now_ms)
+    if (!member_id_is_known(learner->id) || usher->record.state != RECORD_CLUSTER ||
+        set_record_has_id(&usher->record, learner->id) || age_ms < STRANGER_MS ||
+        now_ms - usher->record_read_at_ms < age_ms / 2 || turn->record_again_at_ms <= now_ms)
         return;
     turn_keep_record_at(turn, now_ms); /* which is the next turn */
 }

@@ -1,5 +1,6 @@
-/* What a restart hold knows about the pods of the other members. Two pods that terminate at once see each other's etcd as healthy, and a member
- * that is down may have no pod. The Kubernetes API reports on the pods of our set record; the others report on themselves in /status. */
+/* What a restart hold knows about the pods of the other members. Two pods that terminate at once see each other's etcd
+ * as healthy, and a member that is down may have no pod. The Kubernetes API reports on the pods of our set record; the
+ * others report on themselves in /status. */
 #include <string.h>
 
 #include "grace.h"
@@ -65,7 +66,8 @@ static void read_pod(struct heard_pod *heard, const struct pod_facts *ours, cons
     }
     if (pod.answer == API_NOT_FOUND && heard->pod.answer != API_NOT_FOUND)
         heard->gone_since_ms = now_ms(turn);
-    heard->pod = (struct other_pod){.answer = pod.answer, .is_ending = pod.answer == API_FOUND && pod.is_deleted, .ordinal = ordinal};
+    heard->pod = (struct other_pod){
+        .answer = pod.answer, .is_ending = pod.answer == API_FOUND && pod.is_deleted, .ordinal = ordinal};
     if (pod.answer != API_FOUND)
         return;
     heard->facts = pod;
@@ -74,7 +76,8 @@ static void read_pod(struct heard_pod *heard, const struct pod_facts *ours, cons
 }
 
 /* An agent that does not answer takes nothing back. */
-static void ask_agents(struct other_pods *others, const struct pod_facts *ours, const struct turn *turn, const struct member_list *list)
+static void ask_agents(struct other_pods *others, const struct pod_facts *ours, const struct turn *turn,
+                       const struct member_list *list)
 {
     const struct world *world = turn->usher->world;
     struct told_end told[MEMBERS_MAX];
@@ -93,7 +96,8 @@ static void ask_agents(struct other_pods *others, const struct pod_facts *ours, 
     }
 }
 
-bool other_pods_read(struct other_pods *others, const struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts)
+bool other_pods_read(struct other_pods *others, const struct leaving *leaving, const struct turn *turn,
+                     const struct leave_facts *facts)
 {
     const struct member_list *list = &facts->view->list;
     int64_t began_ms = now_ms(turn);
@@ -122,7 +126,8 @@ void other_pods_fill(struct other_pods *others, const struct turn *turn, struct 
 {
     const struct member_list *list = &facts->leave->view->list;
     /* The health is as old as this turn's linearizable read, which a slow API server leaves seconds behind. */
-    int64_t observed_at_ms = turn->list_read_at_ms > turn->quorum_read_at_ms ? turn->list_read_at_ms : turn->quorum_read_at_ms;
+    int64_t observed_at_ms =
+        turn->list_read_at_ms > turn->quorum_read_at_ms ? turn->list_read_at_ms : turn->quorum_read_at_ms;
     bool is_any_ending = false;
 
     for (size_t i = 0; i < list->count; i++) {

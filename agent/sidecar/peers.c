@@ -1,5 +1,6 @@
-/* After a full outage under OrderedReady the controller creates the next pod only when we are ready, and we would be ready only with its quorum.
- * The API is asked while our etcd runs without a quorum, every five seconds, and at no other time. */
+/* After a full outage under OrderedReady the controller creates the next pod only when we are ready, and we would be
+ * ready only with its quorum. The API is asked while our etcd runs without a quorum, every five seconds, and at no
+ * other time. */
 #include <stdio.h>
 #include <string.h>
 
@@ -26,13 +27,15 @@ static bool has_to_ask(const struct turn *turn, int64_t now_ms)
     const struct usher *usher = turn->usher;
 
     return usher->world->read_set != NULL && usher->notes_state == USHER_FILE_READ &&
-           (usher->notes.was_voter || usher->view.live != LIVE_REACHABLE) && turn->own.port_accepts == TRI_YES && !turn->own.has_quorum &&
-           !turn->is_stopping && !turn->standing.was_removed && !turn->standing.has_left &&
+           (usher->notes.was_voter || usher->view.live != LIVE_REACHABLE) && turn->own.port_accepts == TRI_YES &&
+           !turn->own.has_quorum && !turn->is_stopping && !turn->standing.was_removed && !turn->standing.has_left &&
            (turn->quorum_read_at_ms < 0 || now_ms - turn->quorum_read_at_ms >= QUORUM_GRACE_MS);
 }
 
-/* A voter whose slot the record names, and whose pod the API does not have. Asked only while the controller has some to make. */
-static size_t count_voters_without_pod(const struct voters *voters, const struct turn *turn, const struct stateful_set_facts *set)
+/* A voter whose slot the record names, and whose pod the API does not have. Asked only while the controller has some to
+ * make. */
+static size_t count_voters_without_pod(const struct voters *voters, const struct turn *turn,
+                                       const struct stateful_set_facts *set)
 {
     const struct usher *usher = turn->usher;
     struct deadline deadline = deadline_in_ms(ASK_MS);
@@ -41,8 +44,8 @@ static size_t count_voters_without_pod(const struct voters *voters, const struct
     for (size_t i = 0; set->created < set->replicas && i < voters->count; i++)
         for (size_t k = 0; k < usher->record.slot_count; k++) {
             struct pod_facts pod;
-            if (!member_id_equals(usher->record.slots[k].id, voters->ids[i]) || member_id_equals(voters->ids[i], turn->id) ||
-                deadline_left_ms(deadline) == 0)
+            if (!member_id_equals(usher->record.slots[k].id, voters->ids[i]) ||
+                member_id_equals(voters->ids[i], turn->id) || deadline_left_ms(deadline) == 0)
                 continue;
             usher->world->read_pod(usher->world->self, usher->record.slots[k].name, deadline, &pod, NULL);
             missing += pod.answer == API_NOT_FOUND ? 1 : 0;
@@ -57,7 +60,8 @@ static void list_pods(const struct missing_seats *seats, const char *set_name, c
 
     for (size_t i = 0; i < seats->count && length < LIST_BYTES; i++) {
         const char *joint = i == 0 ? "" : i + 1 == seats->count ? " and " : ", ";
-        length += (size_t)snprintf(out + length, LIST_BYTES - length, "%s%.60s-%lld", joint, set_name, (long long)seats->ordinals[i]);
+        length += (size_t)snprintf(out + length, LIST_BYTES - length, "%s%.60s-%lld", joint, set_name,
+                                   (long long)seats->ordinals[i]);
     }
 }
 
@@ -65,12 +69,14 @@ static void say_pods_wait(const struct turn *turn)
 {
     char text[LIST_BYTES];
 
-    snprintf(text, sizeof text, "%s" TEXT_NEXT "%s", reason_sentence(REASON_PODS_WAIT_FOR_US), reason_remedy(REASON_PODS_WAIT_FOR_US));
+    snprintf(text, sizeof text, "%s" TEXT_NEXT "%s", reason_sentence(REASON_PODS_WAIT_FOR_US),
+             reason_remedy(REASON_PODS_WAIT_FOR_US));
     turn_say(turn, "wait", REASON_PODS_WAIT_FOR_US, text);
 }
 
 /* Each answer once an outage. */
-static void tell(struct memory *memory, const struct turn *turn, enum log_level level, enum reason reason, const char *text)
+static void tell(struct memory *memory, const struct turn *turn, enum log_level level, enum reason reason,
+                 const char *text)
 {
     turn_note(turn, "wait", reason, text);
     if (strcmp(memory->told, text) != 0)
@@ -85,10 +91,12 @@ static bool tell_lost_quorum(struct memory *memory, const struct turn *turn)
     const char *advice;
     size_t lost;
 
-    if (memory->voters.may_be_more || !quorum_is_lost(&turn->usher->record, NULL, memory->voters.ids, memory->voters.count, &lost))
+    if (memory->voters.may_be_more ||
+        !quorum_is_lost(&turn->usher->record, NULL, memory->voters.ids, memory->voters.count, &lost))
         return false;
     advice = restore_advice(turn->usher);
-    snprintf(text, sizeof text, "the quorum is permanently lost: %zu of %zu voters restarted with empty volumes" TEXT_NEXT "%s", lost,
+    snprintf(text, sizeof text,
+             "the quorum is permanently lost: %zu of %zu voters restarted with empty volumes" TEXT_NEXT "%s", lost,
              memory->voters.count, advice[0] != '\0' ? advice : reason_remedy(REASON_QUORUM_LOST));
     tell(memory, turn, LOG_LEVEL_ERROR, REASON_QUORUM_LOST, text);
     return true;
@@ -120,7 +128,8 @@ static void tell_missing_seats(struct memory *memory, const struct turn *turn, c
     snprintf(text, sizeof text,
              "no quorum: the StatefulSet was scaled down, but the removed pods are still voters" TEXT_NEXT
              "scale the StatefulSet to at least %lld%s: the volume%s of %s hold%s the missing voter%s%s",
-             (long long)seats.replicas, start, seats.count == 1 ? "" : "s", pods, seats.count == 1 ? "s" : "", seats.count == 1 ? "" : "s",
+             (long long)seats.replicas, start, seats.count == 1 ? "" : "s", pods, seats.count == 1 ? "s" : "",
+             seats.count == 1 ? "" : "s",
              seats.is_guess ? " (matched by name only: first check that no other site has a pod of that name)" : "");
     tell(memory, turn, LOG_LEVEL_WARN, REASON_SEATS_MISSING, text);
 }
@@ -147,11 +156,13 @@ static void take_turn(void *own, const struct turn *turn)
         world->read_set(world->self, pod.set_name, deadline_in_ms(ASK_MS), &set, NULL);
     memory->asked_at_ms = world->now_ms(world->self);
     voters_read(turn, &memory->voters);
-    memory->are_not_created = usher->notes.was_voter && health_peers_are_not_created(&set, pod.set_uid, memory->voters.count,
-                                                                                     count_voters_without_pod(&memory->voters, turn, &set));
+    memory->are_not_created =
+        usher->notes.was_voter && health_peers_are_not_created(&set, pod.set_uid, memory->voters.count,
+                                                               count_voters_without_pod(&memory->voters, turn, &set));
     if (memory->are_not_created && !were_missing)
         turn_say(turn, "serve", REASON_PEERS_NOT_CREATED, "");
-    tell_missing_seats(memory, turn, &set); /* no pod that the controller makes for a ready one helps where others are missing */
+    tell_missing_seats(memory, turn,
+                       &set); /* no pod that the controller makes for a ready one helps where others are missing */
 }
 
 static void report(const void *own, struct report *out)

@@ -12,18 +12,21 @@
 
 enum { TURN_LOOK_MS = 2000, FAR_AWAY_MS = 1000, SEEDS_RETRY_MS = 5000, WRONG_ADDRESS_MS = 30 * 1000 };
 
-/* A learner's own etcd answers no list, and --endpoints may name nobody who still lives: the record's client URLs then lead to the others. */
+/* A learner's own etcd answers no list, and --endpoints may name nobody who still lives: the record's client URLs then
+ * lead to the others. */
 static void read_record_once(struct sidecar *sidecar)
 {
     struct usher *usher = &sidecar->usher;
     int64_t now_ms = usher->world->now_ms(usher->world->self);
 
-    if ((usher->record.state != RECORD_UNKNOWN && usher->record.state != RECORD_UNREADABLE) || now_ms < sidecar->look.seeds_again_at_ms)
+    if ((usher->record.state != RECORD_UNKNOWN && usher->record.state != RECORD_UNREADABLE) ||
+        now_ms < sidecar->look.seeds_again_at_ms)
         return;
     sidecar->look.seeds_again_at_ms = now_ms + SEEDS_RETRY_MS;
     observe_record(usher);
     if (usher->record.state == RECORD_UNREADABLE)
-        sidecar->turn.record_again_at_ms = sidecar->look.seeds_again_at_ms; /* an API that hangs costs a second in five, not two */
+        sidecar->turn.record_again_at_ms =
+            sidecar->look.seeds_again_at_ms; /* an API that hangs costs a second in five, not two */
 }
 
 static void tell_version(struct sidecar *sidecar, const char *version)
@@ -82,14 +85,16 @@ static void take_alarm(struct sidecar *sidecar)
         return;
     if (own->is_corrupt && !sidecar->turn.is_corrupt) {
         id_to_hex(own->corrupt_member.value, hex);
-        log_line(LOG_LEVEL_ERROR, reason_name(REASON_UNREADY_CORRUPT), "%s" TEXT_SEEN "raised for member %s" TEXT_NEXT "%s",
-                 reason_sentence(REASON_UNREADY_CORRUPT), hex, reason_remedy(REASON_UNREADY_CORRUPT));
+        log_line(LOG_LEVEL_ERROR, reason_name(REASON_UNREADY_CORRUPT),
+                 "%s" TEXT_SEEN "raised for member %s" TEXT_NEXT "%s", reason_sentence(REASON_UNREADY_CORRUPT), hex,
+                 reason_remedy(REASON_UNREADY_CORRUPT));
     }
     sidecar->turn.is_corrupt = own->is_corrupt;
     sidecar->turn.corrupt_member = own->corrupt_member;
 }
 
-/* A refused credential is not a lost quorum. Two turns running: a token that is renewed, or a certificate in the middle of its exchange, is none. */
+/* A refused credential is not a lost quorum. Two turns running: a token that is renewed, or a certificate in the middle
+ * of its exchange, is none. */
 static void take_access(struct sidecar *sidecar)
 {
     const struct usher *usher = &sidecar->usher;
@@ -105,7 +110,8 @@ static void take_access(struct sidecar *sidecar)
         return;
     }
     snprintf(text, sizeof text, "%s" TEXT_SEEN "%s" TEXT_NEXT "%s", reason_sentence(seen),
-             usher->view.endpoints[0].problem[0] != '\0' ? usher->view.endpoints[0].problem : "reported by another member",
+             usher->view.endpoints[0].problem[0] != '\0' ? usher->view.endpoints[0].problem
+                                                         : "reported by another member",
              reason_remedy(seen));
     usher_warn(usher, seen, "AccessRefused", text);
 }
@@ -123,8 +129,9 @@ static void set_identity(struct sidecar *sidecar, struct cluster_id cluster, str
     sidecar->turn.id = id;
 }
 
-/* Who we are is what our WAL says, and before there is one what the join record says; never what answers at --local-endpoint: a wrong
- * address there must not make us ready in another member's name, or take that member out when we leave. */
+/* Who we are is what our WAL says, and before there is one what the join record says; never what answers at
+ * --local-endpoint: a wrong address there must not make us ready in another member's name, or take that member out when
+ * we leave. */
 static void read_identity(struct sidecar *sidecar)
 {
     struct usher *usher = &sidecar->usher;
@@ -141,7 +148,8 @@ static void read_identity(struct sidecar *sidecar)
         set_identity(sidecar, wal->cluster, wal->member);
     else if (wal->state == WAL_NONE || wal->state == WAL_REMAINS)
         set_identity(sidecar, usher->notes.join_record.cluster, usher->notes.join_record.member);
-    else if (!cluster_id_is_known(sidecar->turn.cluster)) /* what cannot be read changes nothing, and its cluster stands beside it */
+    else if (!cluster_id_is_known(
+                 sidecar->turn.cluster)) /* what cannot be read changes nothing, and its cluster stands beside it */
         sidecar->turn.cluster = usher->notes.cluster;
     if (!sidecar->turn.own.answered || answers_as_us(sidecar))
         return;
@@ -150,10 +158,12 @@ static void read_identity(struct sidecar *sidecar)
     if (was_disowned)
         return;
     if (wal->state == WAL_UNREADABLE || wal->state == WAL_TORN)
-        log_warn("cannot identify the etcd at --local-endpoint, because the data directory cannot be read; this member is reported as not "
+        log_warn("cannot identify the etcd at --local-endpoint, because the data directory cannot be read; this member "
+                 "is reported as not "
                  "ready" TEXT_SEEN "%.2000s" TEXT_NEXT "%s",
                  usher->wal_problem.text,
-                 wal->is_denied ? "run etcd-usher as the user that owns etcd's data" : "check --data-dir and --wal-dir");
+                 wal->is_denied ? "run etcd-usher as the user that owns etcd's data"
+                                : "check --data-dir and --wal-dir");
     else
         log_warn("the etcd at --local-endpoint is a different member, so this member is reported as not ready" TEXT_SEEN
                  "the member at %s does not match the data in %s" TEXT_NEXT
@@ -161,7 +171,8 @@ static void read_identity(struct sidecar *sidecar)
                  usher->settings->local_endpoint, usher->settings->data_dir);
 }
 
-/* etcd runs, and its client port is not where we knock: without a word about it nobody would find out why this member never gets ready. */
+/* etcd runs, and its client port is not where we knock: without a word about it nobody would find out why this member
+ * never gets ready. */
 static void report_wrong_address(struct sidecar *sidecar)
 {
     const struct usher *usher = &sidecar->usher;
@@ -171,13 +182,14 @@ static void report_wrong_address(struct sidecar *sidecar)
         sidecar->look.address_was_told || usher->world->now_ms(usher->world->self) - since_ms < WRONG_ADDRESS_MS)
         return;
     sidecar->look.address_was_told = true;
-    log_warn("etcd is running, but nothing listens at --local-endpoint" TEXT_SEEN "an etcd process uses %s, and %s is unreachable" TEXT_NEXT
+    log_warn("etcd is running, but nothing listens at --local-endpoint" TEXT_SEEN
+             "an etcd process uses %s, and %s is unreachable" TEXT_NEXT
              "set --local-endpoint to this etcd's client URL",
              usher->settings->data_dir, usher->settings->local_endpoint);
 }
 
-/* A quorum read tells of the moment in which it was asked. The port was open until the look ended, be it that our etcd answered or that it held the
- * connection all the time: a look in which others keep silent makes that no older. */
+/* A quorum read tells of the moment in which it was asked. The port was open until the look ended, be it that our etcd
+ * answered or that it held the connection all the time: a look in which others keep silent makes that no older. */
 static void note_times(struct sidecar *sidecar, int64_t began_ms)
 {
     if (sidecar->turn.own.port_accepts == TRI_YES)
@@ -201,10 +213,11 @@ static bool comes_from_the_past(struct sidecar *sidecar)
         sidecar->look.turns_in_the_past = 0;
         return false;
     }
-    /* Two turns running: who answers tells how far it is before its barrier read, and may not have heard of our own removal yet. */
+    /* Two turns running: who answers tells how far it is before its barrier read, and may not have heard of our own
+     * removal yet. */
     if (++sidecar->look.turns_in_the_past == 2)
-        log_line(LOG_LEVEL_ERROR, reason_name(REASON_CLUSTER_IS_OLDER), "%s" TEXT_NEXT "%s", reason_sentence(REASON_CLUSTER_IS_OLDER),
-                 reason_remedy(REASON_CLUSTER_IS_OLDER));
+        log_line(LOG_LEVEL_ERROR, reason_name(REASON_CLUSTER_IS_OLDER), "%s" TEXT_NEXT "%s",
+                 reason_sentence(REASON_CLUSTER_IS_OLDER), reason_remedy(REASON_CLUSTER_IS_OLDER));
     return true;
 }
 
@@ -215,7 +228,8 @@ static void judge_membership(struct sidecar *sidecar, int64_t began_ms)
 
     if (!member_id_is_known(sidecar->turn.id))
         sidecar->turn.membership = MEMBERSHIP_UNKNOWN;
-    if (view->live != LIVE_REACHABLE || !cluster_id_equals(view->cluster, sidecar->turn.cluster) || !member_id_is_known(sidecar->turn.id))
+    if (view->live != LIVE_REACHABLE || !cluster_id_equals(view->cluster, sidecar->turn.cluster) ||
+        !member_id_is_known(sidecar->turn.id))
         return;
     ours = member_list_find(&view->list, sidecar->turn.id);
     if (ours == NULL && comes_from_the_past(sidecar)) {
@@ -223,10 +237,13 @@ static void judge_membership(struct sidecar *sidecar, int64_t began_ms)
         return;
     }
     sidecar->turn.list_read_at_ms = began_ms;
-    sidecar->turn.membership = ours == NULL ? MEMBERSHIP_NONE : ours->is_learner ? MEMBERSHIP_LEARNER : MEMBERSHIP_VOTER;
+    sidecar->turn.membership = ours == NULL       ? MEMBERSHIP_NONE
+                               : ours->is_learner ? MEMBERSHIP_LEARNER
+                                                  : MEMBERSHIP_VOTER;
     if (member_list_voter_count(&view->list) >= 3)
         sidecar->turn.three_voters_at_ms = began_ms;
-    sidecar->turn.is_last_voter = sidecar->turn.membership == MEMBERSHIP_VOTER && member_list_voter_count(&view->list) == 1;
+    sidecar->turn.is_last_voter =
+        sidecar->turn.membership == MEMBERSHIP_VOTER && member_list_voter_count(&view->list) == 1;
 }
 
 static bool a_duty_looks_wide(const struct sidecar *sidecar)
@@ -256,15 +273,17 @@ void sidecar_look(struct sidecar *sidecar)
     struct look_request request = {
         .first_barrier_is_enough = true, .includes_own = true, .wanted = sidecar->turn.cluster, .wanted_is_ours = true};
     bool somebody_asks = sidecar->turn.asked != LEAVE_NOT_ASKED;
-    bool own_is_enough = sidecar->look.own_is_enough || (sidecar->turn.membership == MEMBERSHIP_VOTER && sidecar->turn.own.has_quorum &&
-                                                         sidecar->turn.standing.start_is_settled);
+    bool own_is_enough =
+        sidecar->look.own_is_enough || (sidecar->turn.membership == MEMBERSHIP_VOTER && sidecar->turn.own.has_quorum &&
+                                        sidecar->turn.standing.start_is_settled);
     int64_t began_ms = world->now_ms(world->self);
 
     sidecar->look.own_is_enough = false;
     read_notes(usher);
     observe_add_address(&request, usher->settings->local_endpoint, true);
     if (somebody_asks || sidecar->look.is_patient)
-        request.others_get_ms = FAR_AWAY_MS; /* somebody else has to take our leave, and the leadership: be it in another region */
+        request.others_get_ms =
+            FAR_AWAY_MS; /* somebody else has to take our leave, and the leadership: be it in another region */
     if (somebody_asks || sidecar->look.is_patient || a_duty_looks_wide(sidecar) || !own_is_enough) {
         read_record_once(sidecar);
         observe_add_known_addresses(usher, &request);

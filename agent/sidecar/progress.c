@@ -4,11 +4,12 @@
 
 enum { STATUS_MS = 1000, LOOK_AGAIN_MS = 20, AWAY_KEPT_MS = 10 * 1000 };
 
-static void take_learner(const struct turn *turn, struct member_id learner, const struct etcd_status *status, bool is_known,
-                         struct promote_facts *facts)
+static void take_learner(const struct turn *turn, struct member_id learner, const struct etcd_status *status,
+                         bool is_known, struct promote_facts *facts)
 {
     facts->own_read_at_ms = facts->now_ms = turn->usher->world->now_ms(turn->usher->world->self);
-    facts->own_answers = is_known && member_id_equals(status->member, learner) && !cluster_id_differs(status->cluster, turn->cluster);
+    facts->own_answers =
+        is_known && member_id_equals(status->member, learner) && !cluster_id_differs(status->cluster, turn->cluster);
     if (!facts->own_answers)
         return;
     facts->own_is_learner = status->is_learner;
@@ -23,9 +24,11 @@ static bool is_just_behind(const struct promote_facts *facts)
            facts->leader_committed - facts->own_applied <= PROMOTE_NEAR_ENTRIES;
 }
 
-/* Both were asked at the same moment, and the leader's word is as old as its way: under writes a learner in another region is behind it each time. What
- * was committed then arrives as that word does; so the learner gets as long again, and is asked until it has it. */
-static void let_it_arrive(const struct turn *turn, struct member_id learner, const char *address, struct promote_facts *facts)
+/* Both were asked at the same moment, and the leader's word is as old as its way: under writes a learner in another
+ * region is behind it each time. What was committed then arrives as that word does; so the learner gets as long again,
+ * and is asked until it has it. */
+static void let_it_arrive(const struct turn *turn, struct member_id learner, const char *address,
+                          struct promote_facts *facts)
 {
     const struct world *world = turn->usher->world;
     int64_t took_ms = facts->own_read_at_ms - facts->leader_read_at_ms;
@@ -59,23 +62,26 @@ static void note_away(struct leader_watch *watch, struct member_id leader, int64
 }
 
 /* A barrier read has just shown that whoever serves knows what was committed. */
-static const char *who_tells(const struct turn *turn, struct leader_watch *watch, struct member_id learner, int64_t now_ms)
+static const char *who_tells(const struct turn *turn, struct leader_watch *watch, struct member_id learner,
+                             int64_t now_ms)
 {
     const struct usher *usher = turn->usher;
 
     if (now_ms - watch->away_since_ms >= AWAY_KEPT_MS)
         note_away(watch, (struct member_id){0}, now_ms);
-    return stands_in(watch, turn->own.leader) ? usher_some_voter(usher, learner) : usher_address_of(usher, turn->own.leader);
+    return stands_in(watch, turn->own.leader) ? usher_some_voter(usher, learner)
+                                              : usher_address_of(usher, turn->own.leader);
 }
 
 /* What is committed, by the leader itself or a voter that follows it. */
-static void take_leader(const struct turn *turn, struct leader_watch *watch, const struct etcd_status *status, bool is_known,
-                        struct promote_facts *facts)
+static void take_leader(const struct turn *turn, struct leader_watch *watch, const struct etcd_status *status,
+                        bool is_known, struct promote_facts *facts)
 {
     struct member_id leader = leader_of(turn, facts);
 
-    facts->leader_answers = is_known && member_id_is_known(leader) && member_id_equals(status->leader, leader) &&
-                            (member_id_equals(status->member, leader) || (stands_in(watch, leader) && !status->is_learner));
+    facts->leader_answers =
+        is_known && member_id_is_known(leader) && member_id_equals(status->leader, leader) &&
+        (member_id_equals(status->member, leader) || (stands_in(watch, leader) && !status->is_learner));
     if (!facts->leader_answers) {
         note_away(watch, leader, facts->leader_read_at_ms);
         return;
@@ -86,7 +92,8 @@ static void take_leader(const struct turn *turn, struct leader_watch *watch, con
         note_away(watch, (struct member_id){0}, facts->leader_read_at_ms);
 }
 
-void progress_read(const struct turn *turn, struct leader_watch *watch, struct voices *voices, struct promote_facts *facts)
+void progress_read(const struct turn *turn, struct leader_watch *watch, struct voices *voices,
+                   struct promote_facts *facts)
 {
     const struct world *world = turn->usher->world;
     bool is_voter = facts->list_shows_learner == TRI_NO; /* by the list: only its own word is missing */
@@ -138,7 +145,8 @@ enum tri progress_is_heard(const struct turn *turn, struct leader_watch *watch, 
     return is_heard;
 }
 
-void progress_promote(const struct turn *turn, const struct leader_watch *watch, struct member_id learner, struct etcd_answer *out)
+void progress_promote(const struct turn *turn, const struct leader_watch *watch, struct member_id learner,
+                      struct etcd_answer *out)
 {
     const struct usher *usher = turn->usher;
     const struct world *world = usher->world;

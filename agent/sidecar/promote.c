@@ -1,5 +1,6 @@
-/* Our member's way to a voter that is ready. A learner polls its own and the leader's status, and asks the leader to promote it. A voter is ready
- * when the others reach it at the address that it advertises: that costs a few reads after each start of its etcd, and nothing from then on. */
+/* Our member's way to a voter that is ready. A learner polls its own and the leader's status, and asks the leader to
+ * promote it. A voter is ready when the others reach it at the address that it advertises: that costs a few reads after
+ * each start of its etcd, and nothing from then on. */
 #include <stdio.h>
 #include <string.h>
 
@@ -13,7 +14,14 @@
 #include "usher/util/text_parts.h"
 
 enum { STATUS_MS = 1000, NUDGE_AFTER_MS = 500, NUDGE_EVERY_MS = 3000 };
-enum { SAY_AFTER_MS = 5000, SOON_MS = 50, LATER_MS = 1000, APPLIED_SOON_MS = 5, LONG_MS = 20 * 1000, TEXT_BYTES = 1536 };
+enum {
+    SAY_AFTER_MS = 5000,
+    SOON_MS = 50,
+    LATER_MS = 1000,
+    APPLIED_SOON_MS = 5,
+    LONG_MS = 20 * 1000,
+    TEXT_BYTES = 1536
+};
 
 struct memory {
     struct promote_progress progress;
@@ -25,7 +33,8 @@ struct memory {
     bool stall_was_said;
 };
 
-/* Its etcd serves nobody before it has its first data: how much of that is on our disk, and what the voters told in this look. */
+/* Its etcd serves nobody before it has its first data: how much of that is on our disk, and what the voters told in
+ * this look. */
 static void read_first_progress(const struct turn *turn, struct promote_facts *facts)
 {
     const struct cluster_view *view = &turn->usher->view;
@@ -46,9 +55,9 @@ static bool etcd_runs(const struct turn *turn)
     return turn->own.port_accepts == TRI_YES || turn->usher->facts.etcd_lives_here == TRI_YES;
 }
 
-/* From 3.6 on an etcd that got its data as a snapshot of more than 5,000 entries answers "too many requests" until raft's log gets its next
- * entry: in an idle cluster that never comes (measured: 10 of 11 joins hung until somebody wrote). A list of the alarms is an entry, and
- * changes nothing. */
+/* From 3.6 on an etcd that got its data as a snapshot of more than 5,000 entries answers "too many requests" until
+ * raft's log gets its next entry: in an idle cluster that never comes (measured: 10 of 11 joins hung until somebody
+ * wrote). A list of the alarms is an entry, and changes nothing. */
 static void nudge(struct memory *memory, const struct turn *turn, int64_t now_ms)
 {
     struct usher *usher = turn->usher;
@@ -57,19 +66,22 @@ static void nudge(struct memory *memory, const struct turn *turn, int64_t now_ms
     int64_t idle_ms = memory->last.idle_ms;
     struct etcd_answer answer = {0};
 
-    if (turn->membership != MEMBERSHIP_LEARNER || !etcd_runs(turn) || idle_ms < NUDGE_AFTER_MS || now_ms < memory->nudge_at_ms ||
-        address == NULL)
+    if (turn->membership != MEMBERSHIP_LEARNER || !etcd_runs(turn) || idle_ms < NUDGE_AFTER_MS ||
+        now_ms < memory->nudge_at_ms || address == NULL)
         return;
-    memory->nudge_at_ms = now_ms + (idle_ms > NUDGE_EVERY_MS ? idle_ms : NUDGE_EVERY_MS); /* ever more rarely: it may be something else */
+    memory->nudge_at_ms =
+        now_ms + (idle_ms > NUDGE_EVERY_MS ? idle_ms : NUDGE_EVERY_MS); /* ever more rarely: it may be something else */
     world->nudge(world->self, address, deadline_in_ms(STATUS_MS), &answer);
     log_debug("this learner is not progressing: listing the alarms at %s to append a Raft entry (%s)", address,
               answer.outcome == CALL_OK ? "done" : answer.message);
 }
 
-/* What the others hear of it is read once at the beginning, so that there is something to compare with, and then where it matters. */
+/* What the others hear of it is read once at the beginning, so that there is something to compare with, and then where
+ * it matters. */
 static bool is_nearly_there(const struct memory *memory, const struct turn *turn)
 {
-    return memory->progress.in_sync_in_a_row > 0 || (memory->last.is_measured && memory->last.entries_to_go <= PROMOTE_NEAR_ENTRIES) ||
+    return memory->progress.in_sync_in_a_row > 0 ||
+           (memory->last.is_measured && memory->last.entries_to_go <= PROMOTE_NEAR_ENTRIES) ||
            !member_id_equals(memory->leader.hear.learner, turn->id) || memory->leader.hear.never_ran;
 }
 
@@ -93,17 +105,19 @@ static void say_stall(struct memory *memory, const struct turn *turn)
         (void)reached_ask(&memory->reached, turn, turn->id);
     reached_name_denied(&memory->reached, turn, denied, sizeof denied);
     snprintf(text, sizeof text,
-             "learner %s (%.100s) has made no progress for %lld s" TEXT_SEEN "%u %%, %llu entries to go; %s%s%s%s%s" TEXT_NEXT "%s", hex,
-             turn->usher->settings->join.name, (long long)(last->idle_ms / 1000), last->percent, (unsigned long long)last->entries_to_go,
-             reason_sentence(last->reason), denied[0] != '\0' ? "; " : "", denied[0] != '\0' ? memory->reached.url : "",
-             denied[0] != '\0' ? " is unreachable from " : "", denied,
+             "learner %s (%.100s) has made no progress for %lld s" TEXT_SEEN
+             "%u %%, %llu entries to go; %s%s%s%s%s" TEXT_NEXT "%s",
+             hex, turn->usher->settings->join.name, (long long)(last->idle_ms / 1000), last->percent,
+             (unsigned long long)last->entries_to_go, reason_sentence(last->reason), denied[0] != '\0' ? "; " : "",
+             denied[0] != '\0' ? memory->reached.url : "", denied[0] != '\0' ? " is unreachable from " : "", denied,
              denied[0] != '\0'                ? reason_remedy(REASON_LEARNER_UNREACHED)
              : strcmp(remedy, "nothing") != 0 ? remedy
                                               : "check the etcd logs of this pod and of the leader");
     usher_warn(turn->usher, last->reason, "LearnerStalled", text);
 }
 
-/* The leader has it in its log, and our etcd hears of it half a way later: until then it refuses what a look asks a voter. */
+/* The leader has it in its log, and our etcd hears of it half a way later: until then it refuses what a look asks a
+ * voter. */
 static bool wait_until_it_votes(const struct turn *turn)
 {
     const char *own = turn->usher->settings->local_endpoint;
@@ -114,7 +128,8 @@ static bool wait_until_it_votes(const struct turn *turn)
 
     do
         world->statuses(world->self, &own, 1, until, &status, &is_known);
-    while ((!is_known || status.is_learner) && deadline_left_ms(until) > 0 && !world->wait(world->self, deadline_in_ms(APPLIED_SOON_MS)));
+    while ((!is_known || status.is_learner) && deadline_left_ms(until) > 0 &&
+           !world->wait(world->self, deadline_in_ms(APPLIED_SOON_MS)));
     return is_known && !status.is_learner;
 }
 
@@ -123,7 +138,8 @@ static void note_that_it_never_ran(struct memory *memory, const struct turn *tur
 {
     const struct member *ours = member_list_find(&turn->usher->view.list, turn->id);
 
-    if (turn->own.port_accepts == TRI_NO && turn->usher->facts.wal.state == WAL_NONE && ours != NULL && !member_is_started(ours))
+    if (turn->own.port_accepts == TRI_NO && turn->usher->facts.wal.state == WAL_NONE && ours != NULL &&
+        !member_is_started(ours))
         hear_begin(&memory->leader.hear, turn->id, now_ms);
 }
 
@@ -140,19 +156,21 @@ static void promote_now(const struct memory *memory, const struct turn *turn)
         if (wait_until_it_votes(turn))
             turn_ask_ourselves(turn);
     } else {
-        log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE), "promoting this learner failed: %s; reading the member list again",
-                 answer.message);
+        log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE),
+                 "promoting this learner failed: %s; reading the member list again", answer.message);
     }
     turn_again_in(turn, answer.outcome == CALL_OK ? 1 : PROMOTE_NEAR_MS);
 }
 
-/* It may be in sync for ever, and no voter: who waits so long is told at which URL it is not reached, and from where. */
+/* It may be in sync for ever, and no voter: who waits so long is told at which URL it is not reached, and from where.
+ */
 static void describe_wait(struct memory *memory, const struct turn *turn, int64_t now_ms, char out[TEXT_BYTES])
 {
     struct reached *reached = &memory->reached;
 
     out[0] = '\0';
-    if (memory->last.reason != REASON_LEARNER_UNREACHED || reached->denied_count == 0 || now_ms - reached->since_ms < LONG_MS)
+    if (memory->last.reason != REASON_LEARNER_UNREACHED || reached->denied_count == 0 ||
+        now_ms - reached->since_ms < LONG_MS)
         return;
     reached_describe(reached, turn, memory->last.reason, out, TEXT_BYTES);
     if (!reached->was_said)
@@ -243,7 +261,8 @@ static void take_turn(void *own, const struct turn *turn)
 {
     struct memory *memory = own;
 
-    if ((turn->own.port_accepts == TRI_YES || turn->membership == MEMBERSHIP_LEARNER) && turn->membership != MEMBERSHIP_NONE)
+    if ((turn->own.port_accepts == TRI_YES || turn->membership == MEMBERSHIP_LEARNER) &&
+        turn->membership != MEMBERSHIP_NONE)
         promote(memory, turn);
     get_ready(memory, turn);
 }

@@ -1,5 +1,6 @@
-/* Is our seat given up? Asked only while somebody wants us to leave: that costs two calls to the API; more while a leave waits, or while the API says
- * nothing. A turn asks once; the next one asks again when the API has had a moment, or what it asked for. */
+/* Is our seat given up? Asked only while somebody wants us to leave: that costs two calls to the API; more while a
+ * leave waits, or while the API says nothing. A turn asks once; the next one asks again when the API has had a moment,
+ * or what it asked for. */
 #include <string.h>
 
 #include "grace.h"
@@ -25,7 +26,8 @@ static enum tri ends(const struct leaving *leaving, const struct turn *turn)
     return leave_pod_is_deleted(&leaving->pod, turn->usher->settings->pod_uid);
 }
 
-/* The kubelet's own clock runs: what is left of the grace period bounds the leaving, with a reserve for etcd's own stop. */
+/* The kubelet's own clock runs: what is left of the grace period bounds the leaving, with a reserve for etcd's own
+ * stop. */
 static void keep_limit(struct leaving *leaving, const struct turn *turn)
 {
     int64_t asked_for_ms = now_ms(turn) - turn->leaving_since_ms; /* which is where the limit is counted from */
@@ -34,8 +36,10 @@ static void keep_limit(struct leaving *leaving, const struct turn *turn)
         turn_limit_leave(turn, asked_for_ms + grace_for_leaving_ms(leaving->pod.grace_left_ms));
 }
 
-/* A deletion is never taken back: once it was seen, nobody is asked about our pod any more, who may be gone from the API by then. */
-static bool read_pod(struct leaving *leaving, const struct turn *turn, struct deadline deadline, struct usher_error *err)
+/* A deletion is never taken back: once it was seen, nobody is asked about our pod any more, who may be gone from the
+ * API by then. */
+static bool read_pod(struct leaving *leaving, const struct turn *turn, struct deadline deadline,
+                     struct usher_error *err)
 {
     const struct world *world = turn->usher->world;
 
@@ -53,7 +57,8 @@ static bool read_pod(struct leaving *leaving, const struct turn *turn, struct de
 }
 
 /* An API that fails takes back nothing that it said before. */
-static bool read_set(struct leaving *leaving, const struct turn *turn, struct deadline deadline, struct usher_error *err)
+static bool read_set(struct leaving *leaving, const struct turn *turn, struct deadline deadline,
+                     struct usher_error *err)
 {
     const struct world *world = turn->usher->world;
     struct stateful_set_facts set = {0};
@@ -70,11 +75,13 @@ static bool read_set(struct leaving *leaving, const struct turn *turn, struct de
     return true;
 }
 
-/* What was read with a deletionTimestamp stays true for a moment; without one it says nothing about the next request (a liveness restart runs
- * the hook, too). A stop signal asks again at each turn: for it, any answer since then is good for a moment. */
+/* What was read with a deletionTimestamp stays true for a moment; without one it says nothing about the next request (a
+ * liveness restart runs the hook, too). A stop signal asks again at each turn: for it, any answer since then is good
+ * for a moment. */
 static bool is_kept(const struct leaving *leaving, const struct turn *turn)
 {
-    bool is_over = leaving->pod.answer == API_NOT_FOUND || (leaving->pod.answer == API_FOUND && leaving->pod.is_deleted);
+    bool is_over =
+        leaving->pod.answer == API_NOT_FOUND || (leaving->pod.answer == API_FOUND && leaving->pod.is_deleted);
 
     return leaving->proof_read_at_ms != 0 && now_ms(turn) - leaving->proof_read_at_ms < PROOF_KEPT_MS &&
            (is_over || (turn->asked == LEAVE_ASKED_SIGNAL && leaving->proof_read_at_ms >= turn->stopping_since_ms));
@@ -94,16 +101,20 @@ static void let_it_rest(struct leaving *leaving, const struct turn *turn)
 {
     int64_t at_ms = now_ms(turn), pause_ms = leaving->api_pause_ms * 2;
 
-    leaving->api_pause_ms = pause_ms < PAUSE_LEAST_MS ? PAUSE_LEAST_MS : pause_ms > PAUSE_MOST_MS ? PAUSE_MOST_MS : pause_ms;
+    leaving->api_pause_ms = pause_ms < PAUSE_LEAST_MS  ? PAUSE_LEAST_MS
+                            : pause_ms > PAUSE_MOST_MS ? PAUSE_MOST_MS
+                                                       : pause_ms;
     leaving->api_again_at_ms = ask_again_at(leaving, turn, at_ms);
     if (!leaving->refusal.is_forbidden)
         leaving->api_forbids_since_ms = 0;
     else if (leaving->api_forbids_since_ms == 0)
         leaving->api_forbids_since_ms = at_ms;
-    leaving->api_may_say = leaving->api_forbids_since_ms == 0 || at_ms - leaving->api_forbids_since_ms < FORBIDS_FOR_GOOD_MS;
+    leaving->api_may_say =
+        leaving->api_forbids_since_ms == 0 || at_ms - leaving->api_forbids_since_ms < FORBIDS_FOR_GOOD_MS;
 }
 
-/* Our end has had its time, and the API has said nothing: what follows (the stop signal after the hook) is the same end, and gets the same answer. */
+/* Our end has had its time, and the API has said nothing: what follows (the stop signal after the hook) is the same
+ * end, and gets the same answer. */
 static bool is_given_up(struct leaving *leaving, const struct turn *turn)
 {
     if (leaving->proof_read_at_ms >= turn->end_since_ms || !grace_is_over(turn, now_ms(turn)))
@@ -112,12 +123,17 @@ static bool is_given_up(struct leaving *leaving, const struct turn *turn)
     return true;
 }
 
-bool leaving_is_forbidden(const struct leaving *leaving) { return leaving->api_forbids_since_ms != 0 && !leaving->api_may_say; }
+bool leaving_is_forbidden(const struct leaving *leaving)
+{
+    return leaving->api_forbids_since_ms != 0 && !leaving->api_may_say;
+}
 
 void leaving_read_proof(struct leaving *leaving, const struct turn *turn)
 {
     int64_t left_ms = turn->leaving_since_ms + grace_limit_ms(turn) - now_ms(turn);
-    struct deadline deadline = deadline_in_ms(left_ms < ASK_LEAST_MS ? ASK_LEAST_MS : left_ms > ASK_MS ? ASK_MS : left_ms);
+    struct deadline deadline = deadline_in_ms(left_ms < ASK_LEAST_MS ? ASK_LEAST_MS
+                                              : left_ms > ASK_MS     ? ASK_MS
+                                                                     : left_ms);
     struct usher_error err = {0};
 
     if (turn->usher->world->read_pod == NULL || is_kept(leaving, turn) || now_ms(turn) < leaving->api_again_at_ms ||

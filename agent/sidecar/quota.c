@@ -1,4 +1,5 @@
-/* At its quota a member raises the alarm NOSPACE, and the whole cluster takes no writes from then on: it is said before. The file counts, however empty. */
+/* At its quota a member raises the alarm NOSPACE, and the whole cluster takes no writes from then on: it is said
+ * before. The file counts, however empty. */
 #include <stdio.h>
 
 #include "usher/core/sidecar/no_space_decision.h"
@@ -40,7 +41,8 @@ static void take_turn(void *own, const struct turn *turn)
     if (!turn->own.answered || usher->world->ask_flags == NULL)
         return;
     /* Before it is said, too: etcd may have been started with a larger one meanwhile. */
-    if (now_ms >= memory->ask_at_ms || (!was_near && quota_is_taken(endpoint->db_size_bytes, memory->quota_bytes, NEARLY_FULL_PERCENT)))
+    if (now_ms >= memory->ask_at_ms ||
+        (!was_near && quota_is_taken(endpoint->db_size_bytes, memory->quota_bytes, NEARLY_FULL_PERCENT)))
         ask(memory, turn, now_ms);
     if (!quota_is_taken(endpoint->db_size_bytes, memory->quota_bytes, was_near ? OVER_PERCENT : NEARLY_FULL_PERCENT)) {
         memory->text[0] = '\0';
@@ -48,8 +50,8 @@ static void take_turn(void *own, const struct turn *turn)
     }
     snprintf(memory->text, sizeof memory->text,
              "%s" TEXT_SEEN "%.1f MB on disk, %.1f MB of them in use, and a quota of %.1f MB" TEXT_NEXT "%s",
-             reason_sentence(REASON_ROOM_NEAR_QUOTA), MB(endpoint->db_size_bytes), MB(endpoint->db_in_use_bytes), MB(memory->quota_bytes),
-             reason_remedy(REASON_ROOM_NEAR_QUOTA));
+             reason_sentence(REASON_ROOM_NEAR_QUOTA), MB(endpoint->db_size_bytes), MB(endpoint->db_in_use_bytes),
+             MB(memory->quota_bytes), reason_remedy(REASON_ROOM_NEAR_QUOTA));
     if (was_near)
         return;
     log_line(LOG_LEVEL_WARN, reason_name(REASON_ROOM_NEAR_QUOTA), "%s", memory->text);

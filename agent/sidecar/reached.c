@@ -17,7 +17,8 @@ static bool has_address_of_another(const struct voices *voices, size_t at)
     return false;
 }
 
-/* Of our own member this machine's network shows who dials it. Not while there is another learner, which dials it, too. */
+/* Of our own member this machine's network shows who dials it. Not while there is another learner, which dials it, too.
+ */
 static void note_callers(struct reached *reached, const struct turn *turn)
 {
     const struct world *world = turn->usher->world;
@@ -43,7 +44,8 @@ static void take_voter(const struct reached *reached, const struct turn *turn, c
         out->held_ms = tcp_callers_held_ms(&reached->callers, gauges->address, world->now_ms(world->self));
 }
 
-/* Members of another set may live behind another network, which swallows what ours lets through: their dials hang where ours does not. */
+/* Members of another set may live behind another network, which swallows what ours lets through: their dials hang where
+ * ours does not. */
 static bool asks_another_set(const struct usher *usher, const struct reached_facts *facts)
 {
     for (size_t i = 0; i < facts->voter_count; i++)
@@ -67,7 +69,8 @@ static void turn_to(struct reached *reached, const struct turn *turn, const stru
         urls[i] = member->peer_urls.url[i];
     world->reach(world->self, urls, member->peer_urls.count, deadline_in_ms(REACH_MS), reach);
     reached->from_here = reach[0];
-    for (size_t i = 1; i < member->peer_urls.count; i++) /* etcd tries them in turn: one that hangs is enough to wait for */
+    for (size_t i = 1; i < member->peer_urls.count;
+         i++) /* etcd tries them in turn: one that hangs is enough to wait for */
         if (reach[i] != REACH_ACCEPTS)
             reached->from_here = reach[i];
 }
@@ -81,13 +84,15 @@ static void note_denied(struct reached *reached, const struct reached_facts *fac
 }
 
 /* Nothing has to be asked: it is shown already, there is nobody to ask, or no list to go by. */
-static bool is_answered(struct reached *reached, const struct turn *turn, struct member_id target, enum tri *out_verdict)
+static bool is_answered(struct reached *reached, const struct turn *turn, struct member_id target,
+                        enum tri *out_verdict)
 {
     const struct cluster_view *view = &turn->usher->view;
     const struct member *member = member_list_find(&view->list, target);
 
     *out_verdict = TRI_UNKNOWN;
-    if (view->live != LIVE_REACHABLE || !cluster_id_equals(view->cluster, turn->cluster) || member == NULL || member->peer_urls.count == 0)
+    if (view->live != LIVE_REACHABLE || !cluster_id_equals(view->cluster, turn->cluster) || member == NULL ||
+        member->peer_urls.count == 0)
         return true;
     if (!member->is_learner && member_list_voter_count(&view->list) == 1)
         reached->is_shown = true; /* there is nobody else */
@@ -116,7 +121,8 @@ enum tri reached_hear(struct reached *reached, const struct turn *turn, const st
             take_voter(reached, turn, voices, at, &facts.voters[i]);
     }
     facts.now_ms = world->now_ms(world->self);
-    facts.may_hang = reached->from_here != REACH_ACCEPTS || voices->took_ms > FAR_MS || /* a dial takes some times the way, too */
+    facts.may_hang = reached->from_here != REACH_ACCEPTS ||
+                     voices->took_ms > FAR_MS || /* a dial takes some times the way, too */
                      asks_another_set(turn->usher, &facts);
     facts.is_plain = strncmp(reached->url, "http://", 7) == 0;
     verdict = reached_judge(&reached->watch, &facts);
@@ -135,7 +141,9 @@ enum tri reached_ask(struct reached *reached, const struct turn *turn, struct me
 
     if (is_answered(reached, turn, target, &verdict))
         return verdict;
-    voices_begin(&voices, target, member_id_equals(target, turn->id) ? usher->settings->local_endpoint : usher_address_of(usher, target));
+    voices_begin(&voices, target,
+                 member_id_equals(target, turn->id) ? usher->settings->local_endpoint
+                                                    : usher_address_of(usher, target));
     voices_add_voters(&voices, turn);
     voices_ask(&voices, turn);
     return reached_hear(reached, turn, &voices);
@@ -166,22 +174,26 @@ void reached_name_denied(const struct reached *reached, const struct turn *turn,
     for (size_t i = 0; i < reached->denied_count; i++) {
         const struct member *voter = member_list_find(&turn->usher->view.list, reached->denied[i]);
         bool is_ours = member_id_equals(reached->denied[i], turn->id);
-        const char *address = is_ours ? turn->usher->settings->local_endpoint : usher_address_of(turn->usher, reached->denied[i]);
+        const char *address =
+            is_ours ? turn->usher->settings->local_endpoint : usher_address_of(turn->usher, reached->denied[i]);
         if (voter != NULL)
-            bounded_text_printf(&text, "%s%.100s (%.200s)", text.length_bytes > 0 ? ", " : "", usher_name_of(turn->usher, voter),
-                                address != NULL ? address : "no URL");
+            bounded_text_printf(&text, "%s%.100s (%.200s)", text.length_bytes > 0 ? ", " : "",
+                                usher_name_of(turn->usher, voter), address != NULL ? address : "no URL");
     }
     text_parts_fit(bounded_text_c(&text), out, out_bytes);
     bounded_text_done(&text);
 }
 
-void reached_describe(const struct reached *reached, const struct turn *turn, enum reason reason, char *out, size_t out_bytes)
+void reached_describe(const struct reached *reached, const struct turn *turn, enum reason reason, char *out,
+                      size_t out_bytes)
 {
     char denied[DENIED_BYTES];
 
     reached_name_denied(reached, turn, denied, sizeof denied);
-    snprintf(out, out_bytes, "%s" TEXT_SEEN "%zu of the %zu required voters can connect to %.300s; from this pod, %s%s%s" TEXT_NEXT "%s",
-             reason_sentence(reason), reached->reached_count < reached->needed ? reached->reached_count : reached->needed, reached->needed,
-             reached->url, reach_words(reached->from_here), denied[0] != '\0' ? "; it is unreachable from " : "", denied,
-             reason_remedy(reason));
+    snprintf(
+        out, out_bytes,
+        "%s" TEXT_SEEN "%zu of the %zu required voters can connect to %.300s; from this pod, %s%s%s" TEXT_NEXT "%s",
+        reason_sentence(reason), reached->reached_count < reached->needed ? reached->reached_count : reached->needed,
+        reached->needed, reached->url, reach_words(reached->from_here),
+        denied[0] != '\0' ? "; it is unreachable from " : "", denied, reason_remedy(reason));
 }

@@ -1,4 +1,5 @@
-/* Do the voters reach a member at its peer URL? Asked until it is shown, and never again while its URL stays. Whoever wants to know owns one. */
+/* Do the voters reach a member at its peer URL? Asked until it is shown, and never again while its URL stays. Whoever
+ * wants to know owns one. */
 #ifndef AGENT_SIDECAR_REACHED_H
 #define AGENT_SIDECAR_REACHED_H
 
@@ -25,7 +26,8 @@ enum tri reached_ask(struct reached *reached, const struct turn *turn, struct me
 /* The same by what voters said just now of that member; nobody is asked. */
 enum tri reached_hear(struct reached *reached, const struct turn *turn, const struct voices *voices);
 /* What `reason` means, who does not reach the member, at which URL, and what to do. */
-void reached_describe(const struct reached *reached, const struct turn *turn, enum reason reason, char *out, size_t out_bytes);
+void reached_describe(const struct reached *reached, const struct turn *turn, enum reason reason, char *out,
+                      size_t out_bytes);
 /* "etcd-0 (http://etcd-0:2379), etcd-1 (...)": who said so; "" = nobody. */
 void reached_name_denied(const struct reached *reached, const struct turn *turn, char *out, size_t out_bytes);
 

@@ -1,4 +1,5 @@
-/* What the sidecar keeps true: the plan, the notes beside the data, the set record; and what it does when somebody removed our member. */
+/* What the sidecar keeps true: the plan, the notes beside the data, the set record; and what it does when somebody
+ * removed our member. */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -19,20 +20,22 @@
 
 enum { RECORD_AGAIN_MS = 5000, RECORD_RECHECK_MS = 4 * 60 * 1000 };
 enum { LAUNCH_BYTES = 64 * 1024 };
-/* A removal whose outcome is unknown may be on its way for as long as etcd's own request lives (5 s, and an election or two). */
+/* A removal whose outcome is unknown may be on its way for as long as etcd's own request lives (5 s, and an election or
+ * two). */
 enum { REMOVAL_LATE_MS = 15 * 1000 };
 
 struct memory {
-    uint64_t list_digest;                 /* of the list that notes and record were last brought up to */
-    int64_t listed_since_ms;              /* when our member was first seen listed after an abandoned removal; 0 = never */
-    struct cluster_id given_up;           /* of our data, as the record said when it was last read */
+    uint64_t list_digest;       /* of the list that notes and record were last brought up to */
+    int64_t listed_since_ms;    /* when our member was first seen listed after an abandoned removal; 0 = never */
+    struct cluster_id given_up; /* of our data, as the record said when it was last read */
     struct cluster_id restore_is_over_in; /* a sidecar outlives a restore, and sees one cluster after another */
     bool archives_are_thin;
 };
 
-/* Did init start this etcd on its data while nobody could tell whether the list still holds it (J1), and has nobody seen it there since? The plan in
- * `launch` says why etcd was started; the first look that lists us writes another reason there (settle_start). It stands in the plan directory, so
- * that a sidecar that was started again knows it, too. */
+/* Did init start this etcd on its data while nobody could tell whether the list still holds it (J1), and has nobody
+ * seen it there since? The plan in `launch` says why etcd was started; the first look that lists us writes another
+ * reason there (settle_start). It stands in the plan directory, so that a sidecar that was started again knows it, too.
+ */
 static bool started_unseen(const struct usher *usher)
 {
     char path[PATH_BYTES + 32], line[64];
@@ -42,13 +45,15 @@ static bool started_unseen(const struct usher *usher)
     snprintf(path, sizeof path, "%s/launch", usher->settings->plan_dir);
     snprintf(line, sizeof line, "\nreason=%s\n", reason_name(REASON_START_UNSEEN));
     bounded_text_init(&text, LAUNCH_BYTES);
-    is_unseen = text_file_read(path, LAUNCH_BYTES, &text, NULL) == TEXT_FILE_READ && strstr(bounded_text_c(&text), line) != NULL;
+    is_unseen = text_file_read(path, LAUNCH_BYTES, &text, NULL) == TEXT_FILE_READ &&
+                strstr(bounded_text_c(&text), line) != NULL;
     bounded_text_done(&text);
     return is_unseen;
 }
 
-/* A barrier read does not hold our ids: this data is dead, whatever happens next. Who was removed while this pod ran is not pushed back in;
- * the launcher holds etcd back. Who was removed before this pod's etcd was ever seen in the list joins anew, as at any start. */
+/* A barrier read does not hold our ids: this data is dead, whatever happens next. Who was removed while this pod ran is
+ * not pushed back in; the launcher holds etcd back. Who was removed before this pod's etcd was ever seen in the list
+ * joins anew, as at any start. */
 static void turn_to_removed(const struct turn *turn)
 {
     struct usher *usher = turn->usher;
@@ -66,7 +71,8 @@ static void turn_to_removed(const struct turn *turn)
         return;
     }
     snprintf(text, sizeof text, "%s%s%s", reason_sentence(reason), remedy[0] == '\0' ? "" : TEXT_NEXT, remedy);
-    if (!apply_hold(usher, PLAN_REMOVED, reason, text, &err) || (!was_before && !plan_remember_removed(usher->settings, &err))) {
+    if (!apply_hold(usher, PLAN_REMOVED, reason, text, &err) ||
+        (!was_before && !plan_remember_removed(usher->settings, &err))) {
         log_error("cannot update the start plan to keep the removed member's etcd stopped: %s", err.text);
         return;
     }
@@ -74,8 +80,8 @@ static void turn_to_removed(const struct turn *turn)
     turn_say(turn, by_us ? "left" : "removed", reason, text);
 }
 
-/* We asked to be removed, nobody knew whether etcd took it, and who wanted it was told that we stay. A list that goes on holding us shows that it was
- * not taken: who removes us later is somebody else, and --rejoin holds. */
+/* We asked to be removed, nobody knew whether etcd took it, and who wanted it was told that we stay. A list that goes
+ * on holding us shows that it was not taken: who removes us later is somebody else, and --rejoin holds. */
 static void settle_removal(struct memory *memory, const struct turn *turn, bool list_is_fresh)
 {
     const struct world *world = turn->usher->world;
@@ -93,7 +99,8 @@ static void settle_removal(struct memory *memory, const struct turn *turn, bool 
 static void settle_start(const struct turn *turn)
 {
     struct usher *usher = turn->usher;
-    struct join_decision decision = {.action = JOIN_START, .reason = REASON_START_LISTED, .target = turn->id, .cluster = turn->cluster};
+    struct join_decision decision = {
+        .action = JOIN_START, .reason = REASON_START_LISTED, .target = turn->id, .cluster = turn->cluster};
     bool marks_nonce = usher->notes.nonce[0] != '\0' && !usher->notes.nonce_was_used;
     struct usher_error err = {0};
 
@@ -138,7 +145,8 @@ static bool keep_notes(const struct turn *turn)
 
     apply_note_members(usher, turn->id);
     /* Of a founder only once its cluster is recorded: until then it is not ready, not even after a restart. */
-    notes->was_voter = turn->membership == MEMBERSHIP_VOTER && (notes->was_voter || notes->nonce[0] == '\0' || turn->standing.is_recorded);
+    notes->was_voter = turn->membership == MEMBERSHIP_VOTER &&
+                       (notes->was_voter || notes->nonce[0] == '\0' || turn->standing.is_recorded);
     if (apply_notes(usher, &err))
         return true;
     log_warn("cannot update usher.json, will retry: %s", err.text);
@@ -150,8 +158,8 @@ static bool is_fresh_founder(const struct turn *turn)
     return founding_is_unconfirmed(turn->usher->notes.nonce, turn->usher->notes.was_voter);
 }
 
-/* Another cluster stands where ours should: whoever founded last holds its etcd back from now on. A member of old goes on; its next start asks
- * a person (G4). */
+/* Another cluster stands where ours should: whoever founded last holds its etcd back from now on. A member of old goes
+ * on; its next start asks a person (G4). */
 static void refuse_founding(const struct turn *turn)
 {
     struct usher_error err = {0};
@@ -165,8 +173,8 @@ static void refuse_founding(const struct turn *turn)
         turn_change(turn, STANDING_START_OPEN);
 }
 
-/* The set gave our cluster up for a snapshot while nobody could read the record to us: this etcd ends, be it that it has found a quorum of others who came
- * late, and its data makes way at the next start. */
+/* The set gave our cluster up for a snapshot while nobody could read the record to us: this etcd ends, be it that it
+ * has found a quorum of others who came late, and its data makes way at the next start. */
 static bool end_replaced(struct memory *memory, const struct turn *turn)
 {
     struct usher *usher = turn->usher;
@@ -180,7 +188,8 @@ static bool end_replaced(struct memory *memory, const struct turn *turn)
         !apply_hold(usher, PLAN_REFUSED, REASON_ARCHIVE_REPLACED, reason_sentence(REASON_ARCHIVE_REPLACED), &err))
         log_error("cannot update the start plan to keep etcd stopped: %s", err.text);
     turn_change(turn, STANDING_START_OPEN);
-    if (turn->plan == PLAN_START || turn->own.port_accepts != TRI_NO) /* once etcd is held back, the join decision says what happens */
+    if (turn->plan == PLAN_START ||
+        turn->own.port_accepts != TRI_NO) /* once etcd is held back, the join decision says what happens */
         turn_say(turn, "refuse", REASON_ARCHIVE_REPLACED, "");
     return true;
 }
@@ -191,8 +200,9 @@ static void say_other_cluster(const struct turn *turn)
 
     id_to_hex(turn->usher->record.cluster.value, recorded);
     id_to_hex(turn->cluster.value, ours);
-    snprintf(text, sizeof text, "%s" TEXT_SEEN "the set record has cluster %s, this member has cluster %s" TEXT_NEXT "%s",
-             reason_sentence(REASON_OTHER_CLUSTER_RECORDED), recorded, ours, reason_remedy(REASON_OTHER_CLUSTER_RECORDED));
+    snprintf(
+        text, sizeof text, "%s" TEXT_SEEN "the set record has cluster %s, this member has cluster %s" TEXT_NEXT "%s",
+        reason_sentence(REASON_OTHER_CLUSTER_RECORDED), recorded, ours, reason_remedy(REASON_OTHER_CLUSTER_RECORDED));
     turn_say(turn, "refuse", REASON_OTHER_CLUSTER_RECORDED, text);
 }
 
@@ -201,11 +211,13 @@ static void note_other_sites(const struct turn *turn)
 {
     struct usher *usher = turn->usher;
     const struct stateful_set_facts set = stateful_set_named(usher->settings->join.slot_name);
-    const struct seat_book book = {.record = &usher->record, .set = &set, .peer_urls = &usher->settings->join.peer_urls};
+    const struct seat_book book = {
+        .record = &usher->record, .set = &set, .peer_urls = &usher->settings->join.peer_urls};
 
     for (size_t i = 0; usher->record.state == RECORD_CLUSTER && i < usher->view.list.count; i++) {
         const struct member *member = &usher->view.list.members[i];
-        usher->has_seen_other_site |= !member->is_learner && !member_id_equals(member->id, turn->id) && !seat_is_ours(&book, member);
+        usher->has_seen_other_site |=
+            !member->is_learner && !member_id_equals(member->id, turn->id) && !seat_is_ours(&book, member);
     }
 }
 
@@ -236,12 +248,14 @@ static void read_and_write_record(struct memory *memory, const struct turn *turn
     note_other_sites(turn);
     if (is_fresh_founder(turn))
         memory->list_digest = 0; /* the notes may say so, too */
-    /* Until the list changes; every few minutes in any case: a record that somebody emptied would let a new pod found again, or the next outage. */
-    turn_keep_record_at(turn, now_ms + RECORD_RECHECK_MS + (int64_t)(usher->world->random(usher->world->self) % RECORD_RECHECK_MS) / 4);
+    /* Until the list changes; every few minutes in any case: a record that somebody emptied would let a new pod found
+     * again, or the next outage. */
+    turn_keep_record_at(turn, now_ms + RECORD_RECHECK_MS +
+                                  (int64_t)(usher->world->random(usher->world->self) % RECORD_RECHECK_MS) / 4);
 }
 
-/* Whoever asks us to leave waits for an answer: the record does not, and gives way to one who asks in the middle of it. The exception is a
- * restored cluster, which only its bootstrap member may record. */
+/* Whoever asks us to leave waits for an answer: the record does not, and gives way to one who asks in the middle of it.
+ * The exception is a restored cluster, which only its bootstrap member may record. */
 static void keep_record(struct memory *memory, const struct turn *turn)
 {
     const struct world *world = turn->usher->world;
@@ -267,12 +281,13 @@ static void keep_archives(struct memory *memory, const struct turn *turn)
     if (memory->archives_are_thin || turn->membership != MEMBERSHIP_VOTER)
         return;
     memory->archives_are_thin = true;
-    if (!data_dir_thin_archives(turn->usher->settings->data_dir, turn->usher->settings->wal_dir, turn->usher->settings->keep_archives,
-                                &err))
+    if (!data_dir_thin_archives(turn->usher->settings->data_dir, turn->usher->settings->wal_dir,
+                                turn->usher->settings->keep_archives, &err))
         log_warn("cannot delete old archives: %s", err.text);
 }
 
-/* Our member serves: nobody needs the snapshot any more that it may have come from. What a person sent goes once it was restored, not before. */
+/* Our member serves: nobody needs the snapshot any more that it may have come from. What a person sent goes once it was
+ * restored, not before. */
 static void discard_restore(struct memory *memory, const struct turn *turn)
 {
     const struct settings *settings = turn->usher->settings;
@@ -293,8 +308,8 @@ static void take_turn(void *own, const struct turn *turn)
 {
     struct memory *memory = own;
     struct usher *usher = turn->usher;
-    bool is_fresh =
-        usher->view.live == LIVE_REACHABLE && cluster_id_equals(usher->view.cluster, turn->cluster) && member_id_is_known(turn->id);
+    bool is_fresh = usher->view.live == LIVE_REACHABLE && cluster_id_equals(usher->view.cluster, turn->cluster) &&
+                    member_id_is_known(turn->id);
     const struct seat_facts seat = {
         .list_is_fresh = is_fresh,
         .is_listed = turn->membership != MEMBERSHIP_NONE,
@@ -314,7 +329,8 @@ static void take_turn(void *own, const struct turn *turn)
     if (!turn_is_listed(turn) || set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING ||
         set_record_has_superseded(&usher->record, usher->settings->join.slot_name, usher->notes.nonce, turn->cluster))
         return;
-    if (!turn->standing.start_is_settled && !is_given_up && !(turn->standing.other_cluster_is_recorded && is_fresh_founder(turn)))
+    if (!turn->standing.start_is_settled && !is_given_up &&
+        !(turn->standing.other_cluster_is_recorded && is_fresh_founder(turn)))
         settle_start(turn);
     digest = digest_of(&usher->view.list);
     if (digest != memory->list_digest && keep_notes(turn)) {

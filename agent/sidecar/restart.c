@@ -17,7 +17,8 @@ static void begin(struct restart_care *care, int64_t asked_since_ms)
     *care = (struct restart_care){.is_holding = true, .asked_since_ms = asked_since_ms, .others.end_since_ms = -1};
 }
 
-/* Reports each new text once. The peer URLs are probed for the text alone, so it is refreshed only as often as the pods are read. */
+/* Reports each new text once. The peer URLs are probed for the text alone, so it is refreshed only as often as the pods
+ * are read. */
 static void say(struct leaving *leaving, const struct turn *turn, const struct restart_facts *facts,
                 const struct restart_decision *decision)
 {
@@ -50,16 +51,17 @@ static void move_leader(struct leaving *leaving, const struct turn *turn, const 
 
     leaving->leader_moves_tried++;
     turn_say(turn, "move-leader", decision->reason, "");
-    world->move_leader(world->self, usher->settings->local_endpoint, decision->target, deadline_in_ms(MOVE_MS), &answer);
+    world->move_leader(world->self, usher->settings->local_endpoint, decision->target, deadline_in_ms(MOVE_MS),
+                       &answer);
     if (answer.outcome == CALL_OK)
         usher->counters.leader_moves++;
     else
         log_warn("the leadership transfer failed: %s", answer.message);
 }
 
-/* etcd refuses the member list to an agent without valid credentials, but serves its metrics. The voters that were last seen, and our etcd's
- * connections to them, then stand in for the list. The result is only fit for a hold, never for a membership change. The caller frees it;
- * NULL = out of memory. */
+/* etcd refuses the member list to an agent without valid credentials, but serves its metrics. The voters that were last
+ * seen, and our etcd's connections to them, then stand in for the list. The result is only fit for a hold, never for a
+ * membership change. The caller frees it; NULL = out of memory. */
 static struct cluster_view *view_without_access(const struct turn *turn, struct quorum_health *out_health)
 {
     const struct usher *usher = turn->usher;
@@ -100,9 +102,10 @@ static bool may_hold(const struct restart_facts *restart)
     return restart_decide(&worst).action != RESTART_GO;
 }
 
-/* A hold is released only on pods that were read in this turn: another pod may have begun to terminate since the last round. A HOLD without a
- * reason means that the round is not complete yet. */
-static struct restart_decision decide_on_fresh_pods(struct leaving *leaving, const struct turn *turn, struct restart_facts *restart)
+/* A hold is released only on pods that were read in this turn: another pod may have begun to terminate since the last
+ * round. A HOLD without a reason means that the round is not complete yet. */
+static struct restart_decision decide_on_fresh_pods(struct leaving *leaving, const struct turn *turn,
+                                                    struct restart_facts *restart)
 {
     struct other_pods *others = &leaving->restart.others;
     bool is_fresh = other_pods_read(others, leaving, turn, restart->leave);
@@ -131,11 +134,13 @@ static struct restart_decision judge(struct leaving *leaving, const struct turn 
     restart->has_lost_third_voter = member_list_voter_count(&leave->view->list) == 2 && turn->three_voters_at_ms >= 0 &&
                                     now_ms - turn->three_voters_at_ms < RESTART_REPLACEMENT_MS;
     if (!may_hold(restart) &&
-        (restart->has_api || !member_id_equals(leave->leader, leave->ours))) /* a leader hands over without an API, too */
+        (restart->has_api ||
+         !member_id_equals(leave->leader, leave->ours))) /* a leader hands over without an API, too */
         return (struct restart_decision){0};
     if (leave->view == &turn->usher->view)
         observe_health(turn->usher, &restart->health);
-    leaving_read_proof(leaving, turn); /* is it our pod's end, and is the set still there? --leave may have had no need to know */
+    leaving_read_proof(
+        leaving, turn); /* is it our pod's end, and is the set still there? --leave may have had no need to know */
     leave->pod_is_deleted = leave_pod_is_deleted(&leaving->pod, turn->usher->settings->pod_uid);
     leave->ordinal = leaving->pod.ordinal;
     restart->set_ends = stateful_set_ends(&leaving->set);
@@ -143,8 +148,8 @@ static struct restart_decision judge(struct leaving *leaving, const struct turn 
     return decide_on_fresh_pods(leaving, turn, restart);
 }
 
-/* Each pod publishes its own termination before it asks about those of other sites. So of two pods that terminate at once, at least one sees the
- * other. True: it is published at the end of this turn. */
+/* Each pod publishes its own termination before it asks about those of other sites. So of two pods that terminate at
+ * once, at least one sees the other. True: it is published at the end of this turn. */
 static bool shows_its_end(struct leaving *leaving, const struct turn *turn, const struct member_list *list)
 {
     if (leaving->end_is_shown || turn->usher->world->told_ends == NULL || !other_pods_include_other_sites(turn, list))
@@ -167,7 +172,8 @@ static void say_released(const struct turn *turn, const struct restart_care *car
     }
 }
 
-static bool holds(struct leaving *leaving, const struct turn *turn, struct restart_facts *restart, struct leave_facts *leave)
+static bool holds(struct leaving *leaving, const struct turn *turn, struct restart_facts *restart,
+                  struct leave_facts *leave)
 {
     const struct world *world = turn->usher->world;
     struct restart_decision decision;
@@ -198,8 +204,10 @@ bool leaving_holds_restart(struct leaving *leaving, const struct turn *turn, con
 {
     struct leave_facts leave = *facts;
     struct restart_facts restart = {.leave = &leave};
-    bool is_locked_out = facts->view->live != LIVE_REACHABLE && facts->view->access != REASON_UNKNOWN && turn->own.has_quorum;
-    struct cluster_view *stand_in = is_locked_out && facts->asked != LEAVE_ASKED_SIGNAL ? view_without_access(turn, &restart.health) : NULL;
+    bool is_locked_out =
+        facts->view->live != LIVE_REACHABLE && facts->view->access != REASON_UNKNOWN && turn->own.has_quorum;
+    struct cluster_view *stand_in =
+        is_locked_out && facts->asked != LEAVE_ASKED_SIGNAL ? view_without_access(turn, &restart.health) : NULL;
     bool is_held;
 
     if (stand_in != NULL) {

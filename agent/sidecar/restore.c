@@ -1,5 +1,5 @@
-/* The sidecar's part in a restore: it notices a request and stops etcd; from there the join table takes over (core/join/join_restore.c).
- * During an outage it also names the best source to restore from. */
+/* The sidecar's part in a restore: it notices a request and stops etcd; from there the join table takes over
+ * (core/join/join_restore.c). During an outage it also names the best source to restore from. */
 #include "usher/join/restore.h"
 
 #include <stdio.h>
@@ -13,7 +13,13 @@
 #include "usher/util/log.h"
 #include "usher/util/text_file.h"
 
-enum { READ_PROMPTED_MS = 900, READ_IN_OUTAGE_MS = 5000, SIGNAL_AGAIN_MS = 5000, PROMPT_AGAIN_MS = 5000, STOPPING_TURN_MS = 100 };
+enum {
+    READ_PROMPTED_MS = 900,
+    READ_IN_OUTAGE_MS = 5000,
+    SIGNAL_AGAIN_MS = 5000,
+    PROMPT_AGAIN_MS = 5000,
+    STOPPING_TURN_MS = 100
+};
 
 struct memory {
     bool is_prompted; /* another agent or the restore command asked us to read the record */
@@ -27,12 +33,14 @@ static int64_t outage_ms(const struct turn *turn, int64_t now_ms)
     const struct usher *usher = turn->usher;
 
     /* A member with an empty volume takes the answer of any cluster. */
-    return turn->own.has_quorum || (usher->view.live == LIVE_REACHABLE && !cluster_id_differs(usher->view.cluster, usher->record.cluster))
+    return turn->own.has_quorum || (usher->view.live == LIVE_REACHABLE &&
+                                    !cluster_id_differs(usher->view.cluster, usher->record.cluster))
                ? 0
                : now_ms - (turn->quorum_read_at_ms < 0 ? turn->started_at_ms : turn->quorum_read_at_ms);
 }
 
-/* A healthy member reads the record only every few minutes, and a member whose etcd is down reads it in the join loop. */
+/* A healthy member reads the record only every few minutes, and a member whose etcd is down reads it in the join loop.
+ */
 static void refresh_record(struct memory *memory, const struct turn *turn, int64_t now_ms)
 {
     int64_t since_ms = now_ms - memory->read_at_ms;
@@ -87,7 +95,8 @@ static void delete_staged(struct memory *memory, const struct turn *turn)
     const struct set_record *record = &turn->usher->record;
     char path[STAGED_PATH_BYTES];
 
-    if (record->restore.id[0] == '\0' || set_record_is_restoring(record) || strcmp(memory->cleaned_id, record->restore.id) == 0)
+    if (record->restore.id[0] == '\0' || set_record_is_restoring(record) ||
+        strcmp(memory->cleaned_id, record->restore.id) == 0)
         return;
     snapshot_file_staged_path(turn->usher->settings->data_dir, record->restore.id, path);
     if (text_file_remove(path, NULL))
@@ -113,10 +122,12 @@ static void take_turn(void *own, const struct turn *turn)
         return;
     refresh_record(memory, turn, now_ms);
     is_stopping = set_record_restore_phase(record) == RESTORE_PHASE_STOPPING;
-    is_superseded = set_record_has_superseded(record, turn->usher->settings->join.slot_name, turn->usher->notes.nonce, turn->cluster);
+    is_superseded = set_record_has_superseded(record, turn->usher->settings->join.slot_name, turn->usher->notes.nonce,
+                                              turn->cluster);
     if (is_superseded && turn->plan == PLAN_START)
         hold_etcd(turn);
-    if (is_stopping || is_superseded || (set_record_replaced(record, turn->cluster) && turn->usher->facts.wal.state == WAL_IDS))
+    if (is_stopping || is_superseded ||
+        (set_record_replaced(record, turn->cluster) && turn->usher->facts.wal.state == WAL_IDS))
         stop_etcd(memory, turn, now_ms);
     if (is_stopping)
         follow_request(memory, turn, now_ms);

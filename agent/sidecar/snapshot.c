@@ -1,5 +1,5 @@
-/* Snapshots by a schedule (--snapshot-every, --snapshot-to): is one due, is it our turn, and how did it go? Reading and sending is the work of a process of
- * its own (world.h); here nobody waits for it. */
+/* Snapshots by a schedule (--snapshot-every, --snapshot-to): is one due, is it our turn, and how did it go? Reading and
+ * sending is the work of a process of its own (world.h); here nobody waits for it. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -10,8 +10,14 @@
 #include "usher/util/log.h"
 #include "usher/util/text_parts.h"
 
-/* One that takes longer than the schedule is a backup all the same; who keeps silent is given up long before (store.h, maintenance.h). */
-enum { ASK_MS = 500, WRITE_AGAIN_MS = 60 * 1000, LIMIT_LEAST_MS = 60 * 60 * 1000, FAILURE_BYTES = 512 /* as much as a warning */ };
+/* One that takes longer than the schedule is a backup all the same; who keeps silent is given up long before (store.h,
+ * maintenance.h). */
+enum {
+    ASK_MS = 500,
+    WRITE_AGAIN_MS = 60 * 1000,
+    LIMIT_LEAST_MS = 60 * 60 * 1000,
+    FAILURE_BYTES = 512 /* as much as a warning */
+};
 
 struct memory {
     struct taken_snapshot last; /* the newest good one that we know of, whoever took it */
@@ -28,7 +34,8 @@ struct memory {
     char failure[FAILURE_BYTES]; /* of our last try; "" = it went well, or there was none */
 };
 
-/* --- what is known of the last one --------------------------------------------------------------------------------------------------------- */
+/* --- what is known of the last one
+ * --------------------------------------------------------------------------------------------------------- */
 static bool is_at_our_destination(const struct turn *turn, const struct taken_snapshot *snapshot)
 {
     return schedule_is_stored_in(snapshot, turn->usher->settings->snapshot_to);
@@ -38,13 +45,15 @@ static void learn(struct memory *memory, const struct turn *turn, const struct t
 {
     int64_t every_ms = turn->usher->settings->snapshot_every_ms;
 
-    if (!schedule_is_news(told, &memory->last, turn->cluster, every_ms, (int64_t)time(NULL)) || !is_at_our_destination(turn, told))
+    if (!schedule_is_news(told, &memory->last, turn->cluster, every_ms, (int64_t)time(NULL)) ||
+        !is_at_our_destination(turn, told))
         return;
     memory->last = *told;
     memory->is_unwritten = false;
 }
 
-/* The set record tells; where it cannot, or there is none, the other members' sidecars do. And they alone know who is at it now. */
+/* The set record tells; where it cannot, or there is none, the other members' sidecars do. And they alone know who is
+ * at it now. */
 static void ask_others(struct memory *memory, const struct turn *turn)
 {
     const struct usher *usher = turn->usher;
@@ -65,7 +74,8 @@ static void ask_others(struct memory *memory, const struct turn *turn)
             memory->stores_elsewhere[i] = id;
             continue;
         }
-        if (schedule_is_of_our_set(&usher->record, turn->id, told[i].last.member)) /* an older sidecar passes on those of other sets */
+        if (schedule_is_of_our_set(&usher->record, turn->id,
+                                   told[i].last.member)) /* an older sidecar passes on those of other sets */
             learn(memory, turn, &told[i].last);
         memory->another_takes |= told[i].is_taking;
     }
@@ -79,15 +89,17 @@ static void write_record(struct memory *memory, const struct turn *turn, int64_t
     memory->write_again_at_ms = now_ms + WRITE_AGAIN_MS;
     if (world->api_gives_way != NULL)
         world->api_gives_way(world->self, true);
-    memory->is_unwritten =
-        !turn_read_record(turn) || turn->usher->record.state != RECORD_CLUSTER || !apply_record_snapshot(turn->usher, &memory->last, &err);
+    memory->is_unwritten = !turn_read_record(turn) || turn->usher->record.state != RECORD_CLUSTER ||
+                           !apply_record_snapshot(turn->usher, &memory->last, &err);
     if (world->api_gives_way != NULL)
         world->api_gives_way(world->self, false);
     if (memory->is_unwritten)
         log_debug("cannot write the last snapshot to the set record, will retry: %s", err.text);
 }
 
-/* --- our own ------------------------------------------------------------------------------------------------------------------------------- */
+/* --- our own
+ * -------------------------------------------------------------------------------------------------------------------------------
+ */
 static void note_failure(struct memory *memory, const struct turn *turn, int64_t now_ms, const char *words)
 {
     char failure[FAILURE_BYTES], text[4 * FAILURE_BYTES];
@@ -108,7 +120,8 @@ static void note_failure(struct memory *memory, const struct turn *turn, int64_t
         usher_event(turn->usher, true, "SnapshotFailed", failure);
 }
 
-static void note_success(struct memory *memory, const struct turn *turn, int64_t now_ms, const struct taken_snapshot *taken)
+static void note_success(struct memory *memory, const struct turn *turn, int64_t now_ms,
+                         const struct taken_snapshot *taken)
 {
     memory->last = *taken;
     memory->last.cluster = turn->cluster;
@@ -120,8 +133,9 @@ static void note_success(struct memory *memory, const struct turn *turn, int64_t
         write_record(memory, turn, now_ms);
 }
 
-#define STOOD_STILL                                                                                                                        \
-    "the local etcd stopped responding" TEXT_SEEN "no linearizable read succeeded for 10 s during the snapshot" TEXT_NEXT                  \
+#define STOOD_STILL                                                                                                    \
+    "the local etcd stopped responding" TEXT_SEEN                                                                      \
+    "no linearizable read succeeded for 10 s during the snapshot" TEXT_NEXT                                            \
     "nothing if etcd was being defragmented, which blocks until all reads finish. Otherwise check etcd's log"
 
 /* An etcd that stops waits for who reads from it, and so does one that defragments. */
@@ -162,14 +176,17 @@ static void begin(struct memory *memory, const struct turn *turn, int64_t now_ms
     int64_t limit_ms = settings->snapshot_every_ms > LIMIT_LEAST_MS ? settings->snapshot_every_ms : LIMIT_LEAST_MS;
     struct usher_error err = {0};
 
-    log_line(LOG_LEVEL_INFO, reason_name(REASON_SCHEDULE_OURS), "%s, to %s", reason_sentence(REASON_SCHEDULE_OURS), settings->snapshot_to);
+    log_line(LOG_LEVEL_INFO, reason_name(REASON_SCHEDULE_OURS), "%s, to %s", reason_sentence(REASON_SCHEDULE_OURS),
+             settings->snapshot_to);
     memory->etcd_stops = memory->etcd_stood_still = false;
     memory->is_taking = world->begin_snapshot(world->self, turn->id, deadline_in_ms(limit_ms), &err);
     if (!memory->is_taking)
         note_failure(memory, turn, now_ms, err.text);
 }
 
-/* --- whose turn is it? --------------------------------------------------------------------------------------------------------------------- */
+/* --- whose turn is it?
+ * ---------------------------------------------------------------------------------------------------------------------
+ */
 static bool may_take(const struct turn *turn)
 {
     return turn_is_listed(turn) && turn->membership == MEMBERSHIP_VOTER && turn->own.has_quorum && !turn->is_stopping &&
@@ -179,7 +196,8 @@ static bool may_take(const struct turn *turn)
 static struct schedule_decision decide(const struct memory *memory, const struct turn *turn, int64_t now_ms)
 {
     struct usher *usher = turn->usher;
-    struct leave_facts cluster = {.view = &usher->view, .record = &usher->record, .ours = turn->id, .cluster = turn->cluster};
+    struct leave_facts cluster = {
+        .view = &usher->view, .record = &usher->record, .ours = turn->id, .cluster = turn->cluster};
     struct schedule_facts facts = {.cluster = &cluster,
                                    .every_ms = usher->settings->snapshot_every_ms,
                                    .due_for_ms = now_ms - memory->due_since_ms,

@@ -1,9 +1,10 @@
 /* Detects a split brain: a cluster that replaced ours, or that ours replaced, is running at the same time.
  *
- * A check has three steps. Each takes at most a second and has a loop iteration of its own, so that readiness stays fresh:
- *   poll     one status request to each other member. If all answer as our cluster, and ours replaced none, the check ends here;
- *   scan     a linearizable read at every address that we know, including names and the endpoints from before the last restore;
- *   inspect  for each address where another cluster may run: is it related to ours (core/cluster/other_cluster.h)? */
+ * A check has three steps. Each takes at most a second and has a loop iteration of its own, so that readiness stays
+ * fresh: poll     one status request to each other member. If all answer as our cluster, and ours replaced none, the
+ * check ends here; scan     a linearizable read at every address that we know, including names and the endpoints from
+ * before the last restore; inspect  for each address where another cluster may run: is it related to ours
+ * (core/cluster/other_cluster.h)? */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,8 +33,9 @@ struct memory {
     bool members_are_suspect; /* in the last poll, an address did not answer as our cluster */
     bool scan_is_conclusive;  /* about the address in `found` */
     size_t candidate_count, inspected;
-    struct other_cluster candidates[CANDIDATES_MAX]; /* an ID of 0: the port accepts connections, but etcd did not identify itself */
-    struct other_cluster best;                       /* of this check so far */
+    struct other_cluster
+        candidates[CANDIDATES_MAX]; /* an ID of 0: the port accepts connections, but etcd did not identify itself */
+    struct other_cluster best;      /* of this check so far */
 
     struct cluster_id ours; /* that `found` was compared with */
     struct other_cluster found;
@@ -41,7 +43,8 @@ struct memory {
     char warning[512];
 };
 
-/* In Kubernetes the set record defines the cluster, and --endpoints may name a source of a migration that is long gone. */
+/* In Kubernetes the set record defines the cluster, and --endpoints may name a source of a migration that is long gone.
+ */
 static bool is_fixed_endpoint(const struct usher *usher, const char *address)
 {
     const struct settings *settings = usher->settings;
@@ -72,7 +75,8 @@ static size_t choose_polled(const struct turn *turn, const char *out[POLLED_MAX]
         if (member_is_started(&list->members[i]) && !member_id_equals(list->members[i].id, turn->id))
             out[count++] = list->members[i].client_urls.url[0];
     for (size_t i = 0; i < usher->settings->endpoint_count; i++)
-        if (is_fixed_endpoint(usher, usher->settings->endpoints[i]) && member_at(list, usher->settings->endpoints[i]) == NULL)
+        if (is_fixed_endpoint(usher, usher->settings->endpoints[i]) &&
+            member_at(list, usher->settings->endpoints[i]) == NULL)
             out[count++] = usher->settings->endpoints[i];
     return count;
 }
@@ -125,7 +129,8 @@ static void take_endpoint(struct memory *memory, const struct turn *turn, const 
     struct other_cluster *candidate;
 
     if (url_equals(endpoint->address, memory->found.address))
-        memory->scan_is_conclusive = is_identified || endpoint->reach == REACH_REFUSED || endpoint->reach == REACH_NO_NAME;
+        memory->scan_is_conclusive =
+            is_identified || endpoint->reach == REACH_REFUSED || endpoint->reach == REACH_NO_NAME;
     if (cluster_id_equals(endpoint->cluster, turn->cluster) || (!is_identified && endpoint->reach != REACH_ACCEPTS) ||
         memory->candidate_count == CANDIDATES_MAX)
         return;
@@ -170,7 +175,8 @@ static bool is_related_by_member_list(const struct turn *turn, const char *addre
     return is_related;
 }
 
-/* An etcd that starts without a quorum answers no request, and one with other credentials refuses ours. Its agent still reports the cluster ID. */
+/* An etcd that starts without a quorum answers no request, and one with other credentials refuses ours. Its agent still
+ * reports the cluster ID. */
 static void inspect(struct memory *memory, const struct turn *turn, struct other_cluster candidate)
 {
     const struct usher *usher = turn->usher;
@@ -184,7 +190,8 @@ static void inspect(struct memory *memory, const struct turn *turn, struct other
     };
 
     if (usher->world->identify_agent != NULL)
-        usher->world->identify_agent(usher->world->self, candidate.address, turn->cluster, deadline_in_ms(STEP_MS / 2), &agent);
+        usher->world->identify_agent(usher->world->self, candidate.address, turn->cluster, deadline_in_ms(STEP_MS / 2),
+                                     &agent);
     if (!cluster_id_is_known(candidate.id))
         candidate.id = agent.cluster;
     if (!cluster_id_is_known(candidate.id)) {
@@ -198,7 +205,8 @@ static void inspect(struct memory *memory, const struct turn *turn, struct other
     }
     facts.theirs = candidate.id;
     facts.was_related = cluster_id_equals(candidate.id, memory->found.id);
-    if (other_cluster_is_related(&facts) || (facts.our_entry != NULL && is_related_by_member_list(turn, candidate.address, facts)))
+    if (other_cluster_is_related(&facts) ||
+        (facts.our_entry != NULL && is_related_by_member_list(turn, candidate.address, facts)))
         memory->best = candidate;
 }
 
@@ -229,7 +237,8 @@ static void clear_found(struct memory *memory)
 
     id_to_hex(memory->found.id.value, id);
     if (cluster_id_is_known(memory->found.id))
-        log_info("cleared the warning about a second etcd cluster: cluster %s is no longer seen at %s (it has stopped, was replaced, or is "
+        log_info("cleared the warning about a second etcd cluster: cluster %s is no longer seen at %s (it has stopped, "
+                 "was replaced, or is "
                  "unreachable)",
                  id, memory->found.address);
     memory->found = (struct other_cluster){0};

@@ -1,4 +1,5 @@
-/* A voter keeps its own entry in the member list true, and says so when the others look for it where it no longer is. */
+/* A voter keeps its own entry in the member list true, and says so when the others look for it where it no longer is.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -58,7 +59,8 @@ static void read_reach(const struct turn *turn, const struct url_list *former, s
 }
 
 /* The next member list shows whether the update took effect, whatever the answer was. */
-static void update(const struct turn *turn, const char *through, const struct url_list *former, bool needs_other_spelling)
+static void update(const struct turn *turn, const char *through, const struct url_list *former,
+                   bool needs_other_spelling)
 {
     struct usher *usher = turn->usher;
     const struct world *world = usher->world;
@@ -67,7 +69,8 @@ static void update(const struct turn *turn, const char *through, const struct ur
 
     for (size_t i = 0; needs_other_spelling && i < urls.count; i++)
         if (!url_respell(usher->settings->join.peer_urls.url[i], urls.url[i]))
-            log_warn("peer URL %s is registered for another member; correct that member with `etcdctl member update`", urls.url[i]);
+            log_warn("peer URL %s is registered for another member; correct that member with `etcdctl member update`",
+                     urls.url[i]);
     world->update_peer_urls(world->self, through, turn->id, &urls, deadline_in_ms(WRITE_CALL_MS), &answer);
     if (answer.outcome != CALL_OK) {
         log_warn("cannot update the peer URLs of this member: %s; retrying", answer.message);
@@ -79,8 +82,10 @@ static void update(const struct turn *turn, const char *through, const struct ur
 
 static struct url_facts facts_of(const struct turn *turn)
 {
-    return (struct url_facts){
-        .view = &turn->usher->view, .cluster = turn->cluster, .ours = turn->id, .peer_urls = &turn->usher->settings->join.peer_urls};
+    return (struct url_facts){.view = &turn->usher->view,
+                              .cluster = turn->cluster,
+                              .ours = turn->id,
+                              .peer_urls = &turn->usher->settings->join.peer_urls};
 }
 
 static void correct_entry(struct memory *memory, const struct turn *turn, const char *through, int64_t now_ms)
@@ -122,7 +127,8 @@ static void correct_scheme_through_peer(struct memory *memory, const struct turn
     if (!is_running || !url_scheme_is_stale(&facts))
         return;
     for (size_t i = 0; i < view->endpoint_count; i++)
-        if (view->endpoints[i].state == ENDPOINT_SERVING && cluster_id_equals(view->endpoints[i].cluster, turn->cluster)) {
+        if (view->endpoints[i].state == ENDPOINT_SERVING &&
+            cluster_id_equals(view->endpoints[i].cluster, turn->cluster)) {
             memcpy(through, view->endpoints[i].address, sizeof through);
             correct_entry(memory, turn, through, now_ms);
             return;
@@ -166,7 +172,8 @@ static void report_move(struct memory *memory, const struct turn *turn, int64_t 
     }
     if (memory->no_quorum_since_ms == 0)
         memory->no_quorum_since_ms = now_ms;
-    if (memory->has_moved || now_ms - memory->no_quorum_since_ms < ELECTED_BY_MS || usher->notes_state != USHER_FILE_READ ||
+    if (memory->has_moved || now_ms - memory->no_quorum_since_ms < ELECTED_BY_MS ||
+        usher->notes_state != USHER_FILE_READ ||
         !url_has_moved(&usher->notes.registered, &usher->settings->join.peer_urls))
         return;
     if (observe_leads_here(usher, &usher->notes.registered,

@@ -14,7 +14,8 @@ static void take_list(const struct member_list *list, const struct turn *turn, s
         if (member->is_learner)
             continue;
         out->ids[out->count] = member->id;
-        memcpy(out->peer_urls[out->count++], member->peer_urls.url[0], URL_BYTES); /* "" where there is none: the list came zeroed */
+        memcpy(out->peer_urls[out->count++], member->peer_urls.url[0],
+               URL_BYTES); /* "" where there is none: the list came zeroed */
     }
 }
 

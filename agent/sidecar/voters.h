@@ -11,7 +11,8 @@ struct voters {
     bool may_be_more;                       /* beside them there is a learner that may vote (cluster_view.h) */
 };
 
-/* In our etcd's own word, which takes a second at most, and while it says none as remembered beside the data. Both may be a volume's of another day. */
+/* In our etcd's own word, which takes a second at most, and while it says none as remembered beside the data. Both may
+ * be a volume's of another day. */
 void voters_read(const struct turn *turn, struct voters *out);
 
 #endif

@@ -8,7 +8,10 @@
 
 enum { PROBE_MS = 300, PODS_MS = 700, TEXT_BYTES = 8192, JOINERS_MAX = 3, POD_NAME_BYTES = NAME_BYTES + 24 };
 
-static const char *peer_url_of(const struct member *member) { return member->peer_urls.count > 0 ? member->peer_urls.url[0] : ""; }
+static const char *peer_url_of(const struct member *member)
+{
+    return member->peer_urls.count > 0 ? member->peer_urls.url[0] : "";
+}
 
 /* `wanted` and `out` are indexed like the member list. */
 static void probe_peer_urls(const struct turn *turn, const struct member_list *list, const bool wanted[MEMBERS_MAX],
@@ -66,7 +69,8 @@ static const char *pod_cause(const struct awaited *awaited)
         return "is still a learner";
     if (!awaited->is_healthy)
         return NULL;
-    return awaited->pod_is_unread ? "may be terminating too: the Kubernetes API does not report on its pod" : "is terminating too";
+    return awaited->pod_is_unread ? "may be terminating too: the Kubernetes API does not report on its pod"
+                                  : "is terminating too";
 }
 
 static void add_node(struct bounded_text *text, const char *name, const struct pod_facts *pod, bool is_gone)
@@ -100,7 +104,8 @@ static void add_tolerance(struct bounded_text *text, const struct member_list *l
 
     for (size_t i = 0; i < list->count; i++)
         healthy += !list->members[i].is_learner && health->is_healthy[i] ? 1 : 0;
-    bounded_text_printf(text, "%zu of %zu voters are healthy, and %zu may fail", healthy, voters, healthy > quorum ? healthy - quorum : 0);
+    bounded_text_printf(text, "%zu of %zu voters are healthy, and %zu may fail", healthy, voters,
+                        healthy > quorum ? healthy - quorum : 0);
 }
 
 static void add_remedy(struct bounded_text *text, enum reason reason)
@@ -109,7 +114,9 @@ static void add_remedy(struct bounded_text *text, enum reason reason)
         bounded_text_printf(text, TEXT_NEXT "%s", reason_remedy(reason));
 }
 
-/* --- a restart ---------------------------------------------------------------------------------------------------------------------------- */
+/* --- a restart
+ * ----------------------------------------------------------------------------------------------------------------------------
+ */
 static void add_held_for(struct bounded_text *text, const struct turn *turn, const struct restart_care *care,
                          const struct restart_facts *facts)
 {
@@ -155,7 +162,9 @@ void restart_describe(const struct turn *turn, const struct restart_care *care, 
     bounded_text_done(&text);
 }
 
-/* --- a leave ------------------------------------------------------------------------------------------------------------------------------ */
+/* --- a leave
+ * ------------------------------------------------------------------------------------------------------------------------------
+ */
 static struct pod_facts read_pod(const struct turn *turn, const char *name, struct deadline deadline)
 {
     const struct world *world = turn->usher->world;
@@ -166,7 +175,8 @@ static struct pod_facts read_pod(const struct turn *turn, const char *name, stru
     return pod;
 }
 
-static void add_members(struct bounded_text *text, const struct turn *turn, const struct member_list *list, const bool wanted[MEMBERS_MAX])
+static void add_members(struct bounded_text *text, const struct turn *turn, const struct member_list *list,
+                        const bool wanted[MEMBERS_MAX])
 {
     enum reach reach[MEMBERS_MAX] = {REACH_UNKNOWN};
     struct deadline deadline;
@@ -180,13 +190,16 @@ static void add_members(struct bounded_text *text, const struct turn *turn, cons
             continue;
         if (slot != NULL)
             pod = read_pod(turn, slot->name, deadline);
-        add_awaited(
-            text, turn,
-            &(struct awaited){.member = &list->members[i], .has_no_pod = pod.answer == API_NOT_FOUND, .reach = reach[i], .pod = &pod});
+        add_awaited(text, turn,
+                    &(struct awaited){.member = &list->members[i],
+                                      .has_no_pod = pod.answer == API_NOT_FOUND,
+                                      .reach = reach[i],
+                                      .pod = &pod});
     }
 }
 
-/* A missing voter with the name of a pod that was scaled away, which would be removed automatically if the set record had its ID. */
+/* A missing voter with the name of a pod that was scaled away, which would be removed automatically if the set record
+ * had its ID. */
 static const struct member *find_unproven(const struct leave_facts *facts)
 {
     const struct seat_book book = leave_seat_book(facts);
@@ -201,7 +214,8 @@ static const struct member *find_unproven(const struct leave_facts *facts)
     return NULL;
 }
 
-static void add_missing_voters(struct bounded_text *text, const struct turn *turn, const struct leave_facts *facts, enum reason reason)
+static void add_missing_voters(struct bounded_text *text, const struct turn *turn, const struct leave_facts *facts,
+                               enum reason reason)
 {
     const struct member_list *list = &facts->view->list;
     const struct member *unproven = find_unproven(facts);
@@ -218,11 +232,12 @@ static void add_missing_voters(struct bounded_text *text, const struct turn *tur
         return;
     }
     id_to_hex(unproven->id.value, hex);
-    bounded_text_printf(text,
-                        TEXT_NEXT
-                        "member %s is not in the set record, so it is not removed automatically. If it belongs to another site, start "
-                        "it. If it was this StatefulSet's pod %.100s, run `etcd-usher remove-member %s`",
-                        hex, unproven->name, hex);
+    bounded_text_printf(
+        text,
+        TEXT_NEXT
+        "member %s is not in the set record, so it is not removed automatically. If it belongs to another site, start "
+        "it. If it was this StatefulSet's pod %.100s, run `etcd-usher remove-member %s`",
+        hex, unproven->name, hex);
 }
 
 /* There is no member list, so the endpoints that were asked stand in for it. */
@@ -238,8 +253,8 @@ static void add_endpoints(struct bounded_text *text, const struct turn *turn, co
         before = "; ";
     }
     if (notes->voter_count > 0)
-        bounded_text_printf(text, "%s%zu of the %zu last known voters are needed", before, quorum_size(notes->voter_count),
-                            notes->voter_count);
+        bounded_text_printf(text, "%s%zu of the %zu last known voters are needed", before,
+                            quorum_size(notes->voter_count), notes->voter_count);
     add_remedy(text, view->access != REASON_UNKNOWN ? view->access : REASON_LEAVE_NO_QUORUM);
 }
 
@@ -284,7 +299,8 @@ static void add_joiners(struct bounded_text *text, const struct turn *turn, cons
     add_remedy(text, REASON_LEAVE_LAST_VOTER);
 }
 
-void leave_describe(const struct turn *turn, const struct leaving *leaving, const struct leave_facts *facts, char out[WAIT_TEXT_BYTES])
+void leave_describe(const struct turn *turn, const struct leaving *leaving, const struct leave_facts *facts,
+                    char out[WAIT_TEXT_BYTES])
 {
     enum reason reason = leaving->last.reason;
     struct bounded_text text;

@@ -17,7 +17,8 @@ struct bare_database {
 
 /* Observes the next piece of the file. */
 void bare_database_add(struct bare_database *file, const void *piece, size_t bytes);
-/* After the last piece: is it a bbolt file of whole pages, with all pages in use, that did not come from etcd's Snapshot call? */
+/* After the last piece: is it a bbolt file of whole pages, with all pages in use, that did not come from etcd's
+ * Snapshot call? */
 bool bare_database_is_one(const struct bare_database *file);
 
 #endif

@@ -19,7 +19,8 @@ bool store_place_is_meant(const char *text)
 
 static bool refuse(const char *text, const char *cause, struct usher_error *err)
 {
-    usher_error_set(err, "\"%.200s\" is not a valid backup location" TEXT_SEEN "%s" TEXT_NEXT "use %s", text, cause, FORMS);
+    usher_error_set(err, "\"%.200s\" is not a valid backup location" TEXT_SEEN "%s" TEXT_NEXT "use %s", text, cause,
+                    FORMS);
     if (err != NULL)
         err->exit = USHER_EXIT_USAGE;
     return false;
@@ -64,7 +65,8 @@ static bool take_path(const char *text, const char *path, struct store_place *ou
     if (length > 1 && path[length - 1] == '/') {
         out->path[length - 1] = '\0';
         if (names_one(out->path))
-            return refuse(text, "a name that ends in .db is a single snapshot, and must not have a trailing slash", err);
+            return refuse(text, "a name that ends in .db is a single snapshot, and must not have a trailing slash",
+                          err);
         if (path[length - 2] == ' ')
             return refuse(text, "it has a space before the trailing slash", err);
     }
@@ -85,11 +87,14 @@ static bool parse_s3(const char *text, struct store_place *out, struct usher_err
     if (length == 0)
         return refuse(text, "the bucket name is missing", err);
     if (strspn(bucket, letters) < length || length >= sizeof out->bucket || bucket[0] == '.')
-        return refuse(text, "a bucket name consists of letters, digits, dots and hyphens; the server's address belongs in --s3-endpoint",
+        return refuse(text,
+                      "a bucket name consists of letters, digits, dots and hyphens; the server's address belongs in "
+                      "--s3-endpoint",
                       err);
     memcpy(out->bucket, bucket, length);
     out->kind = STORE_S3;
-    return path[0] == '/' ? refuse(text, "the bucket name is followed by two slashes", err) : take_path(text, path, out, err);
+    return path[0] == '/' ? refuse(text, "the bucket name is followed by two slashes", err)
+                          : take_path(text, path, out, err);
 }
 
 static bool parse_file(const char *text, struct store_place *out, struct usher_error *err)
@@ -116,7 +121,8 @@ bool store_place_parse(const char *text, struct store_place *out, struct usher_e
     if (text[0] == '"' || text[0] == '\'')
         return refuse(text, "it includes literal quotes", err);
     if (begins(text, "http"))
-        return refuse(text, "this is a server's address, which belongs in --s3-endpoint and is not needed for AWS", err);
+        return refuse(text, "this is a server's address, which belongs in --s3-endpoint and is not needed for AWS",
+                      err);
     if (!begins(text, "s3:") && !begins(text, "file:"))
         return refuse(text, "it begins with neither \"s3://\" nor \"file:\"", err);
     if (!(begins(text, "s3:") ? parse_s3(text, &place, err) : parse_file(text, &place, err)))
@@ -128,7 +134,8 @@ bool store_place_parse(const char *text, struct store_place *out, struct usher_e
 void store_place_write(const struct store_place *place, char out_text[STORE_TEXT_BYTES])
 {
     if (place->kind == STORE_S3)
-        snprintf(out_text, STORE_TEXT_BYTES, "s3://%s%s%s", place->bucket, place->path[0] != '\0' ? "/" : "", place->path);
+        snprintf(out_text, STORE_TEXT_BYTES, "s3://%s%s%s", place->bucket, place->path[0] != '\0' ? "/" : "",
+                 place->path);
     else
         snprintf(out_text, STORE_TEXT_BYTES, "file:%s", place->path);
 }

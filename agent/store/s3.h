@@ -50,13 +50,15 @@ struct s3 {
     struct s3_write write;
 };
 
-/* --- requests that can be replayed (s3_read.c) ------------------------------------------------------------------------------------------- */
-/* Runs the request until it succeeds or fails for good. `place` is its subject in messages. Either way *out_call holds the last attempt;
- * end it with s3_call_end(). */
+/* --- requests that can be replayed (s3_read.c)
+ * ------------------------------------------------------------------------------------------- */
+/* Runs the request until it succeeds or fails for good. `place` is its subject in messages. Either way *out_call holds
+ * the last attempt; end it with s3_call_end(). */
 USHER_MUST_CHECK bool s3_ask(struct s3 *s3, const struct s3_request *request, const struct store_place *place,
                              const struct store_limits *limits, struct s3_call *out_call, struct usher_error *err);
 
-/* --- writing (s3_write.c) ---------------------------------------------------------------------------------------------------------------- */
+/* --- writing (s3_write.c)
+ * ---------------------------------------------------------------------------------------------------------------- */
 /* `is_new_name`: the name is made of the time, revision and cluster, so it cannot belong to an older snapshot. */
 USHER_MUST_CHECK bool s3_write_begin(struct s3 *s3, const struct store_place *target, bool is_new_name, uint64_t bytes,
                                      const struct store_limits *limits, struct usher_error *err);
@@ -65,12 +67,13 @@ USHER_MUST_CHECK bool s3_write_keep(struct s3 *s3, struct usher_error *err);
 bool s3_write_may_restart(struct s3 *s3); /* see store_write_may_restart() */
 void s3_write_drop(struct s3 *s3);
 
-/* --- reading (s3_list.c, s3_read.c) ------------------------------------------------------------------------------------------------------ */
+/* --- reading (s3_list.c, s3_read.c)
+ * ------------------------------------------------------------------------------------------------------ */
 USHER_MUST_CHECK bool s3_walk(struct s3 *s3, const struct store_place *folder, const struct store_limits *limits,
                               const struct folder_visitor *visitor, struct usher_error *err);
-USHER_MUST_CHECK bool s3_stat(struct s3 *s3, const struct store_place *object, const struct store_limits *limits, struct folder_item *out,
-                              struct usher_error *err);
-USHER_MUST_CHECK bool s3_read(struct s3 *s3, const struct store_place *from, const struct store_limits *limits, struct arrival *to,
-                              struct usher_error *err);
+USHER_MUST_CHECK bool s3_stat(struct s3 *s3, const struct store_place *object, const struct store_limits *limits,
+                              struct folder_item *out, struct usher_error *err);
+USHER_MUST_CHECK bool s3_read(struct s3 *s3, const struct store_place *from, const struct store_limits *limits,
+                              struct arrival *to, struct usher_error *err);
 
 #endif

@@ -25,12 +25,12 @@ struct endpoint {
 
 static void write_address(const struct endpoint *endpoint, const char *bucket, bool is_virtual, struct s3_access *out)
 {
-    snprintf(out->host, sizeof out->host, "%s%s%.*s", is_virtual ? bucket : "", is_virtual ? "." : "", (int)endpoint->host_bytes,
-             endpoint->host);
+    snprintf(out->host, sizeof out->host, "%s%s%.*s", is_virtual ? bucket : "", is_virtual ? "." : "",
+             (int)endpoint->host_bytes, endpoint->host);
     out->origin_bytes = strlen(endpoint->scheme) + strlen(out->host);
-    snprintf(out->base, sizeof out->base, "%s%s%s%.*s%.*s%s%s", endpoint->scheme, is_virtual ? bucket : "", is_virtual ? "." : "",
-             (int)endpoint->host_bytes, endpoint->host, (int)endpoint->path_bytes, endpoint->path, is_virtual ? "" : "/",
-             is_virtual ? "" : bucket);
+    snprintf(out->base, sizeof out->base, "%s%s%s%.*s%.*s%s%s", endpoint->scheme, is_virtual ? bucket : "",
+             is_virtual ? "." : "", (int)endpoint->host_bytes, endpoint->host, (int)endpoint->path_bytes,
+             endpoint->path, is_virtual ? "" : "/", is_virtual ? "" : bucket);
 }
 
 static const char *domain_of_aws(const char *region)
@@ -53,8 +53,9 @@ static void address_of_aws(const char *bucket, enum s3_addressing addressing, st
 
     snprintf(host, sizeof host, "s3.%s.%s", out->region, domain_of_aws(out->region));
     endpoint.host_bytes = strlen(host);
-    write_address(&endpoint, bucket,
-                  addressing == S3_ADDRESSING_UNKNOWN ? strpbrk(bucket, "._") == NULL : addressing == S3_ADDRESSING_VIRTUAL, out);
+    write_address(
+        &endpoint, bucket,
+        addressing == S3_ADDRESSING_UNKNOWN ? strpbrk(bucket, "._") == NULL : addressing == S3_ADDRESSING_VIRTUAL, out);
 }
 
 static bool ends_with(const char *text, size_t length, const char *end)
@@ -67,19 +68,22 @@ static bool is_ip_address(const struct endpoint *endpoint)
     return endpoint->host[0] == '[' || strspn(endpoint->host, "0123456789.:") >= endpoint->host_bytes;
 }
 
-static bool address_of_endpoint(const char *bucket, struct endpoint *endpoint, enum s3_addressing addressing, struct s3_access *out,
-                                struct usher_error *err)
+static bool address_of_endpoint(const char *bucket, struct endpoint *endpoint, enum s3_addressing addressing,
+                                struct s3_access *out, struct usher_error *err)
 {
     const char *usual_port = strcmp(endpoint->scheme, "https://") == 0 ? ":443" : ":80";
     size_t name = strlen(bucket);
     bool starts_with_bucket = strncmp(endpoint->host, bucket, name) == 0 && endpoint->host[name] == '.';
 
-    if (ends_with(endpoint->host, endpoint->host_bytes, usual_port)) /* proxies drop it from the Host header, which is signed */
+    if (ends_with(endpoint->host, endpoint->host_bytes,
+                  usual_port)) /* proxies drop it from the Host header, which is signed */
         endpoint->host_bytes -= strlen(usual_port);
     if ((starts_with_bucket && addressing != S3_ADDRESSING_PATH && strncmp(endpoint->host + name, ".s3.", 4) == 0) ||
-        (ends_with(endpoint->path, endpoint->path_bytes, bucket) && endpoint->path[endpoint->path_bytes - name - 1] == '/'))
-        return store_refuse(err, "the S3 endpoint also contains the bucket name",
-                            "remove it from --s3-endpoint; if the server's own host name starts with it, set --s3-addressing=path");
+        (ends_with(endpoint->path, endpoint->path_bytes, bucket) &&
+         endpoint->path[endpoint->path_bytes - name - 1] == '/'))
+        return store_refuse(
+            err, "the S3 endpoint also contains the bucket name",
+            "remove it from --s3-endpoint; if the server's own host name starts with it, set --s3-addressing=path");
     if (addressing == S3_ADDRESSING_VIRTUAL && is_ip_address(endpoint))
         return store_refuse(err, "--s3-addressing=virtual needs a host name, and --s3-endpoint has an IP address",
                             "use the server's DNS name, or --s3-addressing=path");
@@ -96,8 +100,9 @@ static bool read_endpoint(const char *bucket, const char *text, enum s3_addressi
     struct endpoint endpoint;
 
     if (host == NULL || (strncasecmp(text, "http://", 7) != 0 && strncasecmp(text, "https://", 8) != 0))
-        return store_refuse(err, "the S3 endpoint does not begin with http:// or https://",
-                            "set --s3-endpoint or AWS_ENDPOINT_URL_S3 to a URL such as https://minio.example:9000, without quotes");
+        return store_refuse(
+            err, "the S3 endpoint does not begin with http:// or https://",
+            "set --s3-endpoint or AWS_ENDPOINT_URL_S3 to a URL such as https://minio.example:9000, without quotes");
     host += 3;
     while (length > 0 && text[length - 1] == '/')
         length--;
@@ -134,11 +139,13 @@ static bool check_bearer(const struct s3_access *access, struct usher_error *err
         return store_refuse(err, "--s3-sse and --s3-sse-kms-key-id cannot be combined with --s3-identity=gke",
                             "remove them: Google Cloud Storage always encrypts, with the bucket's default key");
     return s3_url_is_confidential(access->base) ||
-           store_refuse(err, "--s3-identity=gke would send its access token over the network unencrypted", "use https:// in --s3-endpoint");
+           store_refuse(err, "--s3-identity=gke would send its access token over the network unencrypted",
+                        "use https:// in --s3-endpoint");
 }
 
 /* AWS_ENDPOINT_URL does not apply to STS: the chart sets it to the S3 server. */
-static bool select_identity(const struct s3_settings *settings, char *const environment[], struct s3_access *out, struct usher_error *err)
+static bool select_identity(const struct s3_settings *settings, char *const environment[], struct s3_access *out,
+                            struct usher_error *err)
 {
     char sts_url[S3_REGION_BYTES + 64];
 
@@ -147,13 +154,14 @@ static bool select_identity(const struct s3_settings *settings, char *const envi
         return false;
     if (out->identity.kind == S3_IDENTITY_UNKNOWN)
         return store_refuse(err, "no S3 credentials are configured",
-                            "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or --s3-credentials=FILE; or give the pod an IAM role and "
+                            "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or --s3-credentials=FILE; or give the "
+                            "pod an IAM role and "
                             "restart it; or set --s3-identity to ec2 or gke");
     return out->identity.kind != S3_IDENTITY_GKE || check_bearer(out, err);
 }
 
-bool s3_access_read(const char *bucket, const struct s3_settings *settings, char *const environment[], struct s3_access *out,
-                    struct usher_error *err)
+bool s3_access_read(const char *bucket, const struct s3_settings *settings, char *const environment[],
+                    struct s3_access *out, struct usher_error *err)
 {
     bool defaults_to_google = settings->identity == S3_IDENTITY_GKE && settings->endpoint[0] == '\0';
     const char *endpoint = defaults_to_google ? "https://storage.googleapis.com" : settings->endpoint;

@@ -17,13 +17,13 @@ struct s3_access {
     char kms_key_id[PATH_BYTES];
     char region[S3_REGION_BYTES], cacert[PATH_BYTES];
     char key[S3_KEY_BYTES], secret[S3_KEY_BYTES], token[S3_TOKEN_BYTES]; /* "" = no session token */
-    struct s3_identity identity;                                         /* if there is one, s3_renew() fills in those three */
-    struct deadline renewal, expires;                                    /* of its credentials; zeroed = there are none yet */
+    struct s3_identity identity;      /* if there is one, s3_renew() fills in those three */
+    struct deadline renewal, expires; /* of its credentials; zeroed = there are none yet */
 };
 
-/* Reads the address from the settings, and static credentials as s3_credentials_read() does. If there are none, it selects an identity
- * with s3_identity_select(). It sends no request.
- * False: err names what is missing or mistyped, and contains no secret. */
+/* Reads the address from the settings, and static credentials as s3_credentials_read() does. If there are none, it
+ * selects an identity with s3_identity_select(). It sends no request. False: err names what is missing or mistyped, and
+ * contains no secret. */
 USHER_MUST_CHECK bool s3_access_read(const char *bucket, const struct s3_settings *settings, char *const environment[],
                                      struct s3_access *out, struct usher_error *err);
 /* Fills in key, secret and token from the first of:
@@ -32,8 +32,8 @@ USHER_MUST_CHECK bool s3_access_read(const char *bucket, const struct s3_setting
  *   3. the variables AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN;
  *   4. the profile AWS_PROFILE in credentials_file, or else in ~/.aws/credentials (unless settings->identity is set).
  * If there are none, it succeeds and leaves the key empty. */
-USHER_MUST_CHECK bool s3_credentials_read(const struct s3_settings *settings, char *const environment[], struct s3_access *out,
-                                          struct usher_error *err);
+USHER_MUST_CHECK bool s3_credentials_read(const struct s3_settings *settings, char *const environment[],
+                                          struct s3_access *out, struct usher_error *err);
 void s3_access_forget(struct s3_access *access);
 
 #endif

@@ -12,7 +12,9 @@
 
 enum { TURN_MS = 200, CONNECT_MS = 30 * 1000, KEEPALIVE_S = 15, ANSWER_TIMES = 5 };
 
-/* --- texts ------------------------------------------------------------------------------------------------------------------------------- */
+/* --- texts
+ * -------------------------------------------------------------------------------------------------------------------------------
+ */
 void s3_encode(const char *text, const char *also_kept, struct bounded_text *out)
 {
     for (; *text != '\0'; text++) {
@@ -23,7 +25,8 @@ void s3_encode(const char *text, const char *also_kept, struct bounded_text *out
     }
 }
 
-/* --- what libcurl calls ------------------------------------------------------------------------------------------------------------------ */
+/* --- what libcurl calls
+ * ------------------------------------------------------------------------------------------------------------------ */
 static size_t give(char *room, size_t size, size_t count, void *self)
 {
     struct s3_call *call = self;
@@ -70,13 +73,14 @@ static size_t take(char *piece, size_t size, size_t count, void *self)
     if (skipped == bytes)
         return bytes;
     (void)curl_easy_getinfo(call->easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
-    call->has_told =
-        !call->request.take(call->request.self, piece + skipped, bytes - skipped, length > 0 ? (uint64_t)length : 0, call->err);
+    call->has_told = !call->request.take(call->request.self, piece + skipped, bytes - skipped,
+                                         length > 0 ? (uint64_t)length : 0, call->err);
     call->taken_bytes += bytes - skipped;
     return call->has_told ? 0 : bytes;
 }
 
-/* --- how it is put together -------------------------------------------------------------------------------------------------------------- */
+/* --- how it is put together
+ * -------------------------------------------------------------------------------------------------------------- */
 static bool add_header(struct s3_call *call, const char *name, const char *value)
 {
     char line[S3_TOKEN_BYTES + 64];
@@ -100,9 +104,11 @@ static bool set_bearer_headers(struct s3_call *call)
     bool is_set;
 
     snprintf(authorization, sizeof authorization, "Bearer %s", call->access->token);
-    is_set = add_header(call, "Authorization", authorization) && (request->sum == NULL || add_header(call, "Content-MD5", request->sum)) &&
+    is_set = add_header(call, "Authorization", authorization) &&
+             (request->sum == NULL || add_header(call, "Content-MD5", request->sum)) &&
              (request->body == NULL || add_header(call, "Content-Type", "application/xml")) &&
-             (!request->replaces_nothing || strcmp(request->method, "PUT") != 0 || add_header(call, "x-goog-if-generation-match", "0")) &&
+             (!request->replaces_nothing || strcmp(request->method, "PUT") != 0 ||
+              add_header(call, "x-goog-if-generation-match", "0")) &&
              curl_easy_setopt(call->easy, CURLOPT_HTTPHEADER, call->headers) == CURLE_OK;
     OPENSSL_cleanse(authorization, sizeof authorization);
     return is_set;
@@ -124,7 +130,8 @@ static bool set_signed_headers(struct s3_call *call, const char *path)
         {"x-amz-date", now},
         {"x-amz-security-token", unless_empty(access->token)},
         {"x-amz-server-side-encryption", request->sets_encryption ? access->encryption : NULL},
-        {"x-amz-server-side-encryption-aws-kms-key-id", request->sets_encryption ? unless_empty(access->kms_key_id) : NULL},
+        {"x-amz-server-side-encryption-aws-kms-key-id",
+         request->sets_encryption ? unless_empty(access->kms_key_id) : NULL},
     };
     const struct s3_signed_request to_sign = {.method = request->method,
                                               .path = path,
@@ -149,12 +156,12 @@ static bool set_url_and_headers(struct s3_call *call)
     bounded_text_init(&url, 32 * 1024);
     (void)bounded_text_printf(&url, "%s%s", call->access->base, "/");
     s3_encode(call->request.key, "/", &url);
-    is_set =
-        !url.overflowed &&
-        (call->access->identity.kind == S3_IDENTITY_GKE ? set_bearer_headers(call)
-                                                        : set_signed_headers(call, bounded_text_c(&url) + call->access->origin_bytes)) &&
-        (call->request.query == NULL || bounded_text_printf(&url, "?%s", call->request.query)) &&
-        curl_easy_setopt(call->easy, CURLOPT_URL, bounded_text_c(&url)) == CURLE_OK;
+    is_set = !url.overflowed &&
+             (call->access->identity.kind == S3_IDENTITY_GKE
+                  ? set_bearer_headers(call)
+                  : set_signed_headers(call, bounded_text_c(&url) + call->access->origin_bytes)) &&
+             (call->request.query == NULL || bounded_text_printf(&url, "?%s", call->request.query)) &&
+             curl_easy_setopt(call->easy, CURLOPT_URL, bounded_text_c(&url)) == CURLE_OK;
     bounded_text_done(&url);
     return is_set;
 }
@@ -166,7 +173,8 @@ static bool set_method(struct s3_call *call)
     char range[32];
 
     if (strcmp(request->method, "PUT") == 0)
-        return curl_easy_setopt(easy, CURLOPT_UPLOAD, 1L) == CURLE_OK && curl_easy_setopt(easy, CURLOPT_READFUNCTION, give) == CURLE_OK &&
+        return curl_easy_setopt(easy, CURLOPT_UPLOAD, 1L) == CURLE_OK &&
+               curl_easy_setopt(easy, CURLOPT_READFUNCTION, give) == CURLE_OK &&
                curl_easy_setopt(easy, CURLOPT_READDATA, call) == CURLE_OK &&
                curl_easy_setopt(easy, CURLOPT_INFILESIZE_LARGE, (curl_off_t)request->length_bytes) == CURLE_OK;
     if (strcmp(request->method, "POST") == 0)
@@ -175,7 +183,8 @@ static bool set_method(struct s3_call *call)
     snprintf(range, sizeof range, "%" PRIu64 "-", request->from_bytes);
     if (request->from_bytes > 0 && curl_easy_setopt(easy, CURLOPT_RANGE, range) != CURLE_OK)
         return false;
-    return strcmp(request->method, "GET") == 0 || curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method) == CURLE_OK;
+    return strcmp(request->method, "GET") == 0 ||
+           curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method) == CURLE_OK;
 }
 
 /* A proxy is taken from the variables that all programs have for it: a bucket may lie outside. */
@@ -186,14 +195,17 @@ static bool set_way(struct s3_call *call)
     return curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) == CURLE_OK &&
-           (call->access->cacert[0] == '\0' || curl_easy_setopt(easy, CURLOPT_CAINFO, call->access->cacert) == CURLE_OK) &&
-           curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK && curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
+           (call->access->cacert[0] == '\0' ||
+            curl_easy_setopt(easy, CURLOPT_CAINFO, call->access->cacert) == CURLE_OK) &&
+           curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_TCP_KEEPIDLE, (long)KEEPALIVE_S) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, (long)KEEPALIVE_S) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, call->problem) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take) == CURLE_OK && curl_easy_setopt(easy, CURLOPT_WRITEDATA, call) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_WRITEDATA, call) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_USERAGENT, "etcd-usher") == CURLE_OK;
 }
 
@@ -205,8 +217,8 @@ bool s3_call_begin(struct s3_call *call, const struct s3_access *access, const s
     call->moved_at_ms = monotonic_ms();
     call->multi = curl_multi_init();
     call->easy = curl_easy_init();
-    call->has_told = call->multi == NULL || call->easy == NULL || !set_way(call) || !set_url_and_headers(call) || !set_method(call) ||
-                     curl_multi_add_handle(call->multi, call->easy) != CURLM_OK;
+    call->has_told = call->multi == NULL || call->easy == NULL || !set_way(call) || !set_url_and_headers(call) ||
+                     !set_method(call) || curl_multi_add_handle(call->multi, call->easy) != CURLM_OK;
     return !call->has_told || usher_error_set(err, "cannot create the S3 request: out of memory");
 }
 
@@ -231,7 +243,9 @@ const char *s3_call_header(const struct s3_call *call, const char *name)
     return curl_easy_header(call->easy, name, 0, CURLH_HEADER, -1, &header) == CURLHE_OK ? header->value : "";
 }
 
-/* --- how it runs ------------------------------------------------------------------------------------------------------------------------- */
+/* --- how it runs
+ * -------------------------------------------------------------------------------------------------------------------------
+ */
 static void note_end(struct s3_call *call)
 {
     const CURLMsg *message;
@@ -250,10 +264,12 @@ static void add_seen(struct usher_error *err, const char *host, double megabytes
     size_t length = err != NULL ? strlen(err->text) : 0;
 
     if (err != NULL)
-        snprintf(err->text + length, sizeof err->text - length, TEXT_SEEN "it was waiting for %s, after %.1f MB", host, megabytes);
+        snprintf(err->text + length, sizeof err->text - length, TEXT_SEEN "it was waiting for %s, after %.1f MB", host,
+                 megabytes);
 }
 
-/* False: it has to end, and err says why. What libcurl and the kernel hold has still to go out when all was given, and a server puts large parts together then. */
+/* False: it has to end, and err says why. What libcurl and the kernel hold has still to go out when all was given, and
+ * a server puts large parts together then. */
 static bool may_go_on(struct s3_call *call)
 {
     int64_t silence_ms = call->limits->silence_ms > 0 ? call->limits->silence_ms : STORE_SILENCE_MS;
@@ -268,7 +284,8 @@ static bool may_go_on(struct s3_call *call)
         usher_error_set(call->err,
                         "%s has stopped %s" TEXT_SEEN "no progress for %lld s, after %.1f MB" TEXT_NEXT
                         "try again; if it recurs, check that server and the network",
-                        call->access->host, call->piece_bytes > 0 ? "reading" : "responding", (long long)silence_ms / 1000, megabytes);
+                        call->access->host, call->piece_bytes > 0 ? "reading" : "responding",
+                        (long long)silence_ms / 1000, megabytes);
         call->has_told = call->has_stalled = true;
     }
     return !call->has_told;
@@ -303,12 +320,13 @@ bool s3_call_push(struct s3_call *call, const void *data, size_t bytes, struct u
     while (call->piece_bytes > 0 && !call->is_over)
         if (!turn(call))
             return false;
-    call->is_unconfirmed =
-        call->piece_bytes > 0 && call->status >= 200 && call->status < 300; /* it cannot have stored what it did not read */
+    call->is_unconfirmed = call->piece_bytes > 0 && call->status >= 200 &&
+                           call->status < 300; /* it cannot have stored what it did not read */
     return call->piece_bytes == 0;
 }
 
-/* Any web server can answer 200, and a static one adds the ETag of its page. S3 answers a PUT with an ETag and no body. */
+/* Any web server can answer 200, and a static one adds the ETag of its page. S3 answers a PUT with an ETag and no body.
+ */
 static bool is_confirmed(const struct s3_call *call)
 {
     const char *reply = bounded_text_c(&call->reply);
@@ -316,7 +334,8 @@ static bool is_confirmed(const struct s3_call *call)
     if (call->request.result != NULL)
         return strstr(reply, call->request.result) != NULL;
     return strcmp(call->request.method, "PUT") != 0 ||
-           (s3_call_header(call, "ETag")[0] != '\0' && !call->reply.overflowed && reply[strspn(reply, " \t\r\n")] == '\0');
+           (s3_call_header(call, "ETag")[0] != '\0' && !call->reply.overflowed &&
+            reply[strspn(reply, " \t\r\n")] == '\0');
 }
 
 bool s3_call_finish(struct s3_call *call, struct usher_error *err)
@@ -327,17 +346,21 @@ bool s3_call_finish(struct s3_call *call, struct usher_error *err)
             return false;
     if (call->request.skips_body && call->status == 200 && call->result == CURLE_WRITE_ERROR)
         return true;
-    if (call->result != CURLE_OK || call->status < 200 || call->status >= 300 || strstr(bounded_text_c(&call->reply), "<Error>") != NULL)
+    if (call->result != CURLE_OK || call->status < 200 || call->status >= 300 ||
+        strstr(bounded_text_c(&call->reply), "<Error>") != NULL)
         return false;
     call->is_unconfirmed = !is_confirmed(call);
     return !call->is_unconfirmed;
 }
 
-/* --- what came of it --------------------------------------------------------------------------------------------------------------------- */
+/* --- what came of it
+ * ---------------------------------------------------------------------------------------------------------------------
+ */
 bool s3_call_has_response(const struct s3_call *call)
 {
     return call->is_over && !call->has_told &&
-           (call->result == CURLE_OK || (call->status >= 400 && (call->result == CURLE_SEND_ERROR || call->result == CURLE_RECV_ERROR)));
+           (call->result == CURLE_OK ||
+            (call->status >= 400 && (call->result == CURLE_SEND_ERROR || call->result == CURLE_RECV_ERROR)));
 }
 
 bool s3_call_has_code(const struct s3_call *call, const char *code)
@@ -348,10 +371,12 @@ bool s3_call_has_code(const struct s3_call *call, const char *code)
     return s3_element(&at, "Code", found, sizeof found) && strcmp(found, code) == 0;
 }
 
-/* MinIO responds InvalidAccessKeyId or InvalidTokenId once it has dropped an expired session; Google Cloud Storage responds 401. */
+/* MinIO responds InvalidAccessKeyId or InvalidTokenId once it has dropped an expired session; Google Cloud Storage
+ * responds 401. */
 bool s3_call_needs_renewal(const struct s3_call *call)
 {
-    static const char *const codes[] = {"ExpiredToken", "TokenRefreshRequired", "InvalidToken", "InvalidTokenId", "InvalidAccessKeyId"};
+    static const char *const codes[] = {"ExpiredToken", "TokenRefreshRequired", "InvalidToken", "InvalidTokenId",
+                                        "InvalidAccessKeyId"};
 
     if (!s3_call_has_response(call) || call->access->identity.kind == S3_IDENTITY_UNKNOWN)
         return false;

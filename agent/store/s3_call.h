@@ -1,5 +1,5 @@
-/* One signed request to an S3 server. Request and response bodies are streamed, so nothing of a snapshot is kept here. Each request has
- * its own connection, so that libcurl never resends one by itself. */
+/* One signed request to an S3 server. Request and response bodies are streamed, so nothing of a snapshot is kept here.
+ * Each request has its own connection, so that libcurl never resends one by itself. */
 #ifndef USHER_STORE_S3_CALL_H
 #define USHER_STORE_S3_CALL_H
 
@@ -54,28 +54,34 @@ struct s3_call {
     char problem[CURL_ERROR_SIZE];
 };
 
-/* Everything is borrowed until s3_call_end(), which belongs to each call that was begun, also in vain. Nothing goes out yet. */
-USHER_MUST_CHECK bool s3_call_begin(struct s3_call *call, const struct s3_access *access, const struct store_limits *limits,
-                                    const struct s3_request *request, struct usher_error *err);
-/* Returns when libcurl has taken it. False: the server answered before, or somebody kept silent: s3_call_explain() has the cause. */
+/* Everything is borrowed until s3_call_end(), which belongs to each call that was begun, also in vain. Nothing goes out
+ * yet. */
+USHER_MUST_CHECK bool s3_call_begin(struct s3_call *call, const struct s3_access *access,
+                                    const struct store_limits *limits, const struct s3_request *request,
+                                    struct usher_error *err);
+/* Returns when libcurl has taken it. False: the server answered before, or somebody kept silent: s3_call_explain() has
+ * the cause. */
 USHER_MUST_CHECK bool s3_call_push(struct s3_call *call, const void *data, size_t bytes, struct usher_error *err);
-/* Waits for the whole response. True only if it confirms success: a 2xx status, no error inside it, an ETag for a PUT, and the request's
- * result element. */
+/* Waits for the whole response. True only if it confirms success: a 2xx status, no error inside it, an ETag for a PUT,
+ * and the request's result element. */
 USHER_MUST_CHECK bool s3_call_finish(struct s3_call *call, struct usher_error *err);
 void s3_call_end(struct s3_call *call);
 /* The value of a response header, or "". Valid until the next call of this function or s3_call_end(). */
 const char *s3_call_header(const struct s3_call *call, const char *name);
 
 /* These examine a call that failed. */
-bool s3_call_has_response(const struct s3_call *call); /* its status is valid; a refusal counts even if the connection then broke */
+bool s3_call_has_response(
+    const struct s3_call *call); /* its status is valid; a refusal counts even if the connection then broke */
 bool s3_call_has_code(const struct s3_call *call, const char *code);
-bool s3_call_needs_renewal(const struct s3_call *call);     /* the server rejects the temporary credentials of an identity */
+bool s3_call_needs_renewal(
+    const struct s3_call *call); /* the server rejects the temporary credentials of an identity */
 bool s3_call_rejects_condition(const struct s3_call *call); /* the server does not support If-None-Match */
 
 /* For a query: %XX for all but letters, digits and -._~ */
 void s3_encode(const char *text, const char *also_kept, struct bounded_text *out);
 
-/* Why it failed, in the server's own words, what that means and what to do, into err; always false. `place` is what the call is about. */
+/* Why it failed, in the server's own words, what that means and what to do, into err; always false. `place` is what the
+ * call is about. */
 bool s3_call_explain(const struct s3_call *call, const struct store_place *place, struct usher_error *err);
 
 #endif

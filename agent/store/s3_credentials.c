@@ -1,4 +1,5 @@
-/* Finds the static credentials for S3. No file is cached, so a changed file takes effect with the next snapshot or restore. */
+/* Finds the static credentials for S3. No file is cached, so a changed file takes effect with the next snapshot or
+ * restore. */
 #include <openssl/crypto.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,7 +16,8 @@ enum { CREDENTIALS_BYTES = 64 * 1024, S3_PROBLEM_BYTES = 1200 };
 #define BYTE_ORDER_MARK "\xef\xbb\xbf" /* of an editor on Windows */
 
 /* Without what a file, a YAML block or an editor left around it. It is never repeated in a message. */
-static bool take_secret(const char *name, const char *text, size_t length, char *out, size_t out_bytes, struct usher_error *err)
+static bool take_secret(const char *name, const char *text, size_t length, char *out, size_t out_bytes,
+                        struct usher_error *err)
 {
     char what[S3_PROBLEM_BYTES];
 
@@ -37,7 +39,8 @@ static bool take_secret(const char *name, const char *text, size_t length, char 
     return true;
 }
 
-static bool take_variable(char *const environment[], const char *name, char *out, size_t out_bytes, struct usher_error *err)
+static bool take_variable(char *const environment[], const char *name, char *out, size_t out_bytes,
+                          struct usher_error *err)
 {
     const char *text = s3_variable(environment, name);
     return take_secret(name, text, strlen(text), out, out_bytes, err);
@@ -87,7 +90,8 @@ static bool lacks_keys(const char *path, const char *profile, struct usher_error
 
     snprintf(what, sizeof what, "%.1000s has no credentials for the profile %.100s", path, profile);
     return store_refuse(err, what,
-                        "add aws_access_key_id = KEY and aws_secret_access_key = SECRET under [PROFILE] in that file, or select another "
+                        "add aws_access_key_id = KEY and aws_secret_access_key = SECRET under [PROFILE] in that file, "
+                        "or select another "
                         "profile with AWS_PROFILE");
 }
 
@@ -103,7 +107,8 @@ static bool take_file(const char *path, const char *profile, struct s3_access *o
                    (out->key[0] != '\0' || out->secret[0] != '\0' || lacks_keys(path, profile, err));
         break;
     case TEXT_FILE_ABSENT:
-        is_taken = usher_error_set(err, "cannot read the access keys for S3: the credentials file %s does not exist", path);
+        is_taken =
+            usher_error_set(err, "cannot read the access keys for S3: the credentials file %s does not exist", path);
         break;
     case TEXT_FILE_UNKNOWN:
     case TEXT_FILE_UNREADABLE:
@@ -115,8 +120,9 @@ static bool take_file(const char *path, const char *profile, struct s3_access *o
     return is_taken;
 }
 
-/* Credentials on standard input override those that this process was started with. They are kept until the command exits, because the
- * input can be read only once, and a restore opens two locations: its source, and the one that it compares the source with. */
+/* Credentials on standard input override those that this process was started with. They are kept until the command
+ * exits, because the input can be read only once, and a restore opens two locations: its source, and the one that it
+ * compares the source with. */
 static bool take_sent(struct s3_access *out, struct usher_error *err)
 {
     static char text[CREDENTIALS_BYTES];
@@ -126,7 +132,8 @@ static bool take_sent(struct s3_access *out, struct usher_error *err)
     return take_profile(text, NULL, out, err);
 }
 
-static bool take_mounted_file(const char *directory, const char *name, char *out, size_t out_bytes, struct usher_error *err)
+static bool take_mounted_file(const char *directory, const char *name, char *out, size_t out_bytes,
+                              struct usher_error *err)
 {
     char path[PATH_BYTES + 64];
     struct bounded_text text;
@@ -144,7 +151,8 @@ static bool take_mounted_file(const char *directory, const char *name, char *out
     return is_taken;
 }
 
-/* The kubelet replaces all files at once, but that can happen between two reads: then the key ID has changed when it is read again. */
+/* The kubelet replaces all files at once, but that can happen between two reads: then the key ID has changed when it is
+ * read again. */
 static bool take_mounted(const char *directory, struct s3_access *out, struct usher_error *err)
 {
     char key[S3_KEY_BYTES];
@@ -163,16 +171,19 @@ static bool take_mounted(const char *directory, struct s3_access *out, struct us
     return usher_error_set(err, "the credentials in %s keep changing", directory);
 }
 
-/* The chart also passes the Secret as variables, for older images and plugins, and those go stale. It repeats the key ID in
- * S3_SECRET_INITIAL_KEY_ID: if AWS_ACCESS_KEY_ID differs from that, it was set on purpose (`kubectl exec -- env`, `kubectl set env`). */
+/* The chart also passes the Secret as variables, for older images and plugins, and those go stale. It repeats the key
+ * ID in S3_SECRET_INITIAL_KEY_ID: if AWS_ACCESS_KEY_ID differs from that, it was set on purpose (`kubectl exec -- env`,
+ * `kubectl set env`). */
 static bool is_overridden(char *const environment[])
 {
-    const char *initial = s3_variable(environment, "S3_SECRET_INITIAL_KEY_ID"), *key = s3_variable(environment, "AWS_ACCESS_KEY_ID");
+    const char *initial = s3_variable(environment, "S3_SECRET_INITIAL_KEY_ID"),
+               *key = s3_variable(environment, "AWS_ACCESS_KEY_ID");
 
     return initial[0] != '\0' && key[0] != '\0' && strcmp(initial, key) != 0;
 }
 
-static bool take_usual(const struct s3_settings *settings, char *const environment[], struct s3_access *out, struct usher_error *err)
+static bool take_usual(const struct s3_settings *settings, char *const environment[], struct s3_access *out,
+                       struct usher_error *err)
 {
     const char *profile = s3_variable(environment, "AWS_PROFILE"), *home = s3_variable(environment, "HOME");
     const char *file = settings->credentials_file;
@@ -195,10 +206,13 @@ static bool take_usual(const struct s3_settings *settings, char *const environme
     return true;
 }
 
-bool s3_credentials_read(const struct s3_settings *settings, char *const environment[], struct s3_access *out, struct usher_error *err)
+bool s3_credentials_read(const struct s3_settings *settings, char *const environment[], struct s3_access *out,
+                         struct usher_error *err)
 {
-    if (!(strcmp(settings->credentials_file, "-") == 0 ? take_sent(out, err) : take_usual(settings, environment, out, err)))
+    if (!(strcmp(settings->credentials_file, "-") == 0 ? take_sent(out, err)
+                                                       : take_usual(settings, environment, out, err)))
         return false;
     return (out->key[0] == '\0') == (out->secret[0] == '\0') ||
-           store_refuse(err, "the S3 credentials are incomplete", "set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+           store_refuse(err, "the S3 credentials are incomplete",
+                        "set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
 }

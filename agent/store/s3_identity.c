@@ -21,7 +21,9 @@ const char *s3_variable(char *const environment[], const char *name)
     return "";
 }
 
-/* --- addresses --------------------------------------------------------------------------------------------------------------------------- */
+/* --- addresses
+ * ---------------------------------------------------------------------------------------------------------------------------
+ */
 struct origin {
     bool is_https;
     char host[HOST_BYTES];
@@ -68,13 +70,14 @@ static bool is_container_agent(const char *url)
 {
     struct origin origin;
 
-    return parse_origin(url, &origin) && (strcmp(origin.host, "169.254.170.2") == 0 || strcmp(origin.host, "169.254.170.23") == 0 ||
-                                          strcasecmp(origin.host, "[fd00:ec2::23]") == 0);
+    return parse_origin(url, &origin) &&
+           (strcmp(origin.host, "169.254.170.2") == 0 || strcmp(origin.host, "169.254.170.23") == 0 ||
+            strcasecmp(origin.host, "[fd00:ec2::23]") == 0);
 }
 
 /* The value is not shown: it may contain a password. */
-static bool set_url(const char *variable, const char *first, const char *second, const char *third, struct s3_identity *out,
-                    struct usher_error *err)
+static bool set_url(const char *variable, const char *first, const char *second, const char *third,
+                    struct s3_identity *out, struct usher_error *err)
 {
     int length = snprintf(out->url, sizeof out->url, "%s%s%s", first, second, third);
     struct origin origin;
@@ -86,8 +89,11 @@ static bool set_url(const char *variable, const char *first, const char *second,
     return store_refuse(err, what, "correct the variable; it must not contain quotes, spaces or a user name");
 }
 
-/* --- the four services ------------------------------------------------------------------------------------------------------------------- */
-static bool copy_variable(char *const environment[], const char *name, char *out, size_t out_bytes, struct usher_error *err)
+/* --- the four services
+ * -------------------------------------------------------------------------------------------------------------------
+ */
+static bool copy_variable(char *const environment[], const char *name, char *out, size_t out_bytes,
+                          struct usher_error *err)
 {
     const char *text = s3_variable(environment, name);
     char what[128];
@@ -96,7 +102,8 @@ static bool copy_variable(char *const environment[], const char *name, char *out
     return (size_t)snprintf(out, out_bytes, "%s", text) < out_bytes || store_refuse(err, what, "check its value");
 }
 
-static bool select_web(const char *default_url, char *const environment[], struct s3_identity *out, struct usher_error *err)
+static bool select_web(const char *default_url, char *const environment[], struct s3_identity *out,
+                       struct usher_error *err)
 {
     const char *url = s3_variable(environment, "AWS_ENDPOINT_URL_STS");
 
@@ -105,9 +112,10 @@ static bool select_web(const char *default_url, char *const environment[], struc
         !copy_variable(environment, "AWS_ROLE_SESSION_NAME", out->session_name, sizeof out->session_name, err))
         return false;
     if (out->token_file[0] == '\0' || out->role_arn[0] == '\0')
-        return store_refuse(err, "web identity needs both AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE",
-                            "on EKS, annotate the ServiceAccount with eks.amazonaws.com/role-arn, then restart the pods: the variables "
-                            "are injected only when a pod is created");
+        return store_refuse(
+            err, "web identity needs both AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE",
+            "on EKS, annotate the ServiceAccount with eks.amazonaws.com/role-arn, then restart the pods: the variables "
+            "are injected only when a pod is created");
     if (out->session_name[0] == '\0')
         snprintf(out->session_name, sizeof out->session_name, "etcd-usher");
     return set_url("AWS_ENDPOINT_URL_STS", url[0] != '\0' ? url : default_url, "", "", out, err);
@@ -119,18 +127,25 @@ static bool select_container(char *const environment[], struct s3_identity *out,
     const char *full = s3_variable(environment, "AWS_CONTAINER_CREDENTIALS_FULL_URI");
 
     if (relative[0] == '\0' && full[0] == '\0')
-        return store_refuse(err, "neither AWS_CONTAINER_CREDENTIALS_FULL_URI nor AWS_CONTAINER_CREDENTIALS_RELATIVE_URI is set",
-                            "on EKS, create a Pod Identity association for the ServiceAccount, then restart the pods: the variables are "
-                            "injected only when a pod is created. On ECS, give the task a role");
+        return store_refuse(
+            err, "neither AWS_CONTAINER_CREDENTIALS_FULL_URI nor AWS_CONTAINER_CREDENTIALS_RELATIVE_URI is set",
+            "on EKS, create a Pod Identity association for the ServiceAccount, then restart the pods: the variables "
+            "are "
+            "injected only when a pod is created. On ECS, give the task a role");
     if (relative[0] != '\0' && relative[0] != '/')
-        return store_refuse(err, "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI does not start with a slash", "set it to a path");
-    if (!(relative[0] != '\0' ? set_url("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "http://169.254.170.2", relative, "", out, err)
-                              : set_url("AWS_CONTAINER_CREDENTIALS_FULL_URI", full, "", "", out, err)))
+        return store_refuse(err, "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI does not start with a slash",
+                            "set it to a path");
+    if (!(relative[0] != '\0'
+              ? set_url("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "http://169.254.170.2", relative, "", out, err)
+              : set_url("AWS_CONTAINER_CREDENTIALS_FULL_URI", full, "", "", out, err)))
         return false;
     if (!s3_url_is_confidential(out->url) && !is_container_agent(out->url))
-        return store_refuse(err, "AWS_CONTAINER_CREDENTIALS_FULL_URI would send credentials over the network unencrypted",
-                            "use https://; plain HTTP is allowed only for loopback addresses and for the ECS and EKS Pod Identity agents");
-    return copy_variable(environment, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", out->token_file, sizeof out->token_file, err) &&
+        return store_refuse(err,
+                            "AWS_CONTAINER_CREDENTIALS_FULL_URI would send credentials over the network unencrypted",
+                            "use https://; plain HTTP is allowed only for loopback addresses and for the ECS and EKS "
+                            "Pod Identity agents");
+    return copy_variable(environment, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", out->token_file, sizeof out->token_file,
+                         err) &&
            copy_variable(environment, "AWS_CONTAINER_AUTHORIZATION_TOKEN", out->token, sizeof out->token, err);
 }
 
@@ -139,12 +154,15 @@ static bool select_ec2(char *const environment[], struct s3_identity *out, struc
     const char *url = s3_variable(environment, "AWS_EC2_METADATA_SERVICE_ENDPOINT");
 
     if (strcasecmp(s3_variable(environment, "AWS_EC2_METADATA_DISABLED"), "true") == 0)
-        return store_refuse(err, "--s3-identity=ec2 needs the instance metadata service, but AWS_EC2_METADATA_DISABLED is true",
-                            "unset that variable, or use other credentials");
+        return store_refuse(
+            err, "--s3-identity=ec2 needs the instance metadata service, but AWS_EC2_METADATA_DISABLED is true",
+            "unset that variable, or use other credentials");
     if (url[0] == '\0')
-        url = strcasecmp(s3_variable(environment, "AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE"), "IPv6") == 0 ? "http://[fd00:ec2::254]"
-                                                                                                          : "http://169.254.169.254";
-    return set_url("AWS_EC2_METADATA_SERVICE_ENDPOINT", url, url[strlen(url) - 1] == '/' ? "" : "/", "latest/", out, err);
+        url = strcasecmp(s3_variable(environment, "AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE"), "IPv6") == 0
+                  ? "http://[fd00:ec2::254]"
+                  : "http://169.254.169.254";
+    return set_url("AWS_EC2_METADATA_SERVICE_ENDPOINT", url, url[strlen(url) - 1] == '/' ? "" : "/", "latest/", out,
+                   err);
 }
 
 static bool select_gke(char *const environment[], struct s3_identity *out, struct usher_error *err)
@@ -152,7 +170,8 @@ static bool select_gke(char *const environment[], struct s3_identity *out, struc
     const char *host = s3_variable(environment, "GCE_METADATA_HOST");
 
     if (strpbrk(host, "/?#") != NULL)
-        return store_refuse(err, "GCE_METADATA_HOST is not a host name", "set it to HOST or HOST:PORT, without http://");
+        return store_refuse(err, "GCE_METADATA_HOST is not a host name",
+                            "set it to HOST or HOST:PORT, without http://");
     return set_url("GCE_METADATA_HOST", "http://", host[0] != '\0' ? host : "metadata.google.internal",
                    "/computeMetadata/v1/instance/service-accounts/default/token", out, err);
 }
@@ -167,8 +186,8 @@ static enum s3_identity_kind kind_in_variables(char *const environment[])
     return S3_IDENTITY_UNKNOWN;
 }
 
-bool s3_identity_select(enum s3_identity_kind wanted, const char *default_sts_url, char *const environment[], struct s3_identity *out,
-                        struct usher_error *err)
+bool s3_identity_select(enum s3_identity_kind wanted, const char *default_sts_url, char *const environment[],
+                        struct s3_identity *out, struct usher_error *err)
 {
     *out = (struct s3_identity){.kind = wanted != S3_IDENTITY_UNKNOWN ? wanted : kind_in_variables(environment)};
     switch (out->kind) {

@@ -1,5 +1,5 @@
-/* Temporary credentials for the identity of this pod or machine: which service issues them (s3_identity.c), and what it responds
- * (s3_identity_response.c). Nothing declared here does any I/O; s3_renew.h sends the requests. */
+/* Temporary credentials for the identity of this pod or machine: which service issues them (s3_identity.c), and what it
+ * responds (s3_identity_response.c). Nothing declared here does any I/O; s3_renew.h sends the requests. */
 #ifndef USHER_STORE_S3_IDENTITY_H
 #define USHER_STORE_S3_IDENTITY_H
 
@@ -18,33 +18,39 @@ struct s3_identity {
 /* The value of a variable in a NULL-terminated KEY=VALUE array, or "". */
 const char *s3_variable(char *const environment[], const char *name);
 
-/* Selects the service. With `wanted` UNKNOWN ("auto") that is STS or the container endpoint if the standard AWS variables name one, and
- * otherwise none: a metadata service is never the default. `default_sts_url` applies unless AWS_ENDPOINT_URL_STS is set.
- * False, with a usage error, if the variables are incomplete or name an address that must not be used. */
-USHER_MUST_CHECK bool s3_identity_select(enum s3_identity_kind wanted, const char *default_sts_url, char *const environment[],
-                                         struct s3_identity *out, struct usher_error *err);
+/* Selects the service. With `wanted` UNKNOWN ("auto") that is STS or the container endpoint if the standard AWS
+ * variables name one, and otherwise none: a metadata service is never the default. `default_sts_url` applies unless
+ * AWS_ENDPOINT_URL_STS is set. False, with a usage error, if the variables are incomplete or name an address that must
+ * not be used. */
+USHER_MUST_CHECK bool s3_identity_select(enum s3_identity_kind wanted, const char *default_sts_url,
+                                         char *const environment[], struct s3_identity *out, struct usher_error *err);
 /* For messages: "the EC2 instance role", or the role's ARN. */
 const char *s3_identity_name(const struct s3_identity *identity);
 /* Whether a token may be sent to this URL: it uses HTTPS, or its host is a loopback address. */
 bool s3_url_is_confidential(const char *url);
 
-/* --- responses --------------------------------------------------------------------------------------------------------------------------- */
+/* --- responses
+ * ---------------------------------------------------------------------------------------------------------------------------
+ */
 struct s3_temporary_credentials {
     char key[S3_KEY_BYTES], secret[S3_KEY_BYTES]; /* "" for GKE */
     char token[S3_TOKEN_BYTES];                   /* the session token, or GKE's OAuth access token */
     int64_t lifetime_s;                           /* 0 if they have expired already; at most a day */
 };
 
-/* Parses a successful response of that kind of service; `now_s` is the Unix time of the response. All values are printable ASCII without
- * spaces, so they are safe in a header. False if one is missing, malformed or too long; *out is then zeroed. */
-USHER_MUST_CHECK bool s3_identity_parse(enum s3_identity_kind kind, const char *body, int64_t now_s, struct s3_temporary_credentials *out);
+/* Parses a successful response of that kind of service; `now_s` is the Unix time of the response. All values are
+ * printable ASCII without spaces, so they are safe in a header. False if one is missing, malformed or too long; *out is
+ * then zeroed. */
+USHER_MUST_CHECK bool s3_identity_parse(enum s3_identity_kind kind, const char *body, int64_t now_s,
+                                        struct s3_temporary_credentials *out);
 /* Parses EC2's list of instance roles, which has one line. The name is safe in a URL. */
 USHER_MUST_CHECK bool s3_identity_parse_role(const char *body, char out[S3_ROLE_NAME_BYTES]);
-/* The service's own explanation of a failure, as one printable line, or "". Of a 200 response it takes only an error code and message,
- * because the rest may be credentials. It is "" if the body repeats `sent_token`. */
+/* The service's own explanation of a failure, as one printable line, or "". Of a 200 response it takes only an error
+ * code and message, because the rest may be credentials. It is "" if the body repeats `sent_token`. */
 void s3_identity_parse_refusal(long status, const char *body, const char *sent_token, char out[S3_REFUSAL_BYTES]);
 
-/* How long to use credentials before renewing them: until 15 minutes before they expire, but for at least half of their lifetime. */
+/* How long to use credentials before renewing them: until 15 minutes before they expire, but for at least half of their
+ * lifetime. */
 int64_t s3_identity_renew_after_ms(int64_t lifetime_ms);
 
 #endif

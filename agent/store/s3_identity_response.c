@@ -18,7 +18,10 @@ static bool is_token(const char *text)
     return text[0] != '\0';
 }
 
-static int64_t clamp_lifetime(int64_t seconds) { return seconds < 0 ? 0 : seconds > LIFETIME_MAX_S ? LIFETIME_MAX_S : seconds; }
+static int64_t clamp_lifetime(int64_t seconds)
+{
+    return seconds < 0 ? 0 : seconds > LIFETIME_MAX_S ? LIFETIME_MAX_S : seconds;
+}
 
 /* RFC 3339, such as 2026-12-31T23:59:59Z or 2026-12-31T23:59:59.123+00:00. */
 static bool parse_expiration(const char *text, int64_t now_s, int64_t *out_lifetime_s)
@@ -65,7 +68,8 @@ static bool parse_sts(const char *body, int64_t now_s, struct s3_temporary_crede
     return copy_element(body, "AccessKeyId", out->key, sizeof out->key) &&
            copy_element(body, "SecretAccessKey", out->secret, sizeof out->secret) &&
            copy_element(body, "SessionToken", out->token, sizeof out->token) &&
-           copy_element(body, "Expiration", expiration, sizeof expiration) && parse_expiration(expiration, now_s, &out->lifetime_s);
+           copy_element(body, "Expiration", expiration, sizeof expiration) &&
+           parse_expiration(expiration, now_s, &out->lifetime_s);
 }
 
 /* A container endpoint may also serve long-term keys, without Token and Expiration. */
@@ -80,7 +84,8 @@ static bool parse_aws_json(const json_t *object, int64_t now_s, struct s3_tempor
            copy_field(object, "SecretAccessKey", out->secret, sizeof out->secret) &&
            (!has_token || copy_field(object, "Token", out->token, sizeof out->token)) &&
            (expires == NULL || json_is_null(expires) ||
-            (copy_field(object, "Expiration", expiration, sizeof expiration) && parse_expiration(expiration, now_s, &out->lifetime_s)));
+            (copy_field(object, "Expiration", expiration, sizeof expiration) &&
+             parse_expiration(expiration, now_s, &out->lifetime_s)));
 }
 
 static bool parse_google_json(const json_t *object, struct s3_temporary_credentials *out)
@@ -91,7 +96,8 @@ static bool parse_google_json(const json_t *object, struct s3_temporary_credenti
     return json_is_integer(expires_in) && copy_field(object, "access_token", out->token, sizeof out->token);
 }
 
-bool s3_identity_parse(enum s3_identity_kind kind, const char *body, int64_t now_s, struct s3_temporary_credentials *out)
+bool s3_identity_parse(enum s3_identity_kind kind, const char *body, int64_t now_s,
+                       struct s3_temporary_credentials *out)
 {
     json_t *object = kind == S3_IDENTITY_WEB ? NULL : json_loads(body, 0, NULL);
     bool is_parsed;
@@ -110,18 +116,21 @@ bool s3_identity_parse_role(const char *body, char out[S3_ROLE_NAME_BYTES])
 {
     size_t length = strspn(body, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+=,.@_-");
 
-    if (length <= strspn(body, ".") || length >= S3_ROLE_NAME_BYTES || body[length + strspn(body + length, "\r\n")] != '\0')
+    if (length <= strspn(body, ".") || length >= S3_ROLE_NAME_BYTES ||
+        body[length + strspn(body + length, "\r\n")] != '\0')
         return false;
     memcpy(out, body, length);
     out[length] = '\0';
     return true;
 }
 
-/* --- errors ------------------------------------------------------------------------------------------------------------------------------ */
+/* --- errors
+ * ------------------------------------------------------------------------------------------------------------------------------
+ */
 static void copy_either(const json_t *object, const char *name, const char *other_name, char *out, size_t out_bytes)
 {
-    const json_t *value =
-        json_is_string(json_object_get(object, name)) ? json_object_get(object, name) : json_object_get(object, other_name);
+    const json_t *value = json_is_string(json_object_get(object, name)) ? json_object_get(object, name)
+                                                                        : json_object_get(object, other_name);
 
     if (json_is_string(value))
         snprintf(out, out_bytes, "%s", json_string_value(value));
@@ -145,7 +154,8 @@ void s3_identity_parse_refusal(long status, const char *body, const char *sent_t
     (void)s3_element(&at, "Message", message, sizeof message);
     copy_either(object, "Code", "code", code, sizeof code);
     copy_either(object, "Message", "message", message, sizeof message);
-    if (status >= 400 && object == NULL && strchr(body, '<') == NULL) /* the Pod Identity agent and GKE respond in plain text */
+    if (status >= 400 && object == NULL &&
+        strchr(body, '<') == NULL) /* the Pod Identity agent and GKE respond in plain text */
         snprintf(message, sizeof message, "%s", body);
     cleanse_and_release(object);
     snprintf(out, S3_REFUSAL_BYTES, "%s%s%s", code, code[0] != '\0' && message[0] != '\0' ? ": " : "", message);

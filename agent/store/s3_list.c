@@ -1,4 +1,5 @@
-/* Lists a folder of a bucket, page by page. Keys come in ascending order, so an incomplete listing would lack the newest snapshots. */
+/* Lists a folder of a bucket, page by page. Keys come in ascending order, so an incomplete listing would lack the
+ * newest snapshots. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,7 +29,10 @@ struct listing {
     bool is_complete;
 };
 
-static bool element_of(const char *xml, const char *name, char *out, size_t out_bytes) { return s3_element(&xml, name, out, out_bytes); }
+static bool element_of(const char *xml, const char *name, char *out, size_t out_bytes)
+{
+    return s3_element(&xml, name, out, out_bytes);
+}
 
 static int64_t read_time(const char *text)
 {
@@ -51,7 +55,8 @@ static bool visit(struct listing *listing, const char *element, bool is_folder, 
         return true;
     if (is_folder)
         name[strcspn(name, "/")] = '\0';
-    if (name[0] == '\0' || strchr(name, '/') != NULL) /* the folder's own placeholder, or the server ignores the delimiter */
+    if (name[0] == '\0' ||
+        strchr(name, '/') != NULL) /* the folder's own placeholder, or the server ignores the delimiter */
         return true;
     if (element_of(element, "Size", value, sizeof value))
         item.bytes = strtoull(value, NULL, 10);
@@ -73,8 +78,8 @@ static bool visit_all(struct listing *listing, const char *page, bool are_folder
 static bool incomplete(const struct listing *listing, const char *seen, struct usher_error *err)
 {
     return usher_error_set(err,
-                           "%s returned an incomplete listing, so the newest snapshot is unknown" TEXT_SEEN "%s" TEXT_NEXT
-                           "give the full name of the snapshot to use",
+                           "%s returned an incomplete listing, so the newest snapshot is unknown" TEXT_SEEN
+                           "%s" TEXT_NEXT "give the full name of the snapshot to use",
                            listing->s3->access.host, seen);
 }
 
@@ -90,7 +95,8 @@ static bool find_next_page(struct listing *listing, const char *page, struct ush
     if (!has_flag && token[0] == '\0')
         return incomplete(listing, "the response has no IsTruncated element", err);
     if (token[0] != '\0' ? strcmp(token, listing->token) == 0 : strcmp(listing->last, listing->marker) == 0)
-        return incomplete(listing, "IsTruncated is true, but neither a continuation token nor a marker leads to the next page", err);
+        return incomplete(
+            listing, "IsTruncated is true, but neither a continuation token nor a marker leads to the next page", err);
     memcpy(listing->token, token, sizeof token);
     if (token[0] == '\0')
         memcpy(listing->marker, listing->last, sizeof listing->marker);
@@ -116,12 +122,14 @@ static void write_query(const struct listing *listing, struct bounded_text *quer
 
 static bool read_page(struct listing *listing, const char *page, struct usher_error *err)
 {
-    return visit_all(listing, page, false, err) && visit_all(listing, page, true, err) && find_next_page(listing, page, err);
+    return visit_all(listing, page, false, err) && visit_all(listing, page, true, err) &&
+           find_next_page(listing, page, err);
 }
 
 static bool list_page(struct listing *listing, struct usher_error *err)
 {
-    struct s3_request request = {.method = "GET", .key = "", .result = "</ListBucketResult>", .max_reply_bytes = PAGE_BYTES};
+    struct s3_request request = {
+        .method = "GET", .key = "", .result = "</ListBucketResult>", .max_reply_bytes = PAGE_BYTES};
     struct bounded_text query;
     struct s3_call call;
     bool is_done;
@@ -129,15 +137,15 @@ static bool list_page(struct listing *listing, struct usher_error *err)
     bounded_text_init(&query, QUERY_BYTES);
     write_query(listing, &query);
     request.query = bounded_text_c(&query);
-    is_done =
-        s3_ask(listing->s3, &request, listing->folder, listing->limits, &call, err) && read_page(listing, bounded_text_c(&call.reply), err);
+    is_done = s3_ask(listing->s3, &request, listing->folder, listing->limits, &call, err) &&
+              read_page(listing, bounded_text_c(&call.reply), err);
     s3_call_end(&call);
     bounded_text_done(&query);
     return is_done;
 }
 
-bool s3_walk(struct s3 *s3, const struct store_place *folder, const struct store_limits *limits, const struct folder_visitor *visitor,
-             struct usher_error *err)
+bool s3_walk(struct s3 *s3, const struct store_place *folder, const struct store_limits *limits,
+             const struct folder_visitor *visitor, struct usher_error *err)
 {
     struct listing listing = {.s3 = s3, .folder = folder, .limits = limits, .visitor = visitor};
 

@@ -16,10 +16,12 @@ struct advice {
 };
 
 static const struct advice by_code[] = {
-    {"InvalidAccessKeyId", "%h does not recognize the access key ID", "check AWS_ACCESS_KEY_ID, and that it belongs to this server"},
+    {"InvalidAccessKeyId", "%h does not recognize the access key ID",
+     "check AWS_ACCESS_KEY_ID, and that it belongs to this server"},
     {"SignatureDoesNotMatch", "the secret access key does not match the access key ID", "check AWS_SECRET_ACCESS_KEY"},
     {"ExpiredToken", "the session token for S3 has expired", "provide new credentials"},
-    {"InvalidToken", "the session token does not match the S3 credentials", "check AWS_SESSION_TOKEN: only temporary credentials have one"},
+    {"InvalidToken", "the session token does not match the S3 credentials",
+     "check AWS_SESSION_TOKEN: only temporary credentials have one"},
     {"PathStyleDomainForbidden", "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
     {"SecondLevelDomainForbidden", "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
     {"InvalidPathAccess", "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
@@ -37,7 +39,8 @@ static const struct advice by_code[] = {
      "restore the object in S3 first (RestoreObject)"},
     {"EntityTooLarge", "the snapshot exceeds the object size limit of %h",
      "raise that limit, or reduce the database size with `etcd-usher defrag`"},
-    {"QuotaExceeded", "the bucket %b is full", "add a lifecycle rule that deletes old snapshots, or raise the bucket's quota"},
+    {"QuotaExceeded", "the bucket %b is full",
+     "add a lifecycle rule that deletes old snapshots, or raise the bucket's quota"},
     {"XMinioStorageFull", "%h is out of storage space",
      "free up space there, for example with a lifecycle rule that deletes old snapshots"},
     {"RequestTimeout", "%h timed out waiting for data", "try again; if it recurs, etcd or this machine is too slow"},
@@ -53,10 +56,16 @@ static const struct {
 } by_status[] = {
     {404, {NULL, "%p does not exist", "check its name and the S3 endpoint"}},
     {412, {NULL, "%p already exists, and was not overwritten", "give the new snapshot another name"}},
-    {407, {NULL, "the proxy for %h requires authentication", "add the credentials to the proxy variable, or add the server to NO_PROXY"}},
-    {413, {NULL, "%h, or a proxy in front of it, limits the size of a request", "allow at least 9 MB (in nginx: client_max_body_size)"}},
+    {407,
+     {NULL, "the proxy for %h requires authentication",
+      "add the credentials to the proxy variable, or add the server to NO_PROXY"}},
+    {413,
+     {NULL, "%h, or a proxy in front of it, limits the size of a request",
+      "allow at least 9 MB (in nginx: client_max_body_size)"}},
     {429, {NULL, "%h is busy", "try again"}},
-    {507, {NULL, "%h is out of storage space", "free up space there, for example with a lifecycle rule that deletes old snapshots"}},
+    {507,
+     {NULL, "%h is out of storage space",
+      "free up space there, for example with a lifecycle rule that deletes old snapshots"}},
     {500, {NULL, "%h reported an internal error", "try again, and check the server's log"}},
     {502, {NULL, "a gateway or proxy cannot reach %h", "try again"}},
     {503, {NULL, "%h is busy", "try again"}},
@@ -70,11 +79,13 @@ static const struct {
     {CURLE_COULDNT_RESOLVE_HOST, {NULL, "cannot resolve %h", "check the S3 endpoint and this machine's DNS"}},
     {CURLE_COULDNT_CONNECT, {NULL, "cannot connect to %h", "check the S3 endpoint, firewalls and network policies"}},
     {CURLE_OPERATION_TIMEDOUT, {NULL, "cannot connect to %h", "check the S3 endpoint, firewalls and network policies"}},
-    {CURLE_PEER_FAILED_VERIFICATION, {NULL, "the certificate of %h is not trusted", "specify its CA with --s3-cacert or AWS_CA_BUNDLE"}},
+    {CURLE_PEER_FAILED_VERIFICATION,
+     {NULL, "the certificate of %h is not trusted", "specify its CA with --s3-cacert or AWS_CA_BUNDLE"}},
     {CURLE_SSL_CACERT_BADFILE,
      {NULL, "cannot read the CA file for %h", "check that --s3-cacert or AWS_CA_BUNDLE names a readable PEM file"}},
     {CURLE_SSL_CONNECT_ERROR,
-     {NULL, "the TLS handshake with %h failed", "check the S3 endpoint: if the server does not use TLS, it must begin with http://"}},
+     {NULL, "the TLS handshake with %h failed",
+      "check the S3 endpoint: if the server does not use TLS, it must begin with http://"}},
 };
 
 struct answer {
@@ -116,7 +127,8 @@ static void fill(const struct answer *answer, const char *text, char out[LINE_BY
 }
 
 /* `seen` is the other side's own word. */
-static bool tell(const struct answer *answer, const char *headline, const char *seen, const char *next, struct usher_error *err)
+static bool tell(const struct answer *answer, const char *headline, const char *seen, const char *next,
+                 struct usher_error *err)
 {
     char first[LINE_BYTES], last[LINE_BYTES];
 
@@ -141,7 +153,8 @@ static bool tell_clock(const struct answer *answer, const char *seen, struct ush
 static bool is_about_region(const struct answer *answer)
 {
     return answer->region[0] != '\0' && strcmp(answer->region, answer->call->access->region) != 0 &&
-           ((answer->call->status >= 300 && answer->call->status < 400) || strcmp(answer->code, "AuthorizationHeaderMalformed") == 0 ||
+           ((answer->call->status >= 300 && answer->call->status < 400) ||
+            strcmp(answer->code, "AuthorizationHeaderMalformed") == 0 ||
             strcmp(answer->code, "IllegalLocationConstraintException") == 0);
 }
 
@@ -153,24 +166,32 @@ static bool tell_region(const struct answer *answer, const char *seen, struct us
     return tell(answer, "the bucket %b is in another region", seen, next, err);
 }
 
-static bool mentions(const struct answer *answer, const char *text) { return strcasestr(answer->message, text) != NULL; }
+static bool mentions(const struct answer *answer, const char *text)
+{
+    return strcasestr(answer->message, text) != NULL;
+}
 
-/* Causes that show in the message only. Most share the code AccessDenied, and granting s3:PutObject fixes none of them. */
+/* Causes that show in the message only. Most share the code AccessDenied, and granting s3:PutObject fixes none of them.
+ */
 static const struct advice *advice_by_message(const struct answer *answer, bool reads)
 {
-    static const struct advice kms = {NULL, "the KMS key for %p cannot be used",
-                                      "check that the key exists and is enabled; writing needs kms:GenerateDataKey on it, and reading and "
-                                      "multipart uploads need kms:Decrypt"};
-    static const struct advice encryption = {NULL, "%h rejects the encryption settings for %p",
-                                             "make --s3-sse and --s3-sse-kms-key-id match what the server and the bucket support; "
-                                             "customer-provided keys (SSE-C) are not supported"};
-    static const struct advice denied_write = {NULL, "a policy explicitly denies writing %p",
-                                               "check its conditions: if it requires encryption, set --s3-sse and --s3-sse-kms-key-id to "
-                                               "match; it may also require HTTPS or a certain network"};
+    static const struct advice kms = {
+        NULL, "the KMS key for %p cannot be used",
+        "check that the key exists and is enabled; writing needs kms:GenerateDataKey on it, and reading and "
+        "multipart uploads need kms:Decrypt"};
+    static const struct advice encryption = {
+        NULL, "%h rejects the encryption settings for %p",
+        "make --s3-sse and --s3-sse-kms-key-id match what the server and the bucket support; "
+        "customer-provided keys (SSE-C) are not supported"};
+    static const struct advice denied_write = {
+        NULL, "a policy explicitly denies writing %p",
+        "check its conditions: if it requires encryption, set --s3-sse and --s3-sse-kms-key-id to "
+        "match; it may also require HTTPS or a certain network"};
     static const struct advice denied_read = {NULL, "a policy explicitly denies reading %p",
                                               "check its conditions, such as the principal, HTTPS or the network"};
-    static const struct advice condition = {NULL, "%h does not support conditional writes, so an existing snapshot could be overwritten",
-                                            "give a prefix instead of a single object name: each snapshot then gets a unique name"};
+    static const struct advice condition = {
+        NULL, "%h does not support conditional writes, so an existing snapshot could be overwritten",
+        "give a prefix instead of a single object name: each snapshot then gets a unique name"};
 
     if (s3_call_rejects_condition(answer->call))
         return &condition;
@@ -178,7 +199,8 @@ static const struct advice *advice_by_message(const struct answer *answer, bool 
         return &kms;
     if (mentions(answer, "explicit deny"))
         return reads ? &denied_read : &denied_write;
-    return mentions(answer, "side encryption") || mentions(answer, "side-encryption") || strstr(answer->code, "Encryption") != NULL
+    return mentions(answer, "side encryption") || mentions(answer, "side-encryption") ||
+                   strstr(answer->code, "Encryption") != NULL
                ? &encryption
                : NULL;
 }
@@ -187,16 +209,19 @@ static const char *permissions_for(enum s3_identity_kind kind, bool reads)
 {
     if (kind == S3_IDENTITY_GKE)
         return reads ? "grant it roles/storage.objectViewer on the bucket %b"
-                     : "grant it roles/storage.objectCreator on the bucket %b; on Compute Engine, also check the instance's access scopes";
+                     : "grant it roles/storage.objectCreator on the bucket %b; on Compute Engine, also check the "
+                       "instance's access scopes";
     return reads ? "allow the role s3:GetObject and s3:ListBucket on the bucket %b"
-                 : "allow the role s3:PutObject on the bucket %b; if it has that, check whether the bucket policy requires encryption "
+                 : "allow the role s3:PutObject on the bucket %b; if it has that, check whether the bucket policy "
+                   "requires encryption "
                    "(--s3-sse)";
 }
 
 static bool tell_denied(const struct answer *answer, bool reads, const char *seen, struct usher_error *err)
 {
     if (answer->code[0] == '\0')
-        return tell(answer, "%h denies access to %p", seen, "the response is not from S3: check proxies, firewalls and --s3-endpoint", err);
+        return tell(answer, "%h denies access to %p", seen,
+                    "the response is not from S3: check proxies, firewalls and --s3-endpoint", err);
     if (answer->call->access->identity.kind != S3_IDENTITY_UNKNOWN)
         return tell(answer, reads ? "%i is not allowed to read %p" : "%i is not allowed to write %p", seen,
                     permissions_for(answer->call->access->identity.kind, reads), err);
@@ -204,7 +229,8 @@ static bool tell_denied(const struct answer *answer, bool reads, const char *see
         return tell(answer, "the access keys are not allowed to read %p", seen,
                     "grant them s3:GetObject and s3:ListBucket on the bucket %b", err);
     return tell(answer, "the access keys are not allowed to write %p", seen,
-                "grant them s3:PutObject on the bucket %b; if they have it, check whether the bucket policy requires encryption (--s3-sse)",
+                "grant them s3:PutObject on the bucket %b; if they have it, check whether the bucket policy requires "
+                "encryption (--s3-sse)",
                 err);
 }
 
@@ -214,7 +240,8 @@ static bool tell_unconfirmed(const struct answer *answer, struct usher_error *er
     char seen[256];
 
     snprintf(seen, sizeof seen, "HTTP status %ld, but %s%s", answer->call->status,
-             request->result != NULL ? "the response lacks " : "not the empty response with an ETag that follows a complete upload",
+             request->result != NULL ? "the response lacks "
+                                     : "not the empty response with an ETag that follows a complete upload",
              request->result != NULL ? request->result : "");
     return tell(answer,
                 strcmp(request->method, "GET") == 0 ? "%h did not return a valid S3 object listing"
@@ -255,18 +282,21 @@ static bool explain_answer(const struct answer *answer, struct usher_error *err)
     for (size_t i = 0; i < sizeof by_status / sizeof by_status[0]; i++)
         if (status == by_status[i].status && (reads || status != 404)) /* who writes asks for nothing that is there */
             return tell(answer, by_status[i].advice.headline, seen, by_status[i].advice.next, err);
-    return tell(
-        answer, "%h rejected the request", seen,
-        answer->code[0] != '\0' ? "look up this error code in the server's documentation" : "check that --s3-endpoint is the S3 API", err);
+    return tell(answer, "%h rejected the request", seen,
+                answer->code[0] != '\0' ? "look up this error code in the server's documentation"
+                                        : "check that --s3-endpoint is the S3 API",
+                err);
 }
 
-/* The variable that gives libcurl its proxy for this server, or NULL. Its value may contain a password, and is never shown. */
+/* The variable that gives libcurl its proxy for this server, or NULL. Its value may contain a password, and is never
+ * shown. */
 static const char *proxy_variable(const struct s3_call *call)
 {
     static const char *const for_https[] = {"https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY", NULL};
     static const char *const for_http[] = {"http_proxy", "all_proxy", "ALL_PROXY", NULL};
 
-    for (const char *const *name = strncmp(call->access->base, "https", 5) == 0 ? for_https : for_http; *name != NULL; name++) {
+    for (const char *const *name = strncmp(call->access->base, "https", 5) == 0 ? for_https : for_http; *name != NULL;
+         name++) {
         const char *value = getenv(*name);
         if (value != NULL && value[0] != '\0')
             return *name;
@@ -274,7 +304,8 @@ static const char *proxy_variable(const struct s3_call *call)
     return NULL;
 }
 
-/* libcurl before 8.7 does not say whether it used the proxy (NO_PROXY may exempt the server), but its error names the host it dialed. */
+/* libcurl before 8.7 does not say whether it used the proxy (NO_PROXY may exempt the server), but its error names the
+ * host it dialed. */
 static bool dialed_another_host(const struct s3_call *call)
 {
     const char *host = call->access->host, *end = strrchr(host, ']'), *port = strchr(end != NULL ? end : host, ':');
@@ -283,7 +314,8 @@ static bool dialed_another_host(const struct s3_call *call)
 
     end = end != NULL ? end : host + strcspn(host, ":");
     host += host[0] == '[' ? 1 : 0;
-    snprintf(direct, sizeof direct, "connect to %.*s port %s", (int)(end - host), host, port != NULL ? port + 1 : usual_port);
+    snprintf(direct, sizeof direct, "connect to %.*s port %s", (int)(end - host), host,
+             port != NULL ? port + 1 : usual_port);
     return strstr(call->problem, "connect to ") != NULL && strcasestr(call->problem, direct) == NULL;
 }
 
@@ -318,7 +350,8 @@ static bool explain_silence(const struct answer *answer, struct usher_error *err
     if (call->result == CURLE_COULDNT_RESOLVE_HOST &&
         strncmp(call->access->host, answer->place->bucket, strlen(answer->place->bucket)) == 0)
         return tell(answer, "cannot resolve %h", words,
-                    "check DNS, the region and --s3-endpoint; a server without wildcard DNS needs --s3-addressing=path", err);
+                    "check DNS, the region and --s3-endpoint; a server without wildcard DNS needs --s3-addressing=path",
+                    err);
     for (size_t i = 0; i < sizeof by_result / sizeof by_result[0]; i++)
         if (call->result == by_result[i].result)
             return tell(answer, by_result[i].advice.headline, words, by_result[i].advice.next, err);

@@ -37,23 +37,31 @@ struct attempt {
     struct s3_temporary_credentials credentials;
 };
 
-/* --- errors ------------------------------------------------------------------------------------------------------------------------------ */
+/* --- errors
+ * ------------------------------------------------------------------------------------------------------------------------------
+ */
 static const struct {
     const char *name, *if_unreachable, *if_refused;
 } services[] = {
-    [S3_IDENTITY_WEB] = {"STS",
-                         "allow HTTPS to STS in firewalls and network policies, or set AWS_ENDPOINT_URL_STS; a private CA goes into "
-                         "--s3-cacert",
-                         "check that the role's trust policy allows sts:AssumeRoleWithWebIdentity for this ServiceAccount, and that the "
-                         "cluster's OIDC provider is registered in IAM"},
-    [S3_IDENTITY_CONTAINER] = {"the container credentials endpoint",
-                               "check that the EKS Pod Identity agent runs on this node, and that network policies allow egress to it",
-                               "check the Pod Identity association or the ECS task role, and the role's trust policy"},
-    [S3_IDENTITY_EC2] = {"the instance metadata service",
-                         "check that IMDSv2 is enabled, with a hop limit of 2 for pods, and that network policies allow egress to it",
-                         "check that the instance has an instance profile, and that its metadata service is enabled"},
-    [S3_IDENTITY_GKE] = {"the metadata server", "check that this is GKE or Compute Engine, and that network policies allow egress to it",
-                         "check that the node pool has Workload Identity enabled, and the IAM binding of the ServiceAccount"},
+    [S3_IDENTITY_WEB] =
+        {"STS",
+         "allow HTTPS to STS in firewalls and network policies, or set AWS_ENDPOINT_URL_STS; a private CA goes into "
+         "--s3-cacert",
+         "check that the role's trust policy allows sts:AssumeRoleWithWebIdentity for this ServiceAccount, and that "
+         "the "
+         "cluster's OIDC provider is registered in IAM"},
+    [S3_IDENTITY_CONTAINER] =
+        {"the container credentials endpoint",
+         "check that the EKS Pod Identity agent runs on this node, and that network policies allow egress to it",
+         "check the Pod Identity association or the ECS task role, and the role's trust policy"},
+    [S3_IDENTITY_EC2] =
+        {"the instance metadata service",
+         "check that IMDSv2 is enabled, with a hop limit of 2 for pods, and that network policies allow egress to it",
+         "check that the instance has an instance profile, and that its metadata service is enabled"},
+    [S3_IDENTITY_GKE] =
+        {"the metadata server",
+         "check that this is GKE or Compute Engine, and that network policies allow egress to it",
+         "check that the node pool has Workload Identity enabled, and the IAM binding of the ServiceAccount"},
 };
 
 /* Only the host is named: on ECS, the path is what authorizes the request. */
@@ -63,13 +71,16 @@ static bool fail(const struct attempt *attempt, const char *seen, const char *ne
     const char *scheme_end = strstr(identity->url, "//"), *host = scheme_end != NULL ? scheme_end + 2 : "";
 
     return usher_error_set(err, "cannot get credentials for %.200s from %s at %.*s" TEXT_SEEN "%s" TEXT_NEXT "%s",
-                           s3_identity_name(identity), services[identity->kind].name, (int)strcspn(host, "/?#"), host, seen, next);
+                           s3_identity_name(identity), services[identity->kind].name, (int)strcspn(host, "/?#"), host,
+                           seen, next);
 }
 
-/* STS reports throttling and an unreachable identity provider with status 400. The SDKs retry InvalidIdentityToken too. */
+/* STS reports throttling and an unreachable identity provider with status 400. The SDKs retry InvalidIdentityToken too.
+ */
 static enum s3_failure classify(const struct attempt *attempt)
 {
-    static const char *const codes[] = {"<Code>IDPCommunicationError<", "<Code>InvalidIdentityToken<", "<Code>Throttling"};
+    static const char *const codes[] = {"<Code>IDPCommunicationError<", "<Code>InvalidIdentityToken<",
+                                        "<Code>Throttling"};
 
     if (attempt->result != CURLE_OK)
         return s3_failure_of_result(attempt->result);
@@ -87,20 +98,25 @@ static bool explain(struct attempt *attempt, struct usher_error *err)
 
     attempt->failure = classify(attempt);
     if (attempt->result == CURLE_ABORTED_BY_CALLBACK)
-        return fail(attempt, "no response before the command timed out or was interrupted", services[kind].if_unreachable, err);
+        return fail(attempt, "no response before the command timed out or was interrupted",
+                    services[kind].if_unreachable, err);
     if (attempt->result == CURLE_WRITE_ERROR)
         return fail(attempt, "the response is larger than 64 KiB", "check the address of the service", err);
     if (attempt->result != CURLE_OK) { /* the details about a proxy may quote its password */
         bool has_details = attempt->problem[0] != '\0' && attempt->result != CURLE_COULDNT_RESOLVE_PROXY;
-        return fail(attempt, has_details ? attempt->problem : curl_easy_strerror(attempt->result), services[kind].if_unreachable, err);
+        return fail(attempt, has_details ? attempt->problem : curl_easy_strerror(attempt->result),
+                    services[kind].if_unreachable, err);
     }
     s3_identity_parse_refusal(attempt->status, attempt->body, attempt->token, refusal);
-    snprintf(seen, sizeof seen, "HTTP status %ld%s%s%s", attempt->status, attempt->status == 200 ? " without valid credentials" : "",
-             refusal[0] != '\0' ? ", " : "", refusal);
-    return fail(attempt, seen, attempt->status >= 500 || attempt->status == 429 ? "try again" : services[kind].if_refused, err);
+    snprintf(seen, sizeof seen, "HTTP status %ld%s%s%s", attempt->status,
+             attempt->status == 200 ? " without valid credentials" : "", refusal[0] != '\0' ? ", " : "", refusal);
+    return fail(attempt, seen,
+                attempt->status >= 500 || attempt->status == 429 ? "try again" : services[kind].if_refused, err);
 }
 
-/* --- one request ------------------------------------------------------------------------------------------------------------------------- */
+/* --- one request
+ * -------------------------------------------------------------------------------------------------------------------------
+ */
 static size_t collect(char *piece, size_t size, size_t count, void *self)
 {
     struct attempt *attempt = self;
@@ -114,7 +130,8 @@ static size_t collect(char *piece, size_t size, size_t count, void *self)
     return bytes;
 }
 
-static int check_limits(void *self, curl_off_t to_download, curl_off_t downloaded, curl_off_t to_upload, curl_off_t uploaded)
+static int check_limits(void *self, curl_off_t to_download, curl_off_t downloaded, curl_off_t to_upload,
+                        curl_off_t uploaded)
 {
     const struct attempt *attempt = self;
 
@@ -125,11 +142,13 @@ static int check_limits(void *self, curl_off_t to_download, curl_off_t downloade
     return store_limits_are_over(attempt->limits, NULL) ? 1 : 0;
 }
 
-/* Redirects are not followed. Only STS over HTTPS may use a proxy: it is a public service, and the proxy sees only a tunnel. */
+/* Redirects are not followed. Only STS over HTTPS may use a proxy: it is a public service, and the proxy sees only a
+ * tunnel. */
 static bool set_options(CURL *easy, struct attempt *attempt)
 {
     const struct s3_access *access = attempt->access;
-    bool is_sts = access->identity.kind == S3_IDENTITY_WEB, may_use_proxy = is_sts && strncmp(attempt->url, "https://", 8) == 0;
+    bool is_sts = access->identity.kind == S3_IDENTITY_WEB,
+         may_use_proxy = is_sts && strncmp(attempt->url, "https://", 8) == 0;
 
     return curl_easy_setopt(easy, CURLOPT_URL, attempt->url) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK &&
@@ -137,7 +156,8 @@ static bool set_options(CURL *easy, struct attempt *attempt)
            curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) == CURLE_OK &&
            (access->cacert[0] == '\0' || curl_easy_setopt(easy, CURLOPT_CAINFO, access->cacert) == CURLE_OK) &&
-           curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK && curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)(is_sts ? STS_TIMEOUT_MS : NODE_TIMEOUT_MS)) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, check_limits) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_XFERINFODATA, attempt) == CURLE_OK &&
@@ -151,13 +171,16 @@ static bool set_options(CURL *easy, struct attempt *attempt)
 static int64_t date_of(CURL *easy)
 {
     struct curl_header *header = NULL;
-    time_t date_s = curl_easy_header(easy, "Date", 0, CURLH_HEADER, -1, &header) == CURLHE_OK ? curl_getdate(header->value, NULL) : 0;
+    time_t date_s = curl_easy_header(easy, "Date", 0, CURLH_HEADER, -1, &header) == CURLHE_OK
+                        ? curl_getdate(header->value, NULL)
+                        : 0;
 
     return date_s > 0 ? date_s : time(NULL);
 }
 
 /* Sends attempt->header unless it is empty. `body` is NULL for a GET. True for status 200. */
-static bool request(struct attempt *attempt, const char *method, const char *path, const char *body, struct usher_error *err)
+static bool request(struct attempt *attempt, const char *method, const char *path, const char *body,
+                    struct usher_error *err)
 {
     struct curl_slist headers = {.data = attempt->header};
     CURL *easy = curl_easy_init();
@@ -179,9 +202,12 @@ static bool request(struct attempt *attempt, const char *method, const char *pat
     return (attempt->result == CURLE_OK && attempt->status == 200) || explain(attempt, err);
 }
 
-/* --- the four services ------------------------------------------------------------------------------------------------------------------- */
+/* --- the four services
+ * -------------------------------------------------------------------------------------------------------------------
+ */
 /* A container's token may contain spaces ("Basic ..."), but a line break would start another header. */
-static bool set_token(struct attempt *attempt, const char *source, const char *text, size_t length, struct usher_error *err)
+static bool set_token(struct attempt *attempt, const char *source, const char *text, size_t length,
+                      struct usher_error *err)
 {
     bool is_valid;
 
@@ -191,8 +217,9 @@ static bool set_token(struct attempt *attempt, const char *source, const char *t
     for (size_t i = 0; i < length && is_valid; i++)
         is_valid = (unsigned char)text[i] >= ' ' && (unsigned char)text[i] <= '~';
     if (!is_valid)
-        return usher_error_set(err, "%.1000s does not contain a valid token" TEXT_NEXT "it must be one line of at most 20,000 characters",
-                               source);
+        return usher_error_set(
+            err, "%.1000s does not contain a valid token" TEXT_NEXT "it must be one line of at most 20,000 characters",
+            source);
     memcpy(attempt->token, text, length);
     attempt->token[length] = '\0';
     return true;
@@ -209,7 +236,9 @@ static bool read_token_file(struct attempt *attempt, struct usher_error *err)
     bounded_text_init(&text, RESPONSE_BYTES);
     state = text_file_read(path, RESPONSE_BYTES, &text, err);
     if (state == TEXT_FILE_ABSENT)
-        usher_error_set(err, "the token file %.1000s does not exist" TEXT_NEXT "mount the projected ServiceAccount token there", path);
+        usher_error_set(
+            err, "the token file %.1000s does not exist" TEXT_NEXT "mount the projected ServiceAccount token there",
+            path);
     is_read = state == TEXT_FILE_READ && set_token(attempt, path, bounded_text_c(&text), text.length_bytes, err);
     if (text.data != NULL)
         OPENSSL_cleanse(text.data, text.length_bytes);
@@ -232,7 +261,8 @@ static bool request_web(struct attempt *attempt, struct usher_error *err)
     s3_encode(identity->session_name, "", &form);
     (void)bounded_text_add_c(&form, "&WebIdentityToken=");
     s3_encode(attempt->token, "", &form);
-    is_done = form.overflowed ? usher_error_set(err, "out of memory") : request(attempt, "POST", "", bounded_text_c(&form), err);
+    is_done = form.overflowed ? usher_error_set(err, "out of memory")
+                              : request(attempt, "POST", "", bounded_text_c(&form), err);
     if (form.data != NULL)
         OPENSSL_cleanse(form.data, form.length_bytes);
     bounded_text_done(&form);
@@ -246,8 +276,8 @@ static bool request_container(struct attempt *attempt, struct usher_error *err)
     if (identity->token_file[0] != '\0') {
         if (!read_token_file(attempt, err))
             return false;
-    } else if (identity->token[0] != '\0' &&
-               !set_token(attempt, "AWS_CONTAINER_AUTHORIZATION_TOKEN", identity->token, strlen(identity->token), err)) {
+    } else if (identity->token[0] != '\0' && !set_token(attempt, "AWS_CONTAINER_AUTHORIZATION_TOKEN", identity->token,
+                                                        strlen(identity->token), err)) {
         return false;
     }
     if (attempt->token[0] != '\0')
@@ -280,21 +310,26 @@ static bool request_gke(struct attempt *attempt, struct usher_error *err)
     return request(attempt, "GET", "", NULL, err);
 }
 
-static bool obtain(struct attempt *attempt, const struct s3_access *access, const struct store_limits *limits, struct usher_error *err)
+static bool obtain(struct attempt *attempt, const struct s3_access *access, const struct store_limits *limits,
+                   struct usher_error *err)
 {
-    static bool (*const requests[])(struct attempt *, struct usher_error *) = {[S3_IDENTITY_WEB] = request_web,
-                                                                               [S3_IDENTITY_CONTAINER] = request_container,
-                                                                               [S3_IDENTITY_EC2] = request_ec2,
-                                                                               [S3_IDENTITY_GKE] = request_gke};
+    static bool (*const requests[])(struct attempt *,
+                                    struct usher_error *) = {[S3_IDENTITY_WEB] = request_web,
+                                                             [S3_IDENTITY_CONTAINER] = request_container,
+                                                             [S3_IDENTITY_EC2] = request_ec2,
+                                                             [S3_IDENTITY_GKE] = request_gke};
 
     memset(attempt, 0, sizeof *attempt);
     attempt->access = access;
     attempt->limits = limits;
     return requests[access->identity.kind](attempt, err) &&
-           (s3_identity_parse(access->identity.kind, attempt->body, attempt->date_s, &attempt->credentials) || explain(attempt, err));
+           (s3_identity_parse(access->identity.kind, attempt->body, attempt->date_s, &attempt->credentials) ||
+            explain(attempt, err));
 }
 
-/* --- renewal ----------------------------------------------------------------------------------------------------------------------------- */
+/* --- renewal
+ * -----------------------------------------------------------------------------------------------------------------------------
+ */
 static void install(struct s3_access *access, const struct s3_temporary_credentials *credentials)
 {
     memcpy(access->key, credentials->key, sizeof access->key);
@@ -318,7 +353,8 @@ bool s3_renew(struct s3_access *access, int64_t backoff_ms, const struct store_l
         return usher_error_set(err, "out of memory");
     do /* while the current credentials are valid, retries would only hold up the transfer */
         is_obtained = obtain(attempt, access, limits, &problem);
-    while (!is_obtained && deadline_is_over(access->expires) && s3_retry_wait(&retry, attempt->failure, backoff_ms, limits));
+    while (!is_obtained && deadline_is_over(access->expires) &&
+           s3_retry_wait(&retry, attempt->failure, backoff_ms, limits));
     if (is_obtained)
         install(access, &attempt->credentials);
     else

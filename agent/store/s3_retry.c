@@ -11,9 +11,10 @@ enum { TIMEOUTS_MAX = 2, SLICE_MS = 50 };
 
 enum s3_failure s3_failure_of_result(CURLcode result)
 {
-    static const CURLcode results[] = {
-        CURLE_COULDNT_RESOLVE_HOST, CURLE_COULDNT_RESOLVE_PROXY, CURLE_COULDNT_CONNECT, CURLE_SSL_CONNECT_ERROR, CURLE_SEND_ERROR,
-        CURLE_RECV_ERROR,           CURLE_GOT_NOTHING,           CURLE_PARTIAL_FILE};
+    static const CURLcode results[] = {CURLE_COULDNT_RESOLVE_HOST, CURLE_COULDNT_RESOLVE_PROXY,
+                                       CURLE_COULDNT_CONNECT,      CURLE_SSL_CONNECT_ERROR,
+                                       CURLE_SEND_ERROR,           CURLE_RECV_ERROR,
+                                       CURLE_GOT_NOTHING,          CURLE_PARTIAL_FILE};
 
     for (size_t i = 0; i < sizeof results / sizeof results[0]; i++)
         if (result == results[i])
@@ -31,12 +32,14 @@ enum s3_failure s3_failure_of_status(long status)
     return S3_FAILURE_UNKNOWN;
 }
 
-/* The code matters too: RequestTimeout comes with status 400, and CompleteMultipartUpload reports errors inside a 200. */
+/* The code matters too: RequestTimeout comes with status 400, and CompleteMultipartUpload reports errors inside a 200.
+ */
 static bool is_transient_response(const struct s3_call *call)
 {
-    static const char *const codes[] = {"InternalError",    "SlowDown",   "ServiceUnavailable",  "RequestTimeout",
-                                        "OperationAborted", "Throttling", "ThrottlingException", "KMS.ThrottlingException",
-                                        "IncompleteBody",   "BadDigest"};
+    static const char *const codes[] = {
+        "InternalError",    "SlowDown",   "ServiceUnavailable",  "RequestTimeout",
+        "OperationAborted", "Throttling", "ThrottlingException", "KMS.ThrottlingException",
+        "IncompleteBody",   "BadDigest"};
 
     for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++)
         if (s3_call_has_code(call, codes[i]))
@@ -58,7 +61,8 @@ enum s3_failure s3_failure_of(const struct s3_call *call)
     return is_transient_response(call) ? S3_FAILURE_TRANSIENT : S3_FAILURE_UNKNOWN;
 }
 
-bool s3_retry_wait(struct s3_retry *retry, enum s3_failure failure, int64_t backoff_ms, const struct store_limits *limits)
+bool s3_retry_wait(struct s3_retry *retry, enum s3_failure failure, int64_t backoff_ms,
+                   const struct store_limits *limits)
 {
     unsigned char jitter = UINT8_MAX;
     struct deadline until;
@@ -81,6 +85,6 @@ bool s3_retry_wait(struct s3_retry *retry, enum s3_failure failure, int64_t back
 
 bool s3_may_have_stored(const struct s3_call *call)
 {
-    return call->request.stores_object && call->sent_bytes == call->request.length_bytes && s3_failure_of(call) != S3_FAILURE_UNKNOWN &&
-           !s3_call_needs_renewal(call);
+    return call->request.stores_object && call->sent_bytes == call->request.length_bytes &&
+           s3_failure_of(call) != S3_FAILURE_UNKNOWN && !s3_call_needs_renewal(call);
 }

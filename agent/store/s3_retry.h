@@ -25,8 +25,10 @@ enum s3_failure s3_failure_of_status(long status);
 /* Whether a call that failed sent everything that stores an object, and got no verdict. */
 bool s3_may_have_stored(const struct s3_call *call);
 
-/* Decides whether to try again, and sleeps if so: between half and all of `backoff_ms`, doubled for each earlier failure. False if the
- * failure is permanent, after S3_ATTEMPTS_MAX attempts or two timeouts, and when the limits end the wait. */
-bool s3_retry_wait(struct s3_retry *retry, enum s3_failure failure, int64_t backoff_ms, const struct store_limits *limits);
+/* Decides whether to try again, and sleeps if so: between half and all of `backoff_ms`, doubled for each earlier
+ * failure. False if the failure is permanent, after S3_ATTEMPTS_MAX attempts or two timeouts, and when the limits end
+ * the wait. */
+bool s3_retry_wait(struct s3_retry *retry, enum s3_failure failure, int64_t backoff_ms,
+                   const struct store_limits *limits);
 
 #endif

@@ -16,7 +16,8 @@ static void write_hex(const unsigned char digest[SHA256_DIGEST_LENGTH], char out
         snprintf(out + 2 * i, 3, "%02x", digest[i]);
 }
 
-static bool hash_canonical_request(const struct s3_signed_request *request, char out_names[NAMES_BYTES], char out_hash[HEX_BYTES])
+static bool hash_canonical_request(const struct s3_signed_request *request, char out_names[NAMES_BYTES],
+                                   char out_hash[HEX_BYTES])
 {
     unsigned char digest[SHA256_DIGEST_LENGTH] = {0};
     struct bounded_text text;
@@ -50,7 +51,8 @@ static bool chain_hmacs(const char *secret, const char *const texts[], size_t co
     bool is_done = true;
 
     for (size_t i = 0; i < count && is_done; i++) {
-        is_done = HMAC(EVP_sha256(), key, key_bytes, (const unsigned char *)texts[i], strlen(texts[i]), digest, NULL) != NULL;
+        is_done =
+            HMAC(EVP_sha256(), key, key_bytes, (const unsigned char *)texts[i], strlen(texts[i]), digest, NULL) != NULL;
         memcpy(key, digest, sizeof digest);
         key_bytes = sizeof digest;
     }
@@ -71,7 +73,7 @@ bool s3_sign(const struct s3_access *access, const struct s3_signed_request *req
     snprintf(to_sign, sizeof to_sign, "AWS4-HMAC-SHA256\n%.16s\n%s\n%s", request->time, scope, hash);
     if (!chain_hmacs(access->secret, texts, sizeof texts / sizeof texts[0], signature))
         return false;
-    snprintf(out, S3_AUTHORIZATION_BYTES, "AWS4-HMAC-SHA256 Credential=%s/%s, SignedHeaders=%s, Signature=%s", access->key, scope, names,
-             signature);
+    snprintf(out, S3_AUTHORIZATION_BYTES, "AWS4-HMAC-SHA256 Credential=%s/%s, SignedHeaders=%s, Signature=%s",
+             access->key, scope, names, signature);
     return true;
 }

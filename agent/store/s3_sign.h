@@ -26,6 +26,7 @@ struct s3_signed_request {
 };
 
 /* Computes the value of the Authorization header. False without memory. */
-USHER_MUST_CHECK bool s3_sign(const struct s3_access *access, const struct s3_signed_request *request, char out[S3_AUTHORIZATION_BYTES]);
+USHER_MUST_CHECK bool s3_sign(const struct s3_access *access, const struct s3_signed_request *request,
+                              char out[S3_AUTHORIZATION_BYTES]);
 
 #endif

@@ -1,9 +1,9 @@
 /* Uploads a snapshot in one of two modes.
  *
- * Streamed: one PUT, straight from etcd. It needs no memory and the fewest permissions, but it cannot be replayed, so after a failure
- * the caller restarts the whole snapshot.
- * Buffered: from memory, with Content-MD5, as a multipart upload if it exceeds one part. Each request is retried by itself. This is for
- * small and very large snapshots, for servers that reject the streamed PUT, and for connections that keep breaking. */
+ * Streamed: one PUT, straight from etcd. It needs no memory and the fewest permissions, but it cannot be replayed, so
+ * after a failure the caller restarts the whole snapshot. Buffered: from memory, with Content-MD5, as a multipart
+ * upload if it exceeds one part. Each request is retried by itself. This is for small and very large snapshots, for
+ * servers that reject the streamed PUT, and for connections that keep breaking. */
 #include <openssl/evp.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,8 +15,12 @@
 
 enum { PARTS_BYTES = 4 * 1024 * 1024, ABORT_MS = 10 * 1000, STREAMED_ATTEMPTS = 2 };
 
-/* --- what a refusal shows ---------------------------------------------------------------------------------------------------------------- */
-static bool mentions(const struct s3_call *call, const char *text) { return strcasestr(bounded_text_c(&call->reply), text) != NULL; }
+/* --- what a refusal shows
+ * ---------------------------------------------------------------------------------------------------------------- */
+static bool mentions(const struct s3_call *call, const char *text)
+{
+    return strcasestr(bounded_text_c(&call->reply), text) != NULL;
+}
 
 /* Only a new name can do without the condition: it cannot belong to an older snapshot. */
 static bool drop_condition(struct s3 *s3, const struct s3_call *call)
@@ -46,7 +50,8 @@ static bool exists_already(const struct s3 *s3, struct usher_error *err)
                                "an attempt got no response, and now an object with this name exists" TEXT_NEXT
                                "verify it with `etcd-usher snapshot %s --check`, or take a snapshot under another name",
                                place, place);
-    return usher_error_set(err, "%s already exists, and was not overwritten" TEXT_NEXT "give the new snapshot another name", place);
+    return usher_error_set(
+        err, "%s already exists, and was not overwritten" TEXT_NEXT "give the new snapshot another name", place);
 }
 
 /* Records what a restart can do about a call that failed for good. err has its explanation already. */
@@ -55,7 +60,8 @@ static bool note_failure(struct s3 *s3, const struct s3_call *call, struct usher
     bool has_response = s3_call_has_response(call);
 
     s3->write.is_taken = has_response && (call->status == 412 || s3_call_has_code(call, "ConditionalRequestConflict"));
-    if (has_response && s3_call_has_code(call, "NoSuchUpload")) /* it was aborted, or completed by an attempt that got no response */
+    if (has_response &&
+        s3_call_has_code(call, "NoSuchUpload")) /* it was aborted, or completed by an attempt that got no response */
         s3->write.failure = S3_FAILURE_TRANSIENT;
     return s3->write.is_taken && s3->mode.may_have_landed ? exists_already(s3, err) : false;
 }
@@ -65,7 +71,9 @@ static void note_success(struct s3 *s3, const struct s3_call *call)
     s3->write.is_encrypted |= s3_call_header(call, "x-amz-server-side-encryption")[0] != '\0';
 }
 
-/* --- buffered ---------------------------------------------------------------------------------------------------------------------------- */
+/* --- buffered
+ * ----------------------------------------------------------------------------------------------------------------------------
+ */
 /* End *out_call either way. */
 static bool ask(struct s3 *s3, struct s3_request *request, struct s3_call *out_call, struct usher_error *err)
 {
@@ -82,7 +90,8 @@ static bool ask(struct s3 *s3, struct s3_request *request, struct s3_call *out_c
     return true;
 }
 
-/* A server that takes the bucket from the host name puts our path-style "BUCKET/" into the key, where no listing would find it. */
+/* A server that takes the bucket from the host name puts our path-style "BUCKET/" into the key, where no listing would
+ * find it. */
 static bool confirm_key(const struct s3 *s3, const char *reply, struct usher_error *err)
 {
     char key[STORE_BUCKET_BYTES + STORE_PATH_BYTES], misplaced[sizeof key];
@@ -90,15 +99,19 @@ static bool confirm_key(const struct s3 *s3, const char *reply, struct usher_err
     snprintf(misplaced, sizeof misplaced, "%s/%s", s3->write.target->bucket, s3->write.target->path);
     return !s3_element(&reply, "Key", key, sizeof key) || strcmp(key, misplaced) != 0 ||
            usher_error_set(err,
-                           "the S3 endpoint also contains the bucket name" TEXT_SEEN "%s would store the key %s" TEXT_NEXT
+                           "the S3 endpoint also contains the bucket name" TEXT_SEEN
+                           "%s would store the key %s" TEXT_NEXT
                            "remove \"%s.\" from --s3-endpoint, and set --s3-addressing=virtual",
                            s3->access.host, key, s3->write.target->bucket);
 }
 
 static bool begin_parts(struct s3 *s3, struct usher_error *err)
 {
-    struct s3_request request = {
-        .method = "POST", .query = "uploads=", .body = "", .result = "</InitiateMultipartUploadResult>", .sets_encryption = true};
+    struct s3_request request = {.method = "POST",
+                                 .query = "uploads=",
+                                 .body = "",
+                                 .result = "</InitiateMultipartUploadResult>",
+                                 .sets_encryption = true};
     struct bounded_text upload;
     struct s3_call call;
     char id[sizeof s3->write.upload / 3] = "";
@@ -109,9 +122,10 @@ static bool begin_parts(struct s3 *s3, struct usher_error *err)
     if (is_done && s3_element(&at, "UploadId", id, sizeof id))
         s3_encode(id, "", &upload);
     snprintf(s3->write.upload, sizeof s3->write.upload, "%s", bounded_text_c(&upload));
-    is_done = is_done && (s3->write.upload[0] != '\0' || usher_error_set(err, "%s returned no UploadId", s3->access.host)) &&
-              confirm_key(s3, bounded_text_c(&call.reply), err) &&
-              (bounded_text_add_c(&s3->write.parts, "<CompleteMultipartUpload>") || usher_error_set(err, "out of memory"));
+    is_done =
+        is_done && (s3->write.upload[0] != '\0' || usher_error_set(err, "%s returned no UploadId", s3->access.host)) &&
+        confirm_key(s3, bounded_text_c(&call.reply), err) &&
+        (bounded_text_add_c(&s3->write.parts, "<CompleteMultipartUpload>") || usher_error_set(err, "out of memory"));
     bounded_text_done(&upload);
     s3_call_end(&call);
     return is_done;
@@ -121,7 +135,8 @@ static bool note_part(struct s3 *s3, const char *etag, struct usher_error *err)
 {
     if (strpbrk(etag, "<&") != NULL)
         return usher_error_set(err, "%s returned an invalid ETag for part %u", s3->access.host, s3->write.part_count);
-    return bounded_text_printf(&s3->write.parts, "<Part><PartNumber>%u</PartNumber><ETag>%s</ETag></Part>", s3->write.part_count, etag) ||
+    return bounded_text_printf(&s3->write.parts, "<Part><PartNumber>%u</PartNumber><ETag>%s</ETag></Part>",
+                               s3->write.part_count, etag) ||
            usher_error_set(err, "the snapshot has too many parts");
 }
 
@@ -174,7 +189,8 @@ static bool add_to_buffer(struct s3 *s3, const unsigned char *data, size_t bytes
 static bool complete_parts(struct s3 *s3, struct usher_error *err)
 {
     char query[sizeof s3->write.upload + 16];
-    struct s3_request request = {.method = "POST", .query = query, .result = "</CompleteMultipartUploadResult>", .stores_object = true};
+    struct s3_request request = {
+        .method = "POST", .query = query, .result = "</CompleteMultipartUploadResult>", .stores_object = true};
     struct s3_call call;
     bool is_done;
 
@@ -213,7 +229,9 @@ static bool begin_buffered(struct s3 *s3, struct usher_error *err)
     return (s3->write.bytes <= s3->part_bytes && !s3->access.host_may_be_bucket) || begin_parts(s3, err);
 }
 
-/* --- streamed ---------------------------------------------------------------------------------------------------------------------------- */
+/* --- streamed
+ * ----------------------------------------------------------------------------------------------------------------------------
+ */
 static bool begin_stream(struct s3 *s3, struct usher_error *err)
 {
     const struct s3_request request = {.method = "PUT",
@@ -231,7 +249,8 @@ static bool begin_stream(struct s3 *s3, struct usher_error *err)
     return s3_call_begin(&s3->write.stream, &s3->access, s3->write.limits, &request, err);
 }
 
-/* A refusal can come at any time: a proxy answers "100 Continue" by itself, and libcurl waits for it for only one second. */
+/* A refusal can come at any time: a proxy answers "100 Continue" by itself, and libcurl waits for it for only one
+ * second. */
 static bool fail_stream(struct s3 *s3, struct usher_error *err)
 {
     const struct s3_call *call = &s3->write.stream;
@@ -254,7 +273,9 @@ static bool finish_stream(struct s3 *s3, struct usher_error *err)
     return true;
 }
 
-/* --- either mode ------------------------------------------------------------------------------------------------------------------------- */
+/* --- either mode
+ * -------------------------------------------------------------------------------------------------------------------------
+ */
 /* Some servers ignore If-None-Match. Write-only credentials cannot look, and have to rely on it. */
 static bool name_is_free(struct s3 *s3, struct usher_error *err)
 {
@@ -265,8 +286,8 @@ static bool name_is_free(struct s3 *s3, struct usher_error *err)
     return s3->status >= 300 && s3->status < 500;
 }
 
-bool s3_write_begin(struct s3 *s3, const struct store_place *target, bool is_new_name, uint64_t bytes, const struct store_limits *limits,
-                    struct usher_error *err)
+bool s3_write_begin(struct s3 *s3, const struct store_place *target, bool is_new_name, uint64_t bytes,
+                    const struct store_limits *limits, struct usher_error *err)
 {
     bool is_streamed = bytes > S3_SMALL_BYTES && bytes <= s3->single_bytes && !s3->mode.is_buffered &&
                        s3->mode.restarts.failures < STREAMED_ATTEMPTS && !s3->access.host_may_be_bucket;
@@ -304,13 +325,15 @@ bool s3_write_keep(struct s3 *s3, struct usher_error *err)
     char place[STORE_TEXT_BYTES];
 
     if (!give(s3, write->last, write->last_bytes, err) ||
-        !(write->is_streaming ? finish_stream(s3, err) : send_buffer(s3, err) && (write->upload[0] == '\0' || complete_parts(s3, err))))
+        !(write->is_streaming ? finish_stream(s3, err)
+                              : send_buffer(s3, err) && (write->upload[0] == '\0' || complete_parts(s3, err))))
         return false;
     s3->mode = (struct s3_write_mode){0};
     store_place_write(write->target, place);
     return s3->access.encryption == NULL || write->is_encrypted ||
            usher_error_set(err,
-                           "%s was stored, but may be unencrypted" TEXT_SEEN "%s did not confirm x-amz-server-side-encryption" TEXT_NEXT
+                           "%s was stored, but may be unencrypted" TEXT_SEEN
+                           "%s did not confirm x-amz-server-side-encryption" TEXT_NEXT
                            "enable server-side encryption on that server, or remove --s3-sse",
                            place, s3->access.host);
 }

@@ -29,7 +29,8 @@ static char decode(const char **at)
     static const struct {
         const char *entity;
         char means;
-    } entities[] = {{"&amp;", '&'}, {"&lt;", '<'}, {"&gt;", '>'}, {"&quot;", '"'}, {"&apos;", '\''}, {"&#34;", '"'}, {"&#39;", '\''}};
+    } entities[] = {{"&amp;", '&'},   {"&lt;", '<'},  {"&gt;", '>'},  {"&quot;", '"'},
+                    {"&apos;", '\''}, {"&#34;", '"'}, {"&#39;", '\''}};
 
     for (size_t i = 0; i < sizeof entities / sizeof entities[0]; i++)
         if (strncmp(*at, entities[i].entity, strlen(entities[i].entity)) == 0) {

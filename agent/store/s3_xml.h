@@ -1,15 +1,17 @@
-/* Reads elements from S3's XML responses. The elements that are needed have no attributes, and never contain one of the same name. */
+/* Reads elements from S3's XML responses. The elements that are needed have no attributes, and never contain one of the
+ * same name. */
 #ifndef USHER_STORE_S3_XML_H
 #define USHER_STORE_S3_XML_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Copies the text of the next element `name` at or after *at, and moves *at behind it. Entities are decoded, control characters become
- * spaces, and the text is truncated to fit. Returns false if there is no such element. */
+/* Copies the text of the next element `name` at or after *at, and moves *at behind it. Entities are decoded, control
+ * characters become spaces, and the text is truncated to fit. Returns false if there is no such element. */
 bool s3_element(const char **at, const char *name, char *out, size_t out_bytes);
 
-/* Like s3_element(), but copies the content unchanged, so that its children can be searched without running into the next element. */
+/* Like s3_element(), but copies the content unchanged, so that its children can be searched without running into the
+ * next element. */
 bool s3_element_raw(const char **at, const char *name, char *out, size_t out_bytes);
 
 #endif

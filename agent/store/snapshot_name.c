@@ -10,8 +10,8 @@ static const char shape[] = "etcd-DDDDDDDDTDDDDDDZ-";
 
 void snapshot_name_write(const struct snapshot_name *name, char out_text[SNAPSHOT_NAME_BYTES])
 {
-    snprintf(out_text, SNAPSHOT_NAME_BYTES, "etcd-%08" PRIu64 "T%06" PRIu64 "Z-%" PRIu64 "-%016" PRIx64 ".db", name->time / 1000000,
-             name->time % 1000000, name->revision, name->cluster.value);
+    snprintf(out_text, SNAPSHOT_NAME_BYTES, "etcd-%08" PRIu64 "T%06" PRIu64 "Z-%" PRIu64 "-%016" PRIx64 ".db",
+             name->time / 1000000, name->time % 1000000, name->revision, name->cluster.value);
 }
 
 /* What snapshot_name_write() writes, letter by letter: a name that only looks like one of ours is somebody else's. */

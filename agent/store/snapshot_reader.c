@@ -17,7 +17,8 @@ static bool fail(struct arrival *arrival, enum reason reason)
 
 bool arrival_expect(struct arrival *arrival, uint64_t source_bytes, struct usher_error *err)
 {
-    return arrival->file.path == NULL || whole_file_has_room(&arrival->file, source_bytes, err) || fail(arrival, REASON_STORE_NO_SPACE);
+    return arrival->file.path == NULL || whole_file_has_room(&arrival->file, source_bytes, err) ||
+           fail(arrival, REASON_STORE_NO_SPACE);
 }
 
 static bool save(struct arrival *arrival, const void *piece, size_t bytes, struct usher_error *err)
@@ -42,9 +43,11 @@ static bool take_unpacked(void *self, const void *piece, size_t bytes, struct us
     return trailing_sum_add(&arrival->sum, piece, bytes, err) && save(arrival, piece, bytes, err);
 }
 
-bool arrival_begin(struct arrival *arrival, const char *name, const struct store_limits *limits, const char *path, struct usher_error *err)
+bool arrival_begin(struct arrival *arrival, const char *name, const struct store_limits *limits, const char *path,
+                   struct usher_error *err)
 {
-    *arrival = (struct arrival){.name = name, .result.reason = REASON_STORE_UNREADABLE, .file = {.fd = -1, .directory = -1}};
+    *arrival =
+        (struct arrival){.name = name, .result.reason = REASON_STORE_UNREADABLE, .file = {.fd = -1, .directory = -1}};
     arrival->unpack = unpack_new(name, limits, (struct unpack_sink){take_unpacked, arrival});
     if (arrival->unpack == NULL)
         return usher_error_set(err, "out of memory");
@@ -59,7 +62,9 @@ bool arrival_add(struct arrival *arrival, const void *piece, size_t bytes, struc
     return unpack_add(arrival->unpack, piece, bytes, err) || fail(arrival, unpack_failure(arrival->unpack));
 }
 
-/* --- the verdict ------------------------------------------------------------------------------------------------------------------------- */
+/* --- the verdict
+ * -------------------------------------------------------------------------------------------------------------------------
+ */
 /* Installed kubectl plugins match "is no whole snapshot", and send the file again. */
 static bool verify_checksum(struct arrival *arrival, struct usher_error *err)
 {
@@ -70,8 +75,8 @@ static bool verify_checksum(struct arrival *arrival, struct usher_error *err)
     }
     usher_error_set(err,
                     "%s is no whole snapshot (it is truncated or corrupt)" TEXT_SEEN
-                    "the last 32 of its %llu bytes are not a matching checksum, and it is not a complete copy of member/snap/db" TEXT_NEXT
-                    "transfer it again, or use another snapshot",
+                    "the last 32 of its %llu bytes are not a matching checksum, and it is not a complete copy of "
+                    "member/snap/db" TEXT_NEXT "transfer it again, or use another snapshot",
                     arrival->name, (unsigned long long)arrival->sum.bytes);
     return fail(arrival, REASON_STORE_INCOMPLETE);
 }
@@ -81,7 +86,8 @@ static bool append_checksum(struct arrival *arrival, struct usher_error *err)
     struct trailing_sum *sum = &arrival->sum;
 
     arrival->result.bytes = sum->bytes + STORE_SUM_BYTES;
-    if (EVP_DigestUpdate(sum->sum, sum->last, sum->last_bytes) != 1 || EVP_DigestFinal_ex(sum->sum, arrival->result.sum, NULL) != 1)
+    if (EVP_DigestUpdate(sum->sum, sum->last, sum->last_bytes) != 1 ||
+        EVP_DigestFinal_ex(sum->sum, arrival->result.sum, NULL) != 1)
         return usher_error_set(err, "cannot compute the SHA-256 of %s", arrival->name);
     return save(arrival, arrival->result.sum, STORE_SUM_BYTES, err);
 }
@@ -101,13 +107,15 @@ static bool verify_structure(struct arrival *arrival, struct usher_error *err)
     return true;
 }
 
-/* The checksum comes first: after a failed transfer, the advice is to repeat it, whatever the damaged bytes look like. */
+/* The checksum comes first: after a failed transfer, the advice is to repeat it, whatever the damaged bytes look like.
+ */
 bool arrival_verify(struct arrival *arrival, struct usher_error *err)
 {
     if (!unpack_end(arrival->unpack, err))
         return fail(arrival, unpack_failure(arrival->unpack));
     arrival->result.is_bare = !arrival->needs_checksum && bare_database_is_one(&arrival->bare);
-    return (arrival->result.is_bare ? append_checksum(arrival, err) : verify_checksum(arrival, err)) && verify_structure(arrival, err);
+    return (arrival->result.is_bare ? append_checksum(arrival, err) : verify_checksum(arrival, err)) &&
+           verify_structure(arrival, err);
 }
 
 bool arrival_keep(struct arrival *arrival, struct usher_error *err)

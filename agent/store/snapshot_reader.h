@@ -1,5 +1,6 @@
-/* The read path of every snapshot: unpacks it, verifies its checksum and its database's structure, and optionally saves it as a standard
- * etcd snapshot (the database followed by its SHA-256). The file appears only if everything was verified. */
+/* The read path of every snapshot: unpacks it, verifies its checksum and its database's structure, and optionally saves
+ * it as a standard etcd snapshot (the database followed by its SHA-256). The file appears only if everything was
+ * verified. */
 #ifndef USHER_STORE_SNAPSHOT_READER_H
 #define USHER_STORE_SNAPSHOT_READER_H
 
@@ -24,8 +25,8 @@ struct arrival {
 
 /* `path` NULL = only verify. `name`, `limits` and `path` are borrowed. Call arrival_done() whatever the result.
  * After any failure, result.reason says why. */
-USHER_MUST_CHECK bool arrival_begin(struct arrival *arrival, const char *name, const struct store_limits *limits, const char *path,
-                                    struct usher_error *err);
+USHER_MUST_CHECK bool arrival_begin(struct arrival *arrival, const char *name, const struct store_limits *limits,
+                                    const char *path, struct usher_error *err);
 /* Fails early if a source of this size cannot fit on the volume. */
 USHER_MUST_CHECK bool arrival_expect(struct arrival *arrival, uint64_t source_bytes, struct usher_error *err);
 USHER_MUST_CHECK bool arrival_add(struct arrival *arrival, const void *piece, size_t bytes, struct usher_error *err);

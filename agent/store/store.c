@@ -9,7 +9,8 @@
 #include "s3.h"
 #include "usher/disk/restore_space.h"
 
-static bool open_s3(struct store *store, const struct settings *settings, char *const environment[], struct usher_error *err)
+static bool open_s3(struct store *store, const struct settings *settings, char *const environment[],
+                    struct usher_error *err)
 {
     store->s3 = calloc(1, sizeof *store->s3);
     if (store->s3 == NULL)
@@ -28,7 +29,8 @@ bool store_open(const char *text, const struct settings *settings, char *const e
     if (store == NULL)
         return usher_error_set(err, "out of memory");
     store->file = (struct whole_file){.fd = -1, .directory = -1};
-    if (!store_place_parse(text, &store->place, err) || (store->place.kind == STORE_S3 && !open_s3(store, settings, environment, err))) {
+    if (!store_place_parse(text, &store->place, err) ||
+        (store->place.kind == STORE_S3 && !open_s3(store, settings, environment, err))) {
         store_close(store);
         return false;
     }
@@ -53,9 +55,11 @@ const char *store_written(const struct store *store) { return store->written; }
 const char *store_fetched(const struct store *store) { return store->fetched; }
 const struct store_result *store_result(const struct store *store) { return &store->result; }
 
-/* --- a new snapshot ---------------------------------------------------------------------------------------------------------------------- */
-bool store_write_begin(struct store *store, const struct snapshot_name *name, uint64_t bytes, const struct store_limits *limits,
-                       struct usher_error *err)
+/* --- a new snapshot
+ * ----------------------------------------------------------------------------------------------------------------------
+ */
+bool store_write_begin(struct store *store, const struct snapshot_name *name, uint64_t bytes,
+                       const struct store_limits *limits, struct usher_error *err)
 {
     char text[SNAPSHOT_NAME_BYTES];
 
@@ -67,24 +71,27 @@ bool store_write_begin(struct store *store, const struct snapshot_name *name, ui
     if (!store->place.is_one && !store_place_in(&store->place, text, &store->target, err))
         return false;
     store_place_write(&store->target, store->written);
-    return store->s3 != NULL ? s3_write_begin(store->s3, &store->target, !store->place.is_one, bytes, &store->limits, err)
-                             : store_file_begin(store, bytes, err);
+    return store->s3 != NULL
+               ? s3_write_begin(store->s3, &store->target, !store->place.is_one, bytes, &store->limits, err)
+               : store_file_begin(store, bytes, err);
 }
 
 bool store_write_add(struct store *store, const void *data, size_t bytes, struct usher_error *err)
 {
     if (bytes > store->announced_bytes - store->given_bytes)
-        return usher_error_set(err, "etcd sent more than the %" PRIu64 " bytes that it announced", store->announced_bytes);
+        return usher_error_set(err, "etcd sent more than the %" PRIu64 " bytes that it announced",
+                               store->announced_bytes);
     store->given_bytes += bytes;
-    return store->s3 != NULL ? s3_write_add(store->s3, data, bytes, err)
-                             : !store_limits_are_over(&store->limits, err) && whole_file_add(&store->file, data, bytes, err);
+    return store->s3 != NULL
+               ? s3_write_add(store->s3, data, bytes, err)
+               : !store_limits_are_over(&store->limits, err) && whole_file_add(&store->file, data, bytes, err);
 }
 
 bool store_write_keep(struct store *store, struct usher_error *err)
 {
     if (store->given_bytes != store->announced_bytes)
-        return usher_error_set(err, "etcd sent %" PRIu64 " of the %" PRIu64 " bytes that it announced", store->given_bytes,
-                               store->announced_bytes);
+        return usher_error_set(err, "etcd sent %" PRIu64 " of the %" PRIu64 " bytes that it announced",
+                               store->given_bytes, store->announced_bytes);
     return store->s3 != NULL ? s3_write_keep(store->s3, err) : whole_file_keep_new(&store->file, err);
 }
 
@@ -99,11 +106,15 @@ bool store_write_may_restart(struct store *store)
 {
     struct stat entry;
 
-    return store->s3 != NULL ? s3_write_may_restart(store->s3) : !store->place.is_one && lstat(store->target.path, &entry) == 0;
+    return store->s3 != NULL ? s3_write_may_restart(store->s3)
+                             : !store->place.is_one && lstat(store->target.path, &entry) == 0;
 }
 
-/* --- an old one -------------------------------------------------------------------------------------------------------------------------- */
-bool store_find_newest(struct store *store, const struct store_limits *limits, char out_text[STORE_TEXT_BYTES], struct usher_error *err)
+/* --- an old one
+ * --------------------------------------------------------------------------------------------------------------------------
+ */
+bool store_find_newest(struct store *store, const struct store_limits *limits, char out_text[STORE_TEXT_BYTES],
+                       struct usher_error *err)
 {
     struct store_place found;
 
@@ -114,13 +125,15 @@ bool store_find_newest(struct store *store, const struct store_limits *limits, c
     return true;
 }
 
-static bool read_source(const struct store *store, const struct store_place *source, struct arrival *arrival, struct usher_error *err)
+static bool read_source(const struct store *store, const struct store_place *source, struct arrival *arrival,
+                        struct usher_error *err)
 {
     const char *slash = strrchr(source->path, '/');
     struct snapshot_name name;
 
     arrival->needs_checksum = snapshot_name_read(slash != NULL ? slash + 1 : source->path, &name);
-    if (store->s3 != NULL ? s3_read(store->s3, source, &store->limits, arrival, err) : store_file_read(store, source->path, arrival, err))
+    if (store->s3 != NULL ? s3_read(store->s3, source, &store->limits, arrival, err)
+                          : store_file_read(store, source->path, arrival, err))
         return true;
     if (store_is_absent(store, source))
         arrival->result.reason = REASON_STORE_NOT_FOUND;
@@ -146,8 +159,8 @@ bool store_fetch(struct store *store, const struct store_limits *limits, const c
     return is_done;
 }
 
-bool store_check(struct store *store, const struct store_limits *limits, uint64_t *out_bytes, unsigned char out_sum[STORE_SUM_BYTES],
-                 struct usher_error *err)
+bool store_check(struct store *store, const struct store_limits *limits, uint64_t *out_bytes,
+                 unsigned char out_sum[STORE_SUM_BYTES], struct usher_error *err)
 {
     if (!store_fetch(store, limits, NULL, err))
         return false;
@@ -160,8 +173,8 @@ bool store_receive(int fd, const char *label, const struct store_limits *limits,
                    struct store_result *out_result, struct usher_error *err)
 {
     struct arrival arrival;
-    bool is_done =
-        arrival_begin(&arrival, label, limits, path, err) && store_file_copy(fd, limits, &arrival, err) && arrival_verify(&arrival, err);
+    bool is_done = arrival_begin(&arrival, label, limits, path, err) && store_file_copy(fd, limits, &arrival, err) &&
+                   arrival_verify(&arrival, err);
 
     if (is_done && data_dir != NULL && !restore_has_room(data_dir, arrival.result.bytes, err)) {
         arrival.result.reason = REASON_STORE_NO_SPACE;
@@ -173,7 +186,8 @@ bool store_receive(int fd, const char *label, const struct store_limits *limits,
     return is_done;
 }
 
-bool store_fetch_fd(int fd, const char *label, const struct store_limits *limits, const char *path, struct usher_error *err)
+bool store_fetch_fd(int fd, const char *label, const struct store_limits *limits, const char *path,
+                    struct usher_error *err)
 {
     struct store_result result;
 

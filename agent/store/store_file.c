@@ -22,12 +22,14 @@ static void directory_of(const char *path, char out[STORE_PATH_BYTES])
 
 static bool no_directory(const char *directory, int number, struct usher_error *err)
 {
-    return usher_error_set(err, "%s cannot be used as a directory" TEXT_SEEN "%s" TEXT_NEXT "%s", directory, strerror(number),
+    return usher_error_set(err, "%s cannot be used as a directory" TEXT_SEEN "%s" TEXT_NEXT "%s", directory,
+                           strerror(number),
                            number == ENOENT || number == ENOTDIR ? "mount or create the directory"
                                                                  : "give this user read and write permission on it");
 }
 
-/* A directory that is missing is not made: mostly it is a volume that is not mounted, and the disk below it is the wrong place. */
+/* A directory that is missing is not made: mostly it is a volume that is not mounted, and the disk below it is the
+ * wrong place. */
 bool store_file_begin(struct store *store, uint64_t bytes, struct usher_error *err)
 {
     const char *path = store->target.path;
@@ -38,7 +40,8 @@ bool store_file_begin(struct store *store, uint64_t bytes, struct usher_error *e
     if (access(directory, W_OK | X_OK) != 0)
         return no_directory(directory, errno, err);
     if (lstat(path, &entry) == 0)
-        return usher_error_set(err, "%s already exists, and was not overwritten" TEXT_NEXT "give the new snapshot another name", path);
+        return usher_error_set(
+            err, "%s already exists, and was not overwritten" TEXT_NEXT "give the new snapshot another name", path);
     return whole_file_begin(&store->file, path, err) && whole_file_has_room(&store->file, bytes, err);
 }
 
@@ -47,10 +50,12 @@ static bool visit_entry(DIR *entries, const char *name, const struct folder_visi
     struct folder_item item = {.name = name};
     struct stat entry;
 
-    if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strncmp(name, visitor->prefix, strlen(visitor->prefix)) != 0 ||
+    if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
+        strncmp(name, visitor->prefix, strlen(visitor->prefix)) != 0 ||
         strncmp(name, WHOLE_FILE_PART, strlen(WHOLE_FILE_PART)) == 0)
         return true;
-    if (fstatat(dirfd(entries), name, &entry, 0) != 0) /* unless retention has just deleted it, it may be the newest snapshot */
+    if (fstatat(dirfd(entries), name, &entry, 0) !=
+        0) /* unless retention has just deleted it, it may be the newest snapshot */
         return errno == ENOENT || visitor->visit(visitor->self, &item, err);
     item.is_folder = S_ISDIR(entry.st_mode);
     item.bytes = (uint64_t)entry.st_size;
@@ -106,8 +111,9 @@ static bool wait_for_input(int fd, const char *label, const struct store_limits 
         if (ready < 0 && errno != EINTR)
             return usher_error_errno(err, errno, "cannot read %s", label);
         if (deadline_is_over(silence))
-            return usher_error_set(err, "cannot read %s" TEXT_SEEN "no data arrived for %lld s" TEXT_NEXT "send the snapshot again", label,
-                                   (long long)silence_ms / 1000);
+            return usher_error_set(
+                err, "cannot read %s" TEXT_SEEN "no data arrived for %lld s" TEXT_NEXT "send the snapshot again", label,
+                (long long)silence_ms / 1000);
     }
     return false;
 }
@@ -151,7 +157,8 @@ static bool delete_snapshot(const struct store *store, const struct snapshot_nam
 
     snapshot_name_write(snapshot, name);
     snprintf(path, sizeof path, "%s/%s", store->place.path, name);
-    return unlink(path) == 0 || errno == ENOENT || usher_error_errno(err, errno, "cannot delete the old snapshot %s", path);
+    return unlink(path) == 0 || errno == ENOENT ||
+           usher_error_errno(err, errno, "cannot delete the old snapshot %s", path);
 }
 
 bool store_tidy(struct store *store, const struct snapshot_retention *retention, struct usher_error *err)

@@ -9,7 +9,8 @@
 
 enum { SHOWN_MAX = 5, SHOWN_NAME_BYTES = 200 };
 
-bool store_place_in(const struct store_place *folder, const char *name, struct store_place *out, struct usher_error *err)
+bool store_place_in(const struct store_place *folder, const char *name, struct store_place *out,
+                    struct usher_error *err)
 {
     const char *slash = folder->path[0] == '\0' || strcmp(folder->path, "/") == 0 ? "" : "/";
     int length;
@@ -29,7 +30,8 @@ bool store_walk(const struct store *store, const struct folder_visitor *visitor,
 
 bool store_stat(const struct store *store, struct folder_item *out, struct usher_error *err)
 {
-    return store->s3 != NULL ? s3_stat(store->s3, &store->place, &store->limits, out, err) : store_file_stat(store->place.path, out, err);
+    return store->s3 != NULL ? s3_stat(store->s3, &store->place, &store->limits, out, err)
+                             : store_file_stat(store->place.path, out, err);
 }
 
 bool store_is_absent(const struct store *store, const struct store_place *place)
@@ -37,8 +39,10 @@ bool store_is_absent(const struct store *store, const struct store_place *place)
     return store->s3 != NULL ? store->s3->status == 404 : access(place->path, F_OK) != 0 && errno == ENOENT;
 }
 
-/* Credentials may be allowed to read and not to list. A policy for "PREFIX/" and below denies reading the object "PREFIX". */
-bool store_probe_single(const struct store *store, bool is_listed, bool *out_is_single, struct folder_item *out, struct usher_error *err)
+/* Credentials may be allowed to read and not to list. A policy for "PREFIX/" and below denies reading the object
+ * "PREFIX". */
+bool store_probe_single(const struct store *store, bool is_listed, bool *out_is_single, struct folder_item *out,
+                        struct usher_error *err)
 {
     const struct s3 *s3 = store->s3;
     struct usher_error problem = {0};
@@ -56,7 +60,8 @@ bool store_probe_single(const struct store *store, bool is_listed, bool *out_is_
     return false;
 }
 
-/* --- a folder without our names ---------------------------------------------------------------------------------------------------------- */
+/* --- a folder without our names
+ * ---------------------------------------------------------------------------------------------------------- */
 /* The most recently modified items, newest first. Subfolders come last. */
 struct sample {
     struct {
@@ -82,7 +87,8 @@ static bool add_to_sample(void *self, const struct folder_item *item, struct ush
     return true;
 }
 
-/* Other tools keep deltas, metadata and other clusters' snapshots side by side, so the newest file is not safe to pick. */
+/* Other tools keep deltas, metadata and other clusters' snapshots side by side, so the newest file is not safe to pick.
+ */
 static bool explain_no_snapshot(struct store *store, struct usher_error *err)
 {
     char place[STORE_TEXT_BYTES], names[SHOWN_MAX * (SHOWN_NAME_BYTES + 2)] = "";
@@ -95,19 +101,23 @@ static bool explain_no_snapshot(struct store *store, struct usher_error *err)
     store_place_write(&store->place, place);
     store->result.reason = sample.count == 0 ? REASON_STORE_NOT_FOUND : REASON_STORE_AMBIGUOUS;
     if (sample.count == 0)
-        return usher_error_set(err, "there is no snapshot in %s" TEXT_SEEN "the location is empty" TEXT_NEXT "check it for typos%s", place,
-                               is_denied ? "; if it names one object, the credentials may not read that, or it is archived" : "");
+        return usher_error_set(
+            err, "there is no snapshot in %s" TEXT_SEEN "the location is empty" TEXT_NEXT "check it for typos%s", place,
+            is_denied ? "; if it names one object, the credentials may not read that, or it is archived" : "");
     for (size_t i = 0; i < sample.shown_count; i++)
         snprintf(names + strlen(names), sizeof names - strlen(names), "%s%s", i > 0 ? ", " : "", sample.items[i].name);
-    return usher_error_set(err,
-                           "cannot choose a snapshot in %s: none of its files has a name that etcd-usher generates" TEXT_SEEN
-                           "newest first (%zu of %zu): %s" TEXT_NEXT
-                           "append the name of the one to use, as in %s/%s; `etcd-usher snapshot %s --list` shows all files",
-                           place, sample.shown_count, sample.count, names, place, sample.items[0].name, place);
+    return usher_error_set(
+        err,
+        "cannot choose a snapshot in %s: none of its files has a name that etcd-usher generates" TEXT_SEEN
+        "newest first (%zu of %zu): %s" TEXT_NEXT
+        "append the name of the one to use, as in %s/%s; `etcd-usher snapshot %s --list` shows all files",
+        place, sample.shown_count, sample.count, names, place, sample.items[0].name, place);
 }
 
-/* --- a folder with our names ------------------------------------------------------------------------------------------------------------- */
-static bool place_of(const struct store *store, const struct snapshot_name *name, struct store_place *out, struct usher_error *err)
+/* --- a folder with our names
+ * ------------------------------------------------------------------------------------------------------------- */
+static bool place_of(const struct store *store, const struct snapshot_name *name, struct store_place *out,
+                     struct usher_error *err)
 {
     char text[SNAPSHOT_NAME_BYTES];
 
@@ -116,8 +126,8 @@ static bool place_of(const struct store *store, const struct snapshot_name *name
 }
 
 /* Only a person knows which of both is wanted. */
-static bool ask_for_one(struct store *store, const struct snapshot_name *at, const struct snapshot_name *other, bool are_two_clusters,
-                        struct usher_error *err)
+static bool ask_for_one(struct store *store, const struct snapshot_name *at, const struct snapshot_name *other,
+                        bool are_two_clusters, struct usher_error *err)
 {
     char place[STORE_TEXT_BYTES], other_place[STORE_TEXT_BYTES];
     struct store_place found, another;
@@ -136,7 +146,8 @@ static bool ask_for_one(struct store *store, const struct snapshot_name *at, con
     else
         usher_error_set(err,
                         "the latest snapshot has a lower revision than an earlier one" TEXT_SEEN
-                        "%s has a higher revision than the latest, %s: a new cluster was bootstrapped without the old data, or a clock was "
+                        "%s has a higher revision than the latest, %s: a new cluster was bootstrapped without the old "
+                        "data, or a clock was "
                         "wrong" TEXT_NEXT "specify the snapshot to use",
                         other_place, place);
     if (err != NULL)
@@ -161,7 +172,8 @@ static bool choose(struct store *store, const struct name_list *list, struct sto
     return explain_no_snapshot(store, err);
 }
 
-/* Other tools' snapshots need not end in .db, so such a name is tried as a folder first and as a single snapshot second. */
+/* Other tools' snapshots need not end in .db, so such a name is tried as a folder first and as a single snapshot
+ * second. */
 bool store_find(struct store *store, struct store_place *out, struct usher_error *err)
 {
     struct name_list list = {0};
@@ -169,8 +181,9 @@ bool store_find(struct store *store, struct store_place *out, struct usher_error
     struct folder_item single;
     bool is_single = store->place.is_one, is_found = is_single || store_walk(store, &visitor, err);
 
-    store->result = (struct store_result){.reason = !is_found && store_is_absent(store, &store->place) ? REASON_STORE_NOT_FOUND
-                                                                                                       : REASON_STORE_UNREADABLE};
+    store->result =
+        (struct store_result){.reason = !is_found && store_is_absent(store, &store->place) ? REASON_STORE_NOT_FOUND
+                                                                                           : REASON_STORE_UNREADABLE};
     if (!is_single && list.count == 0)
         is_found = store_probe_single(store, is_found, &is_single, &single, err);
     name_list_sort(&list);

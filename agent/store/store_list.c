@@ -4,12 +4,14 @@
 
 #include "store_parts.h"
 
-/* gcc 12's analyzer loses track of a pointer that is stored at a variable index, and reports each row's location as leaked. */
+/* gcc 12's analyzer loses track of a pointer that is stored at a variable index, and reports each row's location as
+ * leaked. */
 #ifndef __clang__
 #pragma GCC diagnostic ignored "-Wanalyzer-malloc-leak"
 #endif
 
-/* Entries are collected beyond the maximum and trimmed in batches, so that a large folder is not sorted once per entry. */
+/* Entries are collected beyond the maximum and trimmed in batches, so that a large folder is not sorted once per entry.
+ */
 enum { CAPACITY = STORE_LIST_MAX + STORE_LIST_MAX / 5 };
 
 struct row {
@@ -31,7 +33,8 @@ static int compare_rows(const void *a, const void *b)
     return order != 0 ? order : strcmp(first->location, second->location);
 }
 
-/* Sorts, and drops the oldest rows beyond the maximum. The highest revision stays: it shows that a newer snapshot lacks writes. */
+/* Sorts, and drops the oldest rows beyond the maximum. The highest revision stays: it shows that a newer snapshot lacks
+ * writes. */
 static void trim(struct collection *all)
 {
     size_t excess = all->count > STORE_LIST_MAX ? all->count - STORE_LIST_MAX : 0, highest = 0;
@@ -51,10 +54,12 @@ static void trim(struct collection *all)
     memmove(all->rows, all->rows + excess, all->count * sizeof *all->rows);
 }
 
-static bool add(struct collection *all, const struct store_place *place, const struct folder_item *item, struct usher_error *err)
+static bool add(struct collection *all, const struct store_place *place, const struct folder_item *item,
+                struct usher_error *err)
 {
     const char *slash = strrchr(place->path, '/');
-    struct store_entry entry = {.name.time = snapshot_time_from_unix(item->modified_s), .time_s = item->modified_s, .bytes = item->bytes};
+    struct store_entry entry = {
+        .name.time = snapshot_time_from_unix(item->modified_s), .time_s = item->modified_s, .bytes = item->bytes};
     char text[STORE_TEXT_BYTES];
     struct row *row;
 
@@ -92,7 +97,8 @@ static bool collect(const struct store *store, struct collection *all, struct us
     is_listed = store_walk(store, &visitor, err);
     if (all->count > 0)
         return is_listed;
-    return store_probe_single(store, is_listed, &is_single, &single, err) && (!is_single || add(all, &store->place, &single, err));
+    return store_probe_single(store, is_listed, &is_single, &single, err) &&
+           (!is_single || add(all, &store->place, &single, err));
 }
 
 /* One allocation: the entries, followed by their locations. NULL without memory. */
@@ -117,8 +123,8 @@ static struct store_entry *pack(const struct collection *all)
     return entries;
 }
 
-bool store_list(struct store *store, const struct store_limits *limits, struct store_entry **out_entries, size_t *out_count,
-                struct usher_error *err)
+bool store_list(struct store *store, const struct store_limits *limits, struct store_entry **out_entries,
+                size_t *out_count, struct usher_error *err)
 {
     struct collection all = {.place = &store->place, .rows = calloc(CAPACITY, sizeof *all.rows)};
     struct store_entry *entries = NULL;

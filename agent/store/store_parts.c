@@ -24,7 +24,8 @@ bool store_refuse(struct usher_error *err, const char *what, const char *next)
     return false;
 }
 
-/* --- the names of a folder ----------------------------------------------------------------------------------------------------------------- */
+/* --- the names of a folder
+ * ----------------------------------------------------------------------------------------------------------------- */
 void name_list_done(struct name_list *list)
 {
     free(list->names);

@@ -25,7 +25,8 @@ struct folder_item {
 
 struct folder_visitor {
     const char *prefix; /* only names that start with it are visited; "" = all */
-    bool (*visit)(void *self, const struct folder_item *item, struct usher_error *err); /* false ends the listing with err */
+    bool (*visit)(void *self, const struct folder_item *item,
+                  struct usher_error *err); /* false ends the listing with err */
     void *self;
 };
 
@@ -50,29 +51,37 @@ bool store_refuse(struct usher_error *err, const char *what, const char *next);
 /* True: err says that the call has to end. */
 bool store_limits_are_over(const struct store_limits *limits, struct usher_error *err);
 
-/* --- which snapshot a location means (store_find.c) -------------------------------------------------------------------------------------- */
+/* --- which snapshot a location means (store_find.c)
+ * -------------------------------------------------------------------------------------- */
 /* The location of the file or object `name` in `folder`. */
-USHER_MUST_CHECK bool store_place_in(const struct store_place *folder, const char *name, struct store_place *out, struct usher_error *err);
+USHER_MUST_CHECK bool store_place_in(const struct store_place *folder, const char *name, struct store_place *out,
+                                     struct usher_error *err);
 /* Visits the items directly in the store's folder, in no particular order. */
-USHER_MUST_CHECK bool store_walk(const struct store *store, const struct folder_visitor *visitor, struct usher_error *err);
-/* Size and modification time of the file or object that the store's location names. False if there is none, or it cannot be read. */
+USHER_MUST_CHECK bool store_walk(const struct store *store, const struct folder_visitor *visitor,
+                                 struct usher_error *err);
+/* Size and modification time of the file or object that the store's location names. False if there is none, or it
+ * cannot be read. */
 USHER_MUST_CHECK bool store_stat(const struct store *store, struct folder_item *out, struct usher_error *err);
 /* After a request for `place` failed: is that because it does not exist? */
 bool store_is_absent(const struct store *store, const struct store_place *place);
-/* For a location whose listing showed nothing of use, or failed (`is_listed` false): does it name a single file or object instead?
- * False if that is unknown too, or the listing's error stands; err says why. */
-USHER_MUST_CHECK bool store_probe_single(const struct store *store, bool is_listed, bool *out_is_single, struct folder_item *out,
-                                         struct usher_error *err);
+/* For a location whose listing showed nothing of use, or failed (`is_listed` false): does it name a single file or
+ * object instead? False if that is unknown too, or the listing's error stands; err says why. */
+USHER_MUST_CHECK bool store_probe_single(const struct store *store, bool is_listed, bool *out_is_single,
+                                         struct folder_item *out, struct usher_error *err);
 /* The snapshot that the store's location names, or the newest one in it. Sets the store's result.reason on failure. */
 USHER_MUST_CHECK bool store_find(struct store *store, struct store_place *out, struct usher_error *err);
 
-/* --- a directory (store_file.c) ---------------------------------------------------------------------------------------------------------- */
+/* --- a directory (store_file.c)
+ * ---------------------------------------------------------------------------------------------------------- */
 USHER_MUST_CHECK bool store_file_begin(struct store *store, uint64_t bytes, struct usher_error *err);
 USHER_MUST_CHECK bool store_file_list(const char *directory, struct name_list *out, struct usher_error *err);
-USHER_MUST_CHECK bool store_file_walk(const char *directory, const struct folder_visitor *visitor, struct usher_error *err);
+USHER_MUST_CHECK bool store_file_walk(const char *directory, const struct folder_visitor *visitor,
+                                      struct usher_error *err);
 USHER_MUST_CHECK bool store_file_stat(const char *path, struct folder_item *out, struct usher_error *err);
 /* Feeds `to` with everything up to the end of `fd`. Fails if nothing arrives for the silence limit. */
-USHER_MUST_CHECK bool store_file_copy(int fd, const struct store_limits *limits, struct arrival *to, struct usher_error *err);
-USHER_MUST_CHECK bool store_file_read(const struct store *store, const char *from, struct arrival *to, struct usher_error *err);
+USHER_MUST_CHECK bool store_file_copy(int fd, const struct store_limits *limits, struct arrival *to,
+                                      struct usher_error *err);
+USHER_MUST_CHECK bool store_file_read(const struct store *store, const char *from, struct arrival *to,
+                                      struct usher_error *err);
 
 #endif

@@ -1,5 +1,6 @@
-/* Extracts the database from a stream that may be compressed (gzip, zlib) or a zip archive. Any other stream that is not a known foreign
- * format passes through unchanged. Memory is constant, and the input is read once, from front to back. */
+/* Extracts the database from a stream that may be compressed (gzip, zlib) or a zip archive. Any other stream that is
+ * not a known foreign format passes through unchanged. Memory is constant, and the input is read once, from front to
+ * back. */
 #ifndef USHER_STORE_UNPACK_H
 #define USHER_STORE_UNPACK_H
 

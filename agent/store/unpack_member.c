@@ -19,12 +19,15 @@ bool unpack_corrupt(struct unpack *unpack, const char *seen, struct usher_error 
 bool unpack_unsupported(struct unpack *unpack, const char *what, const char *command, struct usher_error *err)
 {
     unpack->failure = REASON_STORE_UNSUPPORTED;
-    return usher_error_set(
-        err, "%s is in a format that etcd-usher does not read" TEXT_SEEN "%s" TEXT_NEXT "unpack it with `%s`, and use the snapshot in it",
-        unpack->label, what, command);
+    return usher_error_set(err,
+                           "%s is in a format that etcd-usher does not read" TEXT_SEEN "%s" TEXT_NEXT
+                           "unpack it with `%s`, and use the snapshot in it",
+                           unpack->label, what, command);
 }
 
-/* --- members ----------------------------------------------------------------------------------------------------------------------------- */
+/* --- members
+ * -----------------------------------------------------------------------------------------------------------------------------
+ */
 static bool identify_member(struct unpack *unpack, struct usher_error *err)
 {
     struct unpack_member *member = &unpack->member;
@@ -48,7 +51,8 @@ bool unpack_lacks_database(struct unpack *unpack, struct usher_error *err)
     if (unpack->nested == NULL)
         return unpack_corrupt(unpack, "it contains no etcd database", err);
     snprintf(what, sizeof what, "%s inside %s", unpack->nested->name, unpack->format->name);
-    return unpack_unsupported(unpack, what, strcmp(what, "tar inside gzip") == 0 ? "tar -xzf FILE" : unpack->format->command, err);
+    return unpack_unsupported(unpack, what,
+                              strcmp(what, "tar inside gzip") == 0 ? "tar -xzf FILE" : unpack->format->command, err);
 }
 
 bool unpack_member_add(struct unpack *unpack, const unsigned char *data, size_t bytes, struct usher_error *err)
@@ -83,7 +87,9 @@ bool unpack_member_end(struct unpack *unpack, struct usher_error *err)
     return is_good;
 }
 
-/* --- deflate ----------------------------------------------------------------------------------------------------------------------------- */
+/* --- deflate
+ * -----------------------------------------------------------------------------------------------------------------------------
+ */
 enum unpack_step unpack_inflate(struct unpack *unpack, struct usher_error *err)
 {
     z_stream *stream = &unpack->inflater;

@@ -50,7 +50,8 @@ bool unpack_lacks_database(struct unpack *unpack, struct usher_error *err);
 bool unpack_unsupported(struct unpack *unpack, const char *what, const char *command, struct usher_error *err);
 
 /* Unpacked bytes of the current member. They reach the sink if the member is a database. */
-USHER_MUST_CHECK bool unpack_member_add(struct unpack *unpack, const unsigned char *data, size_t bytes, struct usher_error *err);
+USHER_MUST_CHECK bool unpack_member_add(struct unpack *unpack, const unsigned char *data, size_t bytes,
+                                        struct usher_error *err);
 USHER_MUST_CHECK bool unpack_member_end(struct unpack *unpack, struct usher_error *err);
 /* Inflates the unread input into the current member. STEP_DONE at the end of the deflate stream. */
 enum unpack_step unpack_inflate(struct unpack *unpack, struct usher_error *err);

@@ -1,5 +1,6 @@
-/* Reads a zip archive (PKWARE APPNOTE.TXT, section 4.3) by its local headers. The central directory comes last, so a stream cannot use
- * it; it is only walked, to notice a truncated archive. Field offsets are from the record's signature. */
+/* Reads a zip archive (PKWARE APPNOTE.TXT, section 4.3) by its local headers. The central directory comes last, so a
+ * stream cannot use it; it is only walked, to notice a truncated archive. Field offsets are from the record's
+ * signature. */
 #include <string.h>
 
 #include "unpack_state.h"
@@ -12,7 +13,13 @@ enum {
     END_LOCATOR_64 = 0x07064b50,
     END_RECORD = 0x06054b50,
 };
-enum { LOCAL_HEADER_BYTES = 30, CENTRAL_HEADER_BYTES = 46, END_LOCATOR_BYTES = 20, END_RECORD_BYTES = 22, DESCRIPTOR_MAX_BYTES = 24 };
+enum {
+    LOCAL_HEADER_BYTES = 30,
+    CENTRAL_HEADER_BYTES = 46,
+    END_LOCATOR_BYTES = 20,
+    END_RECORD_BYTES = 22,
+    DESCRIPTOR_MAX_BYTES = 24
+};
 enum { FLAG_ENCRYPTED = 1, FLAG_DESCRIPTOR = 8, METHOD_STORED = 0, METHOD_DEFLATED = 8, EXTRA_ZIP64 = 1 };
 
 static size_t unread(const struct unpack *unpack) { return unpack->end - unpack->at; }
@@ -24,7 +31,9 @@ static uint64_t field(const struct unpack *unpack, size_t offset, size_t bytes)
 
 static enum unpack_step step_of(bool is_good) { return is_good ? STEP_DONE : STEP_FAILED; }
 
-/* --- records ----------------------------------------------------------------------------------------------------------------------------- */
+/* --- records
+ * -----------------------------------------------------------------------------------------------------------------------------
+ */
 /* The size of a stored entry. From 4 GiB on it is in an extra field, between `from` and `to`. */
 static uint64_t stored_size(const struct unpack *unpack, size_t from, size_t to)
 {
@@ -53,11 +62,14 @@ static enum unpack_step read_local_header(struct unpack *unpack, struct usher_er
     if ((flags & FLAG_ENCRYPTED) != 0)
         return step_of(unpack_unsupported(unpack, "an encrypted zip archive", unpack->format->command, err));
     if (method != METHOD_STORED && method != METHOD_DEFLATED)
-        return step_of(unpack_unsupported(unpack, "a zip archive with a compression method other than deflate", "7z x FILE", err));
+        return step_of(
+            unpack_unsupported(unpack, "a zip archive with a compression method other than deflate", "7z x FILE", err));
     zip->has_descriptor = (flags & FLAG_DESCRIPTOR) != 0;
     zip->expected_crc = field(unpack, 14, 4);
     zip->left_bytes = stored_size(unpack, extra_at, header_bytes);
-    zip->phase = method == METHOD_DEFLATED ? ZIP_DEFLATED : zip->has_descriptor && zip->left_bytes == 0 ? ZIP_STORED_UNSIZED : ZIP_STORED;
+    zip->phase = method == METHOD_DEFLATED                     ? ZIP_DEFLATED
+                 : zip->has_descriptor && zip->left_bytes == 0 ? ZIP_STORED_UNSIZED
+                                                               : ZIP_STORED;
     unpack->at += header_bytes;
     (void)inflateReset(&unpack->inflater); /* fails only for a stream that was not initialized */
     return STEP_DONE;
@@ -114,7 +126,9 @@ static enum unpack_step skip_record(struct unpack *unpack)
     return STEP_DONE;
 }
 
-/* --- an entry's data --------------------------------------------------------------------------------------------------------------------- */
+/* --- an entry's data
+ * ---------------------------------------------------------------------------------------------------------------------
+ */
 static enum unpack_step end_entry(struct unpack *unpack, struct usher_error *err)
 {
     unpack->zip.phase = ZIP_RECORD;
@@ -160,7 +174,8 @@ static enum unpack_step read_stored_unsized(struct unpack *unpack, struct usher_
     return step_of(add_stored(unpack, data, bytes, err));
 }
 
-/* The signature is optional. Go's archive/zip does not announce 64-bit sizes in the local header, so their values decide. */
+/* The signature is optional. Go's archive/zip does not announce 64-bit sizes in the local header, so their values
+ * decide. */
 static enum unpack_step read_descriptor(struct unpack *unpack, struct usher_error *err)
 {
     bool is_wide;

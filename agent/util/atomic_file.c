@@ -19,7 +19,8 @@
 /* Written to the disk in between: gigabytes at the end, in one go, would hold up the fsync of an etcd beside us. */
 enum { SYNC_EVERY_BYTES = 32 * 1024 * 1024 };
 
-/* A link is none, whatever it leads to: its own name would be replaced, /dev/stdout's in a container that runs as root. */
+/* A link is none, whatever it leads to: its own name would be replaced, /dev/stdout's in a container that runs as root.
+ */
 static bool is_replaceable(const char *path, struct usher_error *err)
 {
     struct stat entry;
@@ -29,8 +30,10 @@ static bool is_replaceable(const char *path, struct usher_error *err)
     return S_ISREG(entry.st_mode) || usher_error_set(err, "%s is not a regular file", path);
 }
 
-/* --- where it needs a name --------------------------------------------------------------------------------------------------------------- */
-/* Its writer holds its lock until it ends, however it ends, on a share as here: whose lock is free is nobody's any more. Where nobody can lock, all stay. */
+/* --- where it needs a name
+ * --------------------------------------------------------------------------------------------------------------- */
+/* Its writer holds its lock until it ends, however it ends, on a share as here: whose lock is free is nobody's any
+ * more. Where nobody can lock, all stay. */
 static void remove_what_was_killed(int directory)
 {
     int here = openat(directory, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -85,7 +88,8 @@ static int make_part(struct whole_file *file)
     return -1;
 }
 
-/* --- from its beginning to its end ------------------------------------------------------------------------------------------------------- */
+/* --- from its beginning to its end
+ * ------------------------------------------------------------------------------------------------------- */
 bool whole_file_begin(struct whole_file *file, const char *path, struct usher_error *err)
 {
     *file = (struct whole_file){.fd = -1, .directory = -1, .path = path};
@@ -114,12 +118,14 @@ bool whole_file_has_room(const struct whole_file *file, uint64_t bytes, struct u
         return true; /* then writing tells */
     free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
     return free_bytes >= bytes + WHOLE_FILE_SPARE_BYTES ||
-           usher_error_set(err,
-                           "not enough free space for %s" TEXT_SEEN
-                           "%llu MB are free, and %llu MB more are needed, including a reserve of %d MB for etcd" TEXT_NEXT
-                           "free up space on that file system, or choose another location",
-                           file->path, (unsigned long long)(free_bytes >> 20),
-                           (unsigned long long)((bytes + WHOLE_FILE_SPARE_BYTES - free_bytes) >> 20) + 1, WHOLE_FILE_SPARE_BYTES >> 20);
+           usher_error_set(
+               err,
+               "not enough free space for %s" TEXT_SEEN
+               "%llu MB are free, and %llu MB more are needed, including a reserve of %d MB for etcd" TEXT_NEXT
+               "free up space on that file system, or choose another location",
+               file->path, (unsigned long long)(free_bytes >> 20),
+               (unsigned long long)((bytes + WHOLE_FILE_SPARE_BYTES - free_bytes) >> 20) + 1,
+               WHOLE_FILE_SPARE_BYTES >> 20);
 }
 
 bool whole_file_add(struct whole_file *file, const void *data, size_t bytes, struct usher_error *err)
@@ -145,7 +151,8 @@ static bool give_name(struct whole_file *file)
     if (getrandom(&chance, sizeof chance, 0) != (ssize_t)sizeof chance)
         return false;
     length = snprintf(file->temporary, sizeof file->temporary, "%s.%08x", file->path, chance);
-    if (length < (int)sizeof file->temporary && linkat(AT_FDCWD, nameless, AT_FDCWD, file->temporary, AT_SYMLINK_FOLLOW) == 0)
+    if (length < (int)sizeof file->temporary &&
+        linkat(AT_FDCWD, nameless, AT_FDCWD, file->temporary, AT_SYMLINK_FOLLOW) == 0)
         return true;
     file->temporary[0] = '\0';
     return false;
@@ -156,10 +163,12 @@ bool whole_file_keep(struct whole_file *file, struct usher_error *err)
     if (fsync(file->fd) != 0 || !give_name(file) || rename(file->temporary, file->path) != 0)
         return usher_error_errno(err, errno, "cannot write %s", file->path);
     file->temporary[0] = '\0';
-    return fsync(file->directory) == 0 || usher_error_errno(err, errno, "cannot sync the directory of %s to disk", file->path);
+    return fsync(file->directory) == 0 ||
+           usher_error_errno(err, errno, "cannot sync the directory of %s to disk", file->path);
 }
 
-/* Without a name it gets its own at once. With one: NFS knows no rename that replaces nothing, and takes a second name; whole_file_drop() takes the first away. */
+/* Without a name it gets its own at once. With one: NFS knows no rename that replaces nothing, and takes a second name;
+ * whole_file_drop() takes the first away. */
 static bool take_free_name(const struct whole_file *file)
 {
     char nameless[64];
@@ -176,7 +185,8 @@ bool whole_file_keep_new(struct whole_file *file, struct usher_error *err)
 {
     if (fsync(file->fd) != 0 || !take_free_name(file))
         return usher_error_errno(err, errno, "cannot write %s", file->path);
-    return fsync(file->directory) == 0 || usher_error_errno(err, errno, "cannot sync the directory of %s to disk", file->path);
+    return fsync(file->directory) == 0 ||
+           usher_error_errno(err, errno, "cannot sync the directory of %s to disk", file->path);
 }
 
 void whole_file_drop(struct whole_file *file)

@@ -12,7 +12,8 @@ bool base64_add(struct bounded_text *out, const char *bytes, size_t count)
     if (text == NULL)
         out->overflowed = true;
     else
-        is_added = bounded_text_add(out, (const char *)text, (size_t)EVP_EncodeBlock(text, (const unsigned char *)bytes, (int)count));
+        is_added = bounded_text_add(out, (const char *)text,
+                                    (size_t)EVP_EncodeBlock(text, (const unsigned char *)bytes, (int)count));
     free(text);
     return is_added;
 }
@@ -20,7 +21,9 @@ bool base64_add(struct bounded_text *out, const char *bytes, size_t count)
 /* OpenSSL counts the padding as bytes. */
 int base64_read(const char *text, size_t length, unsigned char *out)
 {
-    int padding = 0, count = length % 4 == 0 && length <= INT_MAX ? EVP_DecodeBlock(out, (const unsigned char *)text, (int)length) : -1;
+    int padding = 0, count = length % 4 == 0 && length <= INT_MAX
+                                 ? EVP_DecodeBlock(out, (const unsigned char *)text, (int)length)
+                                 : -1;
 
     while (count > padding && padding < 2 && text[length - 1 - (size_t)padding] == '=')
         padding++;

@@ -5,7 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-void bounded_text_init(struct bounded_text *text, size_t max_bytes) { *text = (struct bounded_text){.max_bytes = max_bytes}; }
+void bounded_text_init(struct bounded_text *text, size_t max_bytes)
+{
+    *text = (struct bounded_text){.max_bytes = max_bytes};
+}
 
 void bounded_text_done(struct bounded_text *text)
 {
@@ -57,7 +60,10 @@ bool bounded_text_add(struct bounded_text *text, const char *data, size_t length
     return true;
 }
 
-bool bounded_text_add_c(struct bounded_text *text, const char *data) { return bounded_text_add(text, data, strlen(data)); }
+bool bounded_text_add_c(struct bounded_text *text, const char *data)
+{
+    return bounded_text_add(text, data, strlen(data));
+}
 
 bool bounded_text_printf(struct bounded_text *text, const char *format, ...)
 {

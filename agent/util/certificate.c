@@ -49,8 +49,8 @@ bool certificate_is_in_time(const struct certificate_times *times, const char *w
         return true;
     certificate_write_time(has_begun ? times->until_s : times->from_s, date);
     certificate_write_time(now_s, now);
-    snprintf(out, CERTIFICATE_DATES_BYTES, "%.90s %s %s (it is now %s)", whose, has_begun ? "expired on" : "is not valid before", date,
-             now);
+    snprintf(out, CERTIFICATE_DATES_BYTES, "%.90s %s %s (it is now %s)", whose,
+             has_begun ? "expired on" : "is not valid before", date, now);
     return false;
 }
 

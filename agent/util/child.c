@@ -12,7 +12,8 @@
 
 enum { KINDNESS = 10, NOT_STARTED = 127, DESCRIPTORS_MAX = 65536 };
 
-/* --- between fork() and exec(): only what is safe there, since other threads may have held locks ------------------------------------------ */
+/* --- between fork() and exec(): only what is safe there, since other threads may have held locks
+ * ------------------------------------------ */
 /* The libraries' sockets do not all close themselves. */
 static void close_others(void)
 {
@@ -22,14 +23,16 @@ static void close_others(void)
         close(fd);
 }
 
-static _Noreturn void become(const char *path, char *const words[], char *const environment[], const int ends[3], pid_t parent)
+static _Noreturn void become(const char *path, char *const words[], char *const environment[], const int ends[3],
+                             pid_t parent)
 {
     sigset_t none;
     int input_fd = ends[0] >= 0 ? ends[0] : open("/dev/null", O_RDONLY);
 
     sigemptyset(&none);
-    if (input_fd < 0 || dup2(input_fd, STDIN_FILENO) < 0 || dup2(ends[1], STDOUT_FILENO) < 0 || dup2(ends[2], STDERR_FILENO) < 0 ||
-        prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent || sigprocmask(SIG_SETMASK, &none, NULL) != 0)
+    if (input_fd < 0 || dup2(input_fd, STDIN_FILENO) < 0 || dup2(ends[1], STDOUT_FILENO) < 0 ||
+        dup2(ends[2], STDERR_FILENO) < 0 || prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent ||
+        sigprocmask(SIG_SETMASK, &none, NULL) != 0)
         _exit(NOT_STARTED);
     close_others();
     (void)setpriority(PRIO_PROCESS, 0, KINDNESS); /* etcd goes first */
@@ -37,7 +40,9 @@ static _Noreturn void become(const char *path, char *const words[], char *const 
     _exit(NOT_STARTED);
 }
 
-/* --- ours ---------------------------------------------------------------------------------------------------------------------------------- */
+/* --- ours
+ * ----------------------------------------------------------------------------------------------------------------------------------
+ */
 static void close_pipe(int ends[2])
 {
     for (size_t i = 0; i < 2; i++)
@@ -45,8 +50,8 @@ static void close_pipe(int ends[2])
             close(ends[i]);
 }
 
-bool child_start_on(struct child *child, const char *path, char *const words[], char *const environment[], const struct child_files *files,
-                    struct deadline deadline, struct usher_error *err)
+bool child_start_on(struct child *child, const char *path, char *const words[], char *const environment[],
+                    const struct child_files *files, struct deadline deadline, struct usher_error *err)
 {
     int output[2] = {-1, -1}, errors[2] = {-1, -1};
     pid_t parent = getpid(), pid = -1;
@@ -56,8 +61,8 @@ bool child_start_on(struct child *child, const char *path, char *const words[], 
         fcntl(errors[0], F_SETFL, O_NONBLOCK) == 0)
         pid = fork();
     if (pid == 0)
-        become(path, words, environment, (const int[]){files->input_fd, files->output_fd >= 0 ? files->output_fd : output[1], errors[1]},
-               parent);
+        become(path, words, environment,
+               (const int[]){files->input_fd, files->output_fd >= 0 ? files->output_fd : output[1], errors[1]}, parent);
     if (pid < 0) {
         usher_error_errno(err, errno, "cannot start a process");
         close_pipe(output);
@@ -74,8 +79,8 @@ bool child_start_on(struct child *child, const char *path, char *const words[], 
     return true;
 }
 
-bool child_start(struct child *child, const char *path, char *const words[], char *const environment[], struct deadline deadline,
-                 struct usher_error *err)
+bool child_start(struct child *child, const char *path, char *const words[], char *const environment[],
+                 struct deadline deadline, struct usher_error *err)
 {
     return child_start_on(child, path, words, environment, &(struct child_files){-1, -1}, deadline, err);
 }
@@ -95,7 +100,8 @@ static void listen_to(struct child *child)
     ssize_t bytes;
 
     while ((bytes = read(child->output_fd, piece, sizeof piece)) > 0) {
-        size_t room = sizeof child->output - 1 - child->output_bytes, taken = (size_t)bytes < room ? (size_t)bytes : room;
+        size_t room = sizeof child->output - 1 - child->output_bytes,
+               taken = (size_t)bytes < room ? (size_t)bytes : room;
         memcpy(child->output + child->output_bytes, piece, taken);
         child->output_bytes += taken;
     }

@@ -14,7 +14,9 @@ int64_t monotonic_ms(void)
 struct deadline deadline_in_ms(int64_t from_now_ms)
 {
     int64_t now_ms = monotonic_ms();
-    return (struct deadline){from_now_ms > INT64_MAX - now_ms ? INT64_MAX : from_now_ms < 0 ? now_ms : now_ms + from_now_ms};
+    return (struct deadline){from_now_ms > INT64_MAX - now_ms ? INT64_MAX
+                             : from_now_ms < 0                ? now_ms
+                                                              : now_ms + from_now_ms};
 }
 
 struct deadline deadline_never(void) { return (struct deadline){INT64_MAX}; }

@@ -62,11 +62,12 @@ static json_t *part_json(const struct text_part *part)
     return foreign_text(text);
 }
 
-static void write_json(enum log_level level, const char *reason, json_t *fields, const char *time_of_line, const char *message)
+static void write_json(enum log_level level, const char *reason, json_t *fields, const char *time_of_line,
+                       const char *message)
 {
     const struct text_parts parts = text_parts_read(message);
-    json_t *line = json_pack("{s:s, s:s, s:s, s:o}", "time", time_of_line, "level", level_word(level), "component", logger.component,
-                             "message", part_json(&parts.headline));
+    json_t *line = json_pack("{s:s, s:s, s:s, s:o}", "time", time_of_line, "level", level_word(level), "component",
+                             logger.component, "message", part_json(&parts.headline));
     char *dump;
 
     if (line == NULL) {
@@ -98,7 +99,8 @@ static void write_text(enum log_level level, const char *reason, const char *tim
     text_parts_print(stderr, before, message, after);
 }
 
-static USHER_PRINTF(4, 0) void write_line(enum log_level level, const char *reason, json_t *fields, const char *format, va_list values)
+static USHER_PRINTF(4, 0) void write_line(enum log_level level, const char *reason, json_t *fields, const char *format,
+                                          va_list values)
 {
     int saved_errno = errno;
     char message[MESSAGE_BYTES], time_of_line[64];

@@ -64,7 +64,8 @@ static bool find_group(const char *root, char out_group[MEMORY_CGROUP_BYTES], bo
     return is_found;
 }
 
-/* A container without a cgroup namespace sees the host's path, and has its own cgroup mounted as the root: the walk ends there too. */
+/* A container without a cgroup namespace sees the host's path, and has its own cgroup mounted as the root: the walk
+ * ends there too. */
 static bool read_cgroup_limit(const char *root, uint64_t *lowest, struct usher_error *err)
 {
     char path[FULL_PATH_BYTES], group[MEMORY_CGROUP_BYTES];
@@ -88,13 +89,15 @@ static bool read_cgroup_limit(const char *root, uint64_t *lowest, struct usher_e
         return is_readable;
     /* In version 2, the root cgroup and cgroups without the memory controller have no memory.max, and no limit. */
     snprintf(path, sizeof path, "%s/sys/fs/cgroup/cgroup.controllers", root);
-    return (!is_v1 && access(path, F_OK) == 0) || usher_error_set(err, "the memory cgroup is not mounted under %s/sys/fs/cgroup", root);
+    return (!is_v1 && access(path, F_OK) == 0) ||
+           usher_error_set(err, "the memory cgroup is not mounted under %s/sys/fs/cgroup", root);
 }
 
 bool memory_limit_read(const char *root, uint64_t *out_bytes, struct usher_error *err)
 {
     struct rlimit resident;
 
-    *out_bytes = getrlimit(RLIMIT_RSS, &resident) == 0 && resident.rlim_cur != RLIM_INFINITY ? resident.rlim_cur : UINT64_MAX;
+    *out_bytes =
+        getrlimit(RLIMIT_RSS, &resident) == 0 && resident.rlim_cur != RLIM_INFINITY ? resident.rlim_cur : UINT64_MAX;
     return read_cgroup_limit(root, out_bytes, err);
 }

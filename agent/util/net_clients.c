@@ -32,7 +32,8 @@ static void read_file(const char *net_dir, const char *name, const struct tcp_po
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0)
         return;
-    while (total < NET_CLIENTS_FILE_BYTES && ((got = read(fd, piece + kept, sizeof piece - kept)) > 0 || (got < 0 && errno == EINTR))) {
+    while (total < NET_CLIENTS_FILE_BYTES &&
+           ((got = read(fd, piece + kept, sizeof piece - kept)) > 0 || (got < 0 && errno == EINTR))) {
         size_t bytes = kept + (size_t)(got > 0 ? got : 0), taken = take(out, ports, piece, bytes);
         total += (size_t)(got > 0 ? got : 0);
         kept = bytes - taken;
@@ -53,7 +54,8 @@ void net_clients_read(const char *net_dir, const struct tcp_ports *ports, struct
     tcp_clients_settle(out);
 }
 
-void net_clients_renew(struct net_clients_kept *kept, const char *net_dir, const struct tcp_ports *ports, int64_t now_ms)
+void net_clients_renew(struct net_clients_kept *kept, const char *net_dir, const struct tcp_ports *ports,
+                       int64_t now_ms)
 {
     if (now_ms < kept->until_ms && kept->ports.client == ports->client && kept->ports.peer == ports->peer)
         return;

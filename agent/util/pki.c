@@ -53,8 +53,9 @@ static bool drain(BIO *from, char out[PKI_PEM_BYTES])
 static bool write_pair(const struct keyed *keyed, struct pki_pair *out)
 {
     BIO *text = BIO_new(BIO_s_secmem());
-    bool is_written = text != NULL && PEM_write_bio_X509(text, keyed->certificate) == 1 && drain(text, out->certificate) &&
-                      PEM_write_bio_PrivateKey(text, keyed->key, NULL, NULL, 0, NULL, NULL) == 1 && drain(text, out->key);
+    bool is_written =
+        text != NULL && PEM_write_bio_X509(text, keyed->certificate) == 1 && drain(text, out->certificate) &&
+        PEM_write_bio_PrivateKey(text, keyed->key, NULL, NULL, 0, NULL, NULL) == 1 && drain(text, out->key);
 
     BIO_free(text);
     return is_written;
@@ -62,8 +63,8 @@ static bool write_pair(const struct keyed *keyed, struct pki_pair *out)
 
 static bool add_to_subject(X509 *certificate, const char *field, const char *text)
 {
-    return text == NULL || X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), field, MBSTRING_UTF8, (const unsigned char *)text,
-                                                      -1, -1, 0) == 1;
+    return text == NULL || X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), field, MBSTRING_UTF8,
+                                                      (const unsigned char *)text, -1, -1, 0) == 1;
 }
 
 /* A new key, and its certificate without issuer, extensions and signature. Call keyed_done() either way. */
@@ -74,12 +75,14 @@ static bool begin_certificate(const char *common_name, int days, struct keyed *o
     bool is_done;
 
     out->key = EVP_PKEY_Q_keygen(NULL, NULL, "EC", "P-256");
-    is_done = serial != NULL && certificate != NULL && out->key != NULL && X509_set_version(certificate, X509_VERSION_3) == 1 &&
+    is_done = serial != NULL && certificate != NULL && out->key != NULL &&
+              X509_set_version(certificate, X509_VERSION_3) == 1 &&
               BN_rand(serial, SERIAL_BITS, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1 &&
               BN_to_ASN1_INTEGER(serial, X509_get_serialNumber(certificate)) != NULL &&
               X509_gmtime_adj(X509_getm_notBefore(certificate), -CLOCK_SKEW_S) != NULL &&
-              X509_time_adj_ex(X509_getm_notAfter(certificate), days, 0, NULL) != NULL && X509_set_pubkey(certificate, out->key) == 1 &&
-              add_to_subject(certificate, "O", "etcd") && add_to_subject(certificate, "CN", common_name);
+              X509_time_adj_ex(X509_getm_notAfter(certificate), days, 0, NULL) != NULL &&
+              X509_set_pubkey(certificate, out->key) == 1 && add_to_subject(certificate, "O", "etcd") &&
+              add_to_subject(certificate, "CN", common_name);
     BN_free(serial);
     return is_done;
 }
@@ -123,7 +126,8 @@ bool pki_create_ca(const char *common_name, struct pki_pair *out, struct usher_e
     return is_done || openssl_failed("the CA", err);
 }
 
-/* Copies the next entry of the list, and advances. False at its end. An entry that is too long comes out empty, which is no host. */
+/* Copies the next entry of the list, and advances. False at its end. An entry that is too long comes out empty, which
+ * is no host. */
 static bool next_host(const char **list, char out[HOST_BYTES])
 {
     size_t length;
@@ -146,7 +150,8 @@ static bool is_dns_name(const char *host)
 {
     const char *name = strncmp(host, "*.", 2) == 0 ? host + 2 : host;
 
-    return name[0] != '\0' && name[strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-.")] == '\0';
+    return name[0] != '\0' &&
+           name[strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-.")] == '\0';
 }
 
 static bool check_hosts(const char *hosts, struct usher_error *err)
@@ -181,19 +186,23 @@ static bool read_ca(const struct pki_pair *pair, struct keyed *out, struct usher
 {
     if (!read_pair(pair, out) || X509_check_ca(out->certificate) != 1)
         return usher_error_set(err, "tls.crt and tls.key are not a CA certificate and its unencrypted key");
-    return X509_cmp_current_time(X509_get0_notAfter(out->certificate)) > 0 || usher_error_set(err, "the CA certificate has expired");
+    return X509_cmp_current_time(X509_get0_notAfter(out->certificate)) > 0 ||
+           usher_error_set(err, "the CA certificate has expired");
 }
 
 static bool issue(const struct keyed *ca, const struct pki_request *request, struct keyed *leaf)
 {
-    return begin_certificate(request->common_name, PKI_LEAF_DAYS, leaf) && add_hosts(leaf->certificate, request->hosts) &&
+    return begin_certificate(request->common_name, PKI_LEAF_DAYS, leaf) &&
+           add_hosts(leaf->certificate, request->hosts) &&
            add_extension(leaf->certificate, ca->certificate, NID_basic_constraints, "critical,CA:FALSE") &&
            add_extension(leaf->certificate, ca->certificate, NID_key_usage, "critical,digitalSignature") &&
            add_extension(leaf->certificate, ca->certificate, NID_ext_key_usage, "serverAuth,clientAuth") &&
-           add_extension(leaf->certificate, ca->certificate, NID_authority_key_identifier, "keyid,issuer") && sign(leaf->certificate, ca);
+           add_extension(leaf->certificate, ca->certificate, NID_authority_key_identifier, "keyid,issuer") &&
+           sign(leaf->certificate, ca);
 }
 
-bool pki_issue(const struct pki_pair *ca, const struct pki_request *request, struct pki_pair *out, struct usher_error *err)
+bool pki_issue(const struct pki_pair *ca, const struct pki_request *request, struct pki_pair *out,
+               struct usher_error *err)
 {
     struct keyed issuer = {0}, leaf = {0};
     bool is_done = check_hosts(request->hosts, err) && read_ca(ca, &issuer, err) &&

@@ -74,7 +74,8 @@ static size_t fitting(const struct terminal *terminal, const char *clean, size_t
 void terminal_text_shorten(const struct terminal *terminal, char *clean, size_t cells)
 {
     const char *gap = terminal->is_utf8 ? "\u2026" : "..";
-    size_t gap_cells = terminal->is_utf8 ? 1 : 2, all = terminal_text_cells(terminal, clean), head, head_cells, tail, skipped;
+    size_t gap_cells = terminal->is_utf8 ? 1 : 2, all = terminal_text_cells(terminal, clean), head, head_cells, tail,
+           skipped;
 
     if (all <= cells)
         return;
@@ -104,7 +105,8 @@ static size_t command_bytes(const char *clean)
     return end == NULL ? 0 : (size_t)(end + 1 - clean);
 }
 
-/* Where a line ends that has room for `room` bytes: at its last blank outside of a command. A first word that is too long is broken, a command is not. */
+/* Where a line ends that has room for `room` bytes: at its last blank outside of a command. A first word that is too
+ * long is broken, a command is not. */
 static size_t line_bytes(const char *clean, size_t room)
 {
     size_t end = 0, at = 0;

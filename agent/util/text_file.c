@@ -14,7 +14,8 @@ static void close_fd(int *fd)
         close(*fd);
 }
 
-enum text_file_state text_file_read(const char *path, size_t max_bytes, struct bounded_text *out_text, struct usher_error *err)
+enum text_file_state text_file_read(const char *path, size_t max_bytes, struct bounded_text *out_text,
+                                    struct usher_error *err)
 {
     int fd USHER_CLEANUP(close_fd) = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     char buffer[4096];
@@ -111,7 +112,8 @@ bool text_file_can_write(const char *path, size_t length_bytes, struct usher_err
     return is_written;
 }
 
-bool text_file_write(const char *path, const char *text, size_t length_bytes, mode_t mode, bool durable, struct usher_error *err)
+bool text_file_write(const char *path, const char *text, size_t length_bytes, mode_t mode, bool durable,
+                     struct usher_error *err)
 {
     char temporary[4096];
     int fd USHER_CLEANUP(close_fd) = text_file_make_temporary(path, temporary, err);

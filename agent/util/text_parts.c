@@ -29,7 +29,8 @@ static const char *find_gap(const char *text)
 
 struct text_parts text_parts_read(const char *text)
 {
-    const char *next = find_next(text), *mark = strstr(text, TEXT_SEEN), *headline_end = next, *seen = next, *gap = NULL;
+    const char *next = find_next(text), *mark = strstr(text, TEXT_SEEN), *headline_end = next, *seen = next,
+               *gap = NULL;
     struct text_parts parts = {0};
 
     if (mark != NULL && mark < next) {
@@ -53,7 +54,8 @@ struct text_parts text_parts_read(const char *text)
 void text_parts_fit(const char *text, char *out, size_t out_bytes)
 {
     const char *next = find_next(text);
-    size_t room = out_bytes - 1, kept = (size_t)(next - text), headline = text_parts_read(text).headline.bytes, next_bytes = strlen(next);
+    size_t room = out_bytes - 1, kept = (size_t)(next - text), headline = text_parts_read(text).headline.bytes,
+           next_bytes = strlen(next);
 
     if (kept + next_bytes > room) {
         kept = next_bytes + headline < room ? room - next_bytes : headline < room ? headline : room;
@@ -63,7 +65,8 @@ void text_parts_fit(const char *text, char *out, size_t out_bytes)
     snprintf(out, out_bytes, "%.*s%s", (int)kept, text, next);
 }
 
-static void add_paragraph(const struct terminal *terminal, const char *label, const char *text, size_t bytes, struct bounded_text *out)
+static void add_paragraph(const struct terminal *terminal, const char *label, const char *text, size_t bytes,
+                          struct bounded_text *out)
 {
     char part[TEXT_BYTES], clean[TEXT_BYTES];
 
@@ -82,7 +85,8 @@ static void add_command(const struct terminal *terminal, const char *command, st
     (void)bounded_text_printf(out, "%*s%s\n", INDENT, "", clean);
 }
 
-void text_parts_wrap(const struct terminal *terminal, const char *before, const char *text, const char *after, struct bounded_text *out)
+void text_parts_wrap(const struct terminal *terminal, const char *before, const char *text, const char *after,
+                     struct bounded_text *out)
 {
     struct text_parts parts = text_parts_read(text);
     const char *command = strstr(parts.next.at, TEXT_COMMAND);

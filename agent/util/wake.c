@@ -68,7 +68,8 @@ void wake_poke(struct wake *wake)
         return;
 }
 
-/* A person at a terminal who presses Ctrl-C twice does not want to wait for etcd. (The kubelet sends SIGTERM alone, and may repeat it.) */
+/* A person at a terminal who presses Ctrl-C twice does not want to wait for etcd. (The kubelet sends SIGTERM alone, and
+ * may repeat it.) */
 static void let_next_interrupt_kill(void)
 {
     sigset_t interrupt;

@@ -30,8 +30,8 @@ bool order_process_begin(struct order_process **process, const struct settings *
     snprintf(texts[count], WORD_BYTES, "--timeout=%lldms", (long long)deadline_left_ms(deadline) + 1);
     argv[count] = texts[count];
     (*process)->name = words[0];
-    is_started =
-        child_start(&(*process)->child, OWN_PROGRAM, argv, environment, deadline_in_ms(deadline_left_ms(deadline) + SLACK_MS), err);
+    is_started = child_start(&(*process)->child, OWN_PROGRAM, argv, environment,
+                             deadline_in_ms(deadline_left_ms(deadline) + SLACK_MS), err);
     (*process)->was_begun = is_started;
     free(environment);
     return is_started;

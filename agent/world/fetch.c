@@ -75,7 +75,8 @@ static void tell(const char *text, char out_words[RESTORE_WORDS_BYTES])
 
     snprintf(out_words, RESTORE_WORDS_BYTES, "%.*s%s%.*s%s%.*s", (int)parts.headline.bytes, parts.headline.at,
              parts.seen.bytes > 0 ? ": " : "", (int)parts.seen.bytes, parts.seen.bytes > 0 ? parts.seen.at : "",
-             parts.next.bytes > 0 ? "; to fix it: " : "", (int)parts.next.bytes, parts.next.bytes > 0 ? parts.next.at : "");
+             parts.next.bytes > 0 ? "; to fix it: " : "", (int)parts.next.bytes,
+             parts.next.bytes > 0 ? parts.next.at : "");
 }
 
 enum restore_state fetch_snapshot(struct fetch **fetch_or_null, const struct settings *settings, const char *path,
@@ -99,8 +100,8 @@ enum restore_state fetch_snapshot(struct fetch **fetch_or_null, const struct set
         tell(fetch->err.text, out_words);
         return RESTORE_FAILED;
     }
-    snprintf(out_words, RESTORE_WORDS_BYTES, "fetching the snapshot from %.600s (%lld s so far)", settings->restore_from,
-             (long long)((monotonic_ms() - fetch->began_ms) / 1000));
+    snprintf(out_words, RESTORE_WORDS_BYTES, "fetching the snapshot from %.600s (%lld s so far)",
+             settings->restore_from, (long long)((monotonic_ms() - fetch->began_ms) / 1000));
     return RESTORE_COMES;
 }
 

@@ -1,4 +1,5 @@
-/* Fetches the snapshot that a cluster is founded from, on a thread of its own: it may take minutes, and who asks for it turns on. */
+/* Fetches the snapshot that a cluster is founded from, on a thread of its own: it may take minutes, and who asks for it
+ * turns on. */
 #ifndef USHER_WORLD_FETCH_H
 #define USHER_WORLD_FETCH_H
 

@@ -11,7 +11,8 @@
 
 enum { RECORD_KEPT_MS = 5000 };
 
-static void read_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out, struct usher_error *err)
+static void read_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out,
+                     struct usher_error *err)
 {
     struct real_world *real = self;
     kube_read_pod(&real->kube, real->settings, name, deadline, out, err);
@@ -30,7 +31,8 @@ void world_own_flags(void *self, struct deadline deadline, struct etcd_flags *ou
     out->is_whole |= real->settings->render_config;
 }
 
-static void read_set(void *self, const char *name, struct deadline deadline, struct stateful_set_facts *out, struct usher_error *err)
+static void read_set(void *self, const char *name, struct deadline deadline, struct stateful_set_facts *out,
+                     struct usher_error *err)
 {
     struct real_world *real = self;
 
@@ -39,13 +41,15 @@ static void read_set(void *self, const char *name, struct deadline deadline, str
     out->is_deleted |= out->answer == API_FOUND && real->events.namespace_is_terminating;
 }
 
-static bool elder_volumes(void *self, const struct stateful_set_facts *set, struct deadline deadline, struct elder_volumes *out)
+static bool elder_volumes(void *self, const struct stateful_set_facts *set, struct deadline deadline,
+                          struct elder_volumes *out)
 {
     struct real_world *real = self;
     struct pod_facts pod;
 
     kube_read_pod(&real->kube, real->settings, NULL, deadline, &pod, NULL);
-    return pod.answer == API_FOUND && kube_elder_volumes(&real->kube, pod.data_claim, real->settings->pod_name, set, deadline, out, NULL);
+    return pod.answer == API_FOUND &&
+           kube_elder_volumes(&real->kube, pod.data_claim, real->settings->pod_name, set, deadline, out, NULL);
 }
 
 static void event(void *self, bool is_warning, const char *reason, const char *message)
@@ -73,7 +77,8 @@ static bool config_map_swap(void *self, const struct set_record *record, struct 
     return kube_record_swap(&real->config_map, record, deadline, out_conflict, err);
 }
 
-/* A pod that was given no token (the chart's `usher.api: false`) has no API: calls that can only fail would pass for an API that is away. */
+/* A pod that was given no token (the chart's `usher.api: false`) has no API: calls that can only fail would pass for an
+ * API that is away. */
 static bool has_token(const struct settings *settings)
 {
     char token[PATH_BYTES + 16];
@@ -92,8 +97,8 @@ bool world_init_kube(struct real_world *real, const struct settings *settings, s
         return true;
     if (!needs_it && !has_token(settings)) {
         log_line(settings->leave == LEAVE_PROVEN ? LOG_LEVEL_WARN : LOG_LEVEL_INFO, NULL,
-                 "cannot use the Kubernetes API without a service account token, so --leave=proven never removes a member" TEXT_SEEN
-                 "no token in %s",
+                 "cannot use the Kubernetes API without a service account token, so --leave=proven never removes a "
+                 "member" TEXT_SEEN "no token in %s",
                  settings->service_account_dir);
         return true;
     }
@@ -108,10 +113,12 @@ bool world_init_kube(struct real_world *real, const struct settings *settings, s
     real->world.elder_volumes = elder_volumes;
     real->world.event = event;
     real->world.api_gives_way = api_gives_way;
-    real->events = (struct kube_events){.client = &real->kube, .settings = settings, .instance = real->world.random(real)};
+    real->events =
+        (struct kube_events){.client = &real->kube, .settings = settings, .instance = real->world.random(real)};
     if (needs_it) {
         kube_record_init(&real->config_map, &real->kube, settings->set_record + 10);
-        real->store = (struct record_store){.self = real, .keep_ms = RECORD_KEPT_MS, .read = config_map_read, .swap = config_map_swap};
+        real->store = (struct record_store){
+            .self = real, .keep_ms = RECORD_KEPT_MS, .read = config_map_read, .swap = config_map_swap};
     }
     return true;
 }

@@ -25,7 +25,8 @@ static void log_warnings(const char *errors)
     }
 }
 
-enum snapshot_progress snapshot_process_ask(struct order_process *process, struct taken_snapshot *out, struct usher_error *err)
+enum snapshot_progress snapshot_process_ask(struct order_process *process, struct taken_snapshot *out,
+                                            struct usher_error *err)
 {
     json_t *line;
     bool is_read;

@@ -6,8 +6,9 @@
 #include "usher/io/world.h"
 
 /* As struct world has them. */
-USHER_MUST_CHECK bool snapshot_process_begin(struct order_process **process, const struct settings *settings, struct member_id from,
-                                             struct deadline deadline, struct usher_error *err);
-enum snapshot_progress snapshot_process_ask(struct order_process *process_or_null, struct taken_snapshot *out, struct usher_error *err);
+USHER_MUST_CHECK bool snapshot_process_begin(struct order_process **process, const struct settings *settings,
+                                             struct member_id from, struct deadline deadline, struct usher_error *err);
+enum snapshot_progress snapshot_process_ask(struct order_process *process_or_null, struct taken_snapshot *out,
+                                            struct usher_error *err);
 
 #endif

@@ -1,5 +1,5 @@
-/* ask_by_grpc URL TOKEN [PATH JSON]...: asks etcd as etcd-usher does where there is no gateway, and prints a line for each answer: its status and its
- * text. `-` = no token. */
+/* ask_by_grpc URL TOKEN [PATH JSON]...: asks etcd as etcd-usher does where there is no gateway, and prints a line for
+ * each answer: its status and its text. `-` = no token. */
 #include <stdio.h>
 #include <string.h>
 
@@ -19,7 +19,8 @@ static void print(void *self, struct http_batch *batch, void *tag, const struct 
     if (tag == NULL)
         return;
     if (reply->outcome == HTTP_ANSWERED)
-        printf("%ld %.*s\n", reply->status, (int)strcspn(reply->body, "\n"), reply->body); /* of a stream the first message */
+        printf("%ld %.*s\n", reply->status, (int)strcspn(reply->body, "\n"),
+               reply->body); /* of a stream the first message */
     else
         printf("0 %s\n", reply->problem);
 }

@@ -1,4 +1,5 @@
-/* bolt_tool FILE...    prints a line for each database: the verdicts of the streaming check and of the walk on disk, and the former's message. */
+/* bolt_tool FILE...    prints a line for each database: the verdicts of the streaming check and of the walk on disk,
+ * and the former's message. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -8,7 +9,8 @@
 
 static bool compare(const char *path)
 {
-    static const char *const verdicts[] = {[DATA_HEALTH_UNKNOWN] = "unknown", [DATA_SOUND] = "sound", [DATA_DAMAGED] = "damaged"};
+    static const char *const verdicts[] = {
+        [DATA_HEALTH_UNKNOWN] = "unknown", [DATA_SOUND] = "sound", [DATA_DAMAGED] = "damaged"};
     struct usher_error err = {0};
     struct bolt_stream *stream = bolt_stream_new(&err);
     int fd = open(path, O_RDONLY | O_CLOEXEC);

@@ -1,9 +1,8 @@
-/* store_tool write PLACE PART_BYTES [MORE_BYTES] <FILE    as `etcd-usher snapshot PLACE` writes what etcd sends: larger files than PART_BYTES in parts, and what breaks off
- *                                                         when MORE_BYTES were still to come
- * store_tool write PLACE PART_BYTES drop <FILE            all comes, and its checksum is wrong
- * store_tool fetch PLACE FILE                             as a restore fetches it
- * store_tool newest PLACE
- * The variables SILENCE_MS and BACKOFF_MS (default: 1) shorten the waits for a server that stalls or fails. */
+/* store_tool write PLACE PART_BYTES [MORE_BYTES] <FILE    as `etcd-usher snapshot PLACE` writes what etcd sends: larger
+ * files than PART_BYTES in parts, and what breaks off when MORE_BYTES were still to come store_tool write PLACE
+ * PART_BYTES drop <FILE            all comes, and its checksum is wrong store_tool fetch PLACE FILE as a restore
+ * fetches it store_tool newest PLACE The variables SILENCE_MS and BACKOFF_MS (default: 1) shorten the waits for a
+ * server that stalls or fails. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -61,7 +60,8 @@ int main(int argc, char *argv[])
     struct usher_error err = {0};
     char found[STORE_TEXT_BYTES] = "", *none[] = {argv[0], NULL};
     const char *silence = getenv("SILENCE_MS"), *backoff = getenv("BACKOFF_MS");
-    bool is_done = settings != NULL && argc >= 3 && settings_read(SETTINGS_FOR_SNAPSHOT, 1, none, environ, settings, &err) &&
+    bool is_done = settings != NULL && argc >= 3 &&
+                   settings_read(SETTINGS_FOR_SNAPSHOT, 1, none, environ, settings, &err) &&
                    store_open(argv[2], settings, environ, &store, &err);
 
     limits.silence_ms = silence != NULL ? strtoll(silence, NULL, 10) : 0;

@@ -1,5 +1,6 @@
-/* fuzz [MUTATIONS]: each target, each file of its corpus as it is and mutated so many times, in a process of its own (a crash says which). The
- * same bytes on each run; `FUZZ_SEED` changes them. Prints `N passed, M failed`: pairs of target and file. */
+/* fuzz [MUTATIONS]: each target, each file of its corpus as it is and mutated so many times, in a process of its own (a
+ * crash says which). The same bytes on each run; `FUZZ_SEED` changes them. Prints `N passed, M failed`: pairs of target
+ * and file. */
 #include <dirent.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -252,7 +253,8 @@ int main(int argc, char **argv)
     chance = (seed == NULL ? 1 : strtoull(seed, NULL, 10)) * 0x9e3779b97f4a7c15ULL | 1;
     if (argc > 1)
         mutations = strtoul(argv[1], NULL, 10);
-    last_input = mmap(NULL, FILE_BYTES_MAX + ROOM_BYTES + sizeof(size_t), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    last_input = mmap(NULL, FILE_BYTES_MAX + ROOM_BYTES + sizeof(size_t), PROT_READ | PROT_WRITE,
+                      MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (last_input == MAP_FAILED || argc > 2 || mutations == 0) {
         fprintf(stderr, "usage: fuzz [MUTATIONS]\n");
         return 2;

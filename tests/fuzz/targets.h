@@ -1,5 +1,6 @@
-/* What reads bytes that others control, each as a function over any bytes: it must come back, touch nothing outside, and keep what its header
- * promises. `make fuzz` feeds every target with its corpus and mutations of it, under the address and undefined-behaviour sanitizers. */
+/* What reads bytes that others control, each as a function over any bytes: it must come back, touch nothing outside,
+ * and keep what its header promises. `make fuzz` feeds every target with its corpus and mutations of it, under the
+ * address and undefined-behaviour sanitizers. */
 #ifndef TESTS_FUZZ_TARGETS_H
 #define TESTS_FUZZ_TARGETS_H
 
@@ -10,8 +11,8 @@
 struct fuzz_target {
     const char *name;
     void (*feed)(const char *bytes, size_t length); /* zero-terminated behind `length` */
-    const char *corpus[4];                          /* below tests/: a folder (its files), or "wire/replies" (the bodies of all versions) */
-    const char *only;                               /* of that corpus, files whose name begins so; NULL = all */
+    const char *corpus[4]; /* below tests/: a folder (its files), or "wire/replies" (the bodies of all versions) */
+    const char *only;      /* of that corpus, files whose name begins so; NULL = all */
 };
 
 extern const struct fuzz_target fuzz_etcd[], fuzz_host[], fuzz_kube[]; /* ended by a NULL name */

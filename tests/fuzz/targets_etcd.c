@@ -12,7 +12,8 @@ static void check_member(const struct member *member)
 {
     fuzz_require(member_id_is_known(member->id), "no member without an ID");
     fuzz_require(fuzz_is_terminated(member->name, sizeof member->name), "names end");
-    fuzz_require(member->peer_urls.count <= MEMBER_URLS_MAX && member->client_urls.count <= MEMBER_URLS_MAX, "URLs within their bound");
+    fuzz_require(member->peer_urls.count <= MEMBER_URLS_MAX && member->client_urls.count <= MEMBER_URLS_MAX,
+                 "URLs within their bound");
     for (size_t i = 0; i < member->peer_urls.count; i++)
         fuzz_require(fuzz_is_terminated(member->peer_urls.url[i], URL_BYTES), "peer URLs end");
     for (size_t i = 0; i < member->client_urls.count; i++)
@@ -28,7 +29,8 @@ static void feed_list(const char *bytes, size_t length)
     memset(&list, FUZZ_UNTOUCHED, sizeof list);
     memset(&header, FUZZ_UNTOUCHED, sizeof header);
     if (!etcd_wire_read_list(bytes, length, &header, &list, &err)) {
-        fuzz_require(fuzz_is_untouched(&list, sizeof list) && fuzz_is_untouched(&header, sizeof header), "a failed read touches nothing");
+        fuzz_require(fuzz_is_untouched(&list, sizeof list) && fuzz_is_untouched(&header, sizeof header),
+                     "a failed read touches nothing");
         fuzz_require(err.text[0] != '\0', "a failure is told");
         return;
     }
@@ -71,7 +73,8 @@ static void feed_answers(const char *bytes, size_t length)
         fuzz_require(fuzz_is_untouched(&added, sizeof added), "a failed read touches nothing");
     memset(&header, FUZZ_UNTOUCHED, sizeof header);
     if (etcd_wire_read_header(bytes, length, &header, &err))
-        fuzz_require(cluster_id_is_known(header.cluster) && member_id_is_known(header.member), "a header says whose it is");
+        fuzz_require(cluster_id_is_known(header.cluster) && member_id_is_known(header.member),
+                     "a header says whose it is");
     else
         fuzz_require(fuzz_is_untouched(&header, sizeof header), "a failed read touches nothing");
     if (etcd_wire_read_token(bytes, length, token, sizeof token, &err))
@@ -90,10 +93,12 @@ static void feed_gauges(const char *bytes, size_t length)
     struct member_ways ways;
 
     etcd_wire_read_ways(bytes, length, &ways);
-    fuzz_require(ways.count <= MEMBERS_MAX && (ways.count == 0 || ways.of[0].round_trip_ms > 0), "a way takes its time");
+    fuzz_require(ways.count <= MEMBERS_MAX && (ways.count == 0 || ways.of[0].round_trip_ms > 0),
+                 "a way takes its time");
     memset(&links, FUZZ_UNTOUCHED, sizeof links);
     if (etcd_wire_read_links(bytes, length, &links))
-        fuzz_require(links.count <= MEMBERS_MAX && (links.count == 0 || member_id_is_known(links.of[0].id)), "links are with members");
+        fuzz_require(links.count <= MEMBERS_MAX && (links.count == 0 || member_id_is_known(links.of[0].id)),
+                     "links are with members");
     else
         fuzz_require(fuzz_is_untouched(&links, sizeof links), "a failed read touches nothing");
     (void)etcd_wire_has_own_metrics(bytes, length);
@@ -120,11 +125,14 @@ static void feed_snapshot(const char *bytes, size_t length)
     const struct snapshot_taker taker = {&taken, take_piece};
     struct snapshot_stream stream;
     struct usher_error err = {0};
-    bool is_whole = snapshot_stream_init(&stream, &taker, &err) && snapshot_stream_add(&stream, bytes, length / 2, &err) &&
-                    snapshot_stream_add(&stream, bytes + length / 2, length - length / 2, &err) && snapshot_stream_end(&stream, &err);
+    bool is_whole = snapshot_stream_init(&stream, &taker, &err) &&
+                    snapshot_stream_add(&stream, bytes, length / 2, &err) &&
+                    snapshot_stream_add(&stream, bytes + length / 2, length - length / 2, &err) &&
+                    snapshot_stream_end(&stream, &err);
 
     fuzz_require(taken.compacted == stream.sum.bytes && stream.sum.bytes <= length, "no more comes out than went in");
-    fuzz_require(is_whole ? stream.sum.bytes > TRAILING_SUM_BYTES : err.text[0] != '\0', "a snapshot has a checksum, a failure is told");
+    fuzz_require(is_whole ? stream.sum.bytes > TRAILING_SUM_BYTES : err.text[0] != '\0',
+                 "a snapshot has a checksum, a failure is told");
     snapshot_stream_done(&stream);
 }
 
@@ -142,7 +150,8 @@ static void feed_key_hash(const char *bytes, size_t length)
 /* The first byte chooses the call; cut in two. What comes out is JSON, and no more than one answer to one question. */
 static void feed_grpc(const char *bytes, size_t length)
 {
-    static const char *const paths[] = {"/v3/cluster/member/list", "/v3/maintenance/status", "/v3/maintenance/snapshot", "/v3/kv/range"};
+    static const char *const paths[] = {"/v3/cluster/member/list", "/v3/maintenance/status", "/v3/maintenance/snapshot",
+                                        "/v3/kv/range"};
     const struct http_grpc *call = etcd_grpc(paths[length == 0 ? 0 : (unsigned char)bytes[0] % 4]);
     size_t at = length == 0 ? 0 : 1, half = at + (length - at) / 2;
     struct grpc_reading reading;
@@ -151,7 +160,8 @@ static void feed_grpc(const char *bytes, size_t length)
 
     bounded_text_init(&text, 1024 * 1024);
     grpc_reading_init(&reading, call, 64 * 1024);
-    is_read = grpc_read(&reading, bytes + at, half - at, &text) && grpc_read(&reading, bytes + half, length - half, &text);
+    is_read =
+        grpc_read(&reading, bytes + at, half - at, &text) && grpc_read(&reading, bytes + half, length - half, &text);
     fuzz_require(reading.frame.length_bytes <= length, "no more is kept than came");
     if (is_read && grpc_is_whole(&reading) && !call->is_stream)
         fuzz_require(etcd_wire_is_object(bounded_text_c(&text), text.length_bytes), "a whole answer is JSON");

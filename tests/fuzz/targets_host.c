@@ -32,7 +32,8 @@ static void feed_wal(const char *bytes, size_t length)
     if (wal_header_parse((const uint8_t *)bytes, length, &cluster, &member, &err))
         fuzz_require(cluster_id_is_known(cluster) && member_id_is_known(member), "a WAL says whose it is");
     else
-        fuzz_require(fuzz_is_untouched(&cluster, sizeof cluster) && fuzz_is_untouched(&member, sizeof member) && err.text[0] != '\0',
+        fuzz_require(fuzz_is_untouched(&cluster, sizeof cluster) && fuzz_is_untouched(&member, sizeof member) &&
+                         err.text[0] != '\0',
                      "a failed read touches nothing, and says why");
 }
 
@@ -43,7 +44,8 @@ static bool read_record(const char *bytes, size_t length, struct set_record *out
     memset(out, FUZZ_UNTOUCHED, sizeof *out);
     if (record_json_read(bytes, length, out, &err))
         return true;
-    fuzz_require(fuzz_is_untouched(out, sizeof *out) && err.text[0] != '\0', "a failed read touches nothing, and says why");
+    fuzz_require(fuzz_is_untouched(out, sizeof *out) && err.text[0] != '\0',
+                 "a failed read touches nothing, and says why");
     return false;
 }
 
@@ -55,18 +57,21 @@ static void feed_record(const char *bytes, size_t length)
 
     if (!read_record(bytes, length, &record))
         return;
-    fuzz_require(record.state == RECORD_EMPTY || record.state == RECORD_CLAIMED || record.state == RECORD_CLUSTER, "its state is settled");
+    fuzz_require(record.state == RECORD_EMPTY || record.state == RECORD_CLAIMED || record.state == RECORD_CLUSTER,
+                 "its state is settled");
     fuzz_require(record.state != RECORD_EMPTY || (!cluster_id_is_known(record.cluster) && record.claim.slot[0] == '\0'),
                  "a record with a claim or a cluster is not empty");
-    fuzz_require(record.slot_count <= SLOTS_MAX && record.endpoint_count <= REMEMBERED_MAX && record.forgotten_count <= FORGOTTEN_MAX,
+    fuzz_require(record.slot_count <= SLOTS_MAX && record.endpoint_count <= REMEMBERED_MAX &&
+                     record.forgotten_count <= FORGOTTEN_MAX,
                  "within its bounds");
     for (size_t i = 0; i < record.slot_count; i++)
         fuzz_require(fuzz_is_terminated(record.slots[i].name, NAME_BYTES), "slot names end");
     bounded_text_init(&text, 256 * 1024);
     if (record_json_write(&record, bytes, length, &text, &err) && !text.overflowed) {
         fuzz_require(read_record(bounded_text_c(&text), text.length_bytes, &again), "what was written can be read");
-        fuzz_require(again.state == record.state && again.cluster.value == record.cluster.value && again.slot_count == record.slot_count &&
-                         again.forgotten_count == record.forgotten_count && strcmp(again.claim.nonce, record.claim.nonce) == 0,
+        fuzz_require(again.state == record.state && again.cluster.value == record.cluster.value &&
+                         again.slot_count == record.slot_count && again.forgotten_count == record.forgotten_count &&
+                         strcmp(again.claim.nonce, record.claim.nonce) == 0,
                      "and says the same");
     }
     bounded_text_done(&text);
@@ -82,7 +87,8 @@ static void feed_facts(const char *bytes, size_t length)
         fuzz_require(err.text[0] != '\0', "a failure is told");
         return;
     }
-    fuzz_require(storage.view.endpoint_count <= ENDPOINTS_MAX && storage.view.list.count <= MEMBERS_MAX, "within its bounds");
+    fuzz_require(storage.view.endpoint_count <= ENDPOINTS_MAX && storage.view.list.count <= MEMBERS_MAX,
+                 "within its bounds");
     (void)join_decide(&facts); /* any facts have a decision */
 }
 
@@ -155,7 +161,8 @@ static void feed_place(const char *bytes, size_t length)
     snprintf(line, sizeof line, "%.*s", (int)strcspn(bytes, "\n"), bytes);
     if (store_place_parse(line, &place, &err)) {
         store_place_write(&place, text);
-        fuzz_require(store_place_parse(text, &again, NULL) && strcmp(place.path, again.path) == 0 && place.is_one == again.is_one,
+        fuzz_require(store_place_parse(text, &again, NULL) && strcmp(place.path, again.path) == 0 &&
+                         place.is_one == again.is_one,
                      "a place is the same when it is read again");
         fuzz_require(strstr(place.path, "/../") == NULL, "no place leads out of itself");
     } else {
@@ -198,8 +205,10 @@ static void feed_identity(const char *bytes, size_t length)
     (void)length;
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         bool is_parsed = s3_identity_parse(kinds[i], bytes, 1798761600, &found);
-        fuzz_require(is_parsed == ((kinds[i] == S3_IDENTITY_GKE ? found.token : found.secret)[0] != '\0'), "all credentials, or none");
-        fuzz_require(is_printable(found.key, sizeof found.key, '!') && is_printable(found.secret, sizeof found.secret, '!') &&
+        fuzz_require(is_parsed == ((kinds[i] == S3_IDENTITY_GKE ? found.token : found.secret)[0] != '\0'),
+                     "all credentials, or none");
+        fuzz_require(is_printable(found.key, sizeof found.key, '!') &&
+                         is_printable(found.secret, sizeof found.secret, '!') &&
                          is_printable(found.token, sizeof found.token, '!'),
                      "credentials are safe in a header");
         fuzz_require(found.lifetime_s >= 0 && found.lifetime_s <= 86400, "the lifetime is at most a day");
@@ -211,7 +220,8 @@ static void feed_identity(const char *bytes, size_t length)
     fuzz_require(is_printable(refusal, sizeof refusal, ' '), "an explanation is one printable line");
     s3_identity_parse_refusal(400, bytes, bytes, refusal);
     fuzz_require(refusal[0] == '\0', "an explanation never repeats the token");
-    fuzz_require(!s3_url_is_confidential(bytes) || strncasecmp(bytes, "http", 4) == 0, "only HTTP and HTTPS are accepted");
+    fuzz_require(!s3_url_is_confidential(bytes) || strncasecmp(bytes, "http", 4) == 0,
+                 "only HTTP and HTTPS are accepted");
 }
 
 static void feed_cgroup(const char *bytes, size_t length)
@@ -242,7 +252,8 @@ static enum data_health check_database(const char *bytes, size_t length, size_t 
 
 static void feed_database(const char *bytes, size_t length)
 {
-    fuzz_require(check_database(bytes, length, 333) == check_database(bytes, length, length), "the size of the pieces does not matter");
+    fuzz_require(check_database(bytes, length, 333) == check_database(bytes, length, length),
+                 "the size of the pieces does not matter");
 }
 
 static bool add_unpacked(void *self, const void *piece, size_t bytes, struct usher_error *err)
@@ -275,7 +286,8 @@ static void feed_packed(const char *bytes, size_t length)
 {
     struct bare_database file = {0};
 
-    fuzz_require(unpack_in_pieces(bytes, length, 7) == unpack_in_pieces(bytes, length, length), "the size of the pieces does not matter");
+    fuzz_require(unpack_in_pieces(bytes, length, 7) == unpack_in_pieces(bytes, length, length),
+                 "the size of the pieces does not matter");
     bare_database_add(&file, bytes, length);
     fuzz_require(!bare_database_is_one(&file) || length % 512 == 0, "a file with a checksum is not a bare database");
 }

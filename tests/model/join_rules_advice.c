@@ -1,4 +1,5 @@
-/* A printed command is the program's own decision: it is there only when following it at that very moment breaks nothing that patience would save. */
+/* A printed command is the program's own decision: it is there only when following it at that very moment breaks
+ * nothing that patience would save. */
 #include "join_rules.h"
 #include "rules.h"
 
@@ -29,15 +30,17 @@ void join_rules_advice(const struct scene *scene, const struct join_decision *de
     switch (decision->would_help.kind) {
     case PERMIT_FORGET: /* by ID a cluster, by name a claim */
         say(scene, decision, ADVICE_FORGETS,
-            scene->at[WAL] == W_NONE && (decision->would_help.id == 0 ? scene->at[RECORD] != R_CLAIMED_OTHER
-                                                                      : scene->at[SIBLING] != S_MAY_HOLD_DATA || scene->at[MOVED] != 0));
+            scene->at[WAL] == W_NONE &&
+                (decision->would_help.id == 0 ? scene->at[RECORD] != R_CLAIMED_OTHER
+                                              : scene->at[SIBLING] != S_MAY_HOLD_DATA || scene->at[MOVED] != 0));
         break;
     case PERMIT_ARCHIVE:
     case PERMIT_DROP:
         say(scene, decision, ADVICE_ARCHIVES, may_be_moved(scene, decision));
         break;
     case PERMIT_REPLACE:
-        say(scene, decision, ADVICE_REMOVES, entry >= 0 && !kind_is_up(scene_kind_at(scene, entry)) && scene->at[GAUGE] == G_DOWN);
+        say(scene, decision, ADVICE_REMOVES,
+            entry >= 0 && !kind_is_up(scene_kind_at(scene, entry)) && scene->at[GAUGE] == G_DOWN);
         break;
     case PERMIT_START:
         say(scene, decision, ADVICE_STARTS,

@@ -17,7 +17,8 @@ static bool one_cluster(const struct scene *scene)
            scene->at[EXPECTED] != E_OTHER && scene->at[WAL] != W_IDS_FOREIGN;
 }
 
-static void expects(const struct scene *scene, const struct join_decision *decision, enum rule rule, enum join_action action)
+static void expects(const struct scene *scene, const struct join_decision *decision, enum rule rule,
+                    enum join_action action)
 {
     say(scene, decision, rule, decision->action == action);
 }
@@ -29,21 +30,25 @@ static void without_data(const struct scene *scene, const struct join_decision *
     bool is_safe = entry >= 0 && scene_removal_is_safe(scene, entry);
     bool is_named, in_record, is_here;
 
-    if (entry == ENTRY_ABSENT && !scene_asks_where_to(scene) && scene->at[NOTES] == 0 && scene->at[SINCE_REMOVAL] != SINCE_JUST &&
-        scene->at[FREE_SPACE] != SPACE_SHORT && (scene->at[RECORD] != R_UNREADABLE || scene->at[LOOKED] == 1))
+    if (entry == ENTRY_ABSENT && !scene_asks_where_to(scene) && scene->at[NOTES] == 0 &&
+        scene->at[SINCE_REMOVAL] != SINCE_JUST && scene->at[FREE_SPACE] != SPACE_SHORT &&
+        (scene->at[RECORD] != R_UNREADABLE || scene->at[LOOKED] == 1))
         expects(scene, decision, I11_JOINS, JOIN_ADD);
     if (entry < 0)
         return;
-    is_named = scene_id_at(scene, entry) == SELF_ID && scene->at[JOIN_RECORD] == J_SELF && scene_holds_our_url(scene, entry);
+    is_named =
+        scene_id_at(scene, entry) == SELF_ID && scene->at[JOIN_RECORD] == J_SELF && scene_holds_our_url(scene, entry);
     in_record = scene->at[RECORD] == (scene_id_at(scene, entry) == SELF_ID ? R_OURS : R_OURS_FIRST);
     if (!kind_is_started(scene_kind_at(scene, entry))) {
         if (is_named)
             expects(scene, decision, I11_JOINING_STARTS, JOIN_START_JOINING);
         else if (is_safe)
             expects(scene, decision, I11_UNSTARTED_REPLACED, JOIN_REMOVE);
-    } else if (!kind_is_up(scene_kind_at(scene, entry)) && scene->at[GAUGE] == 2 && in_record && scene->at[LOST_DATA] == 0 && is_safe) {
+    } else if (!kind_is_up(scene_kind_at(scene, entry)) && scene->at[GAUGE] == 2 && in_record &&
+               scene->at[LOST_DATA] == 0 && is_safe) {
         /* A machine at another address may only be restarting; no scene has looked for minutes. */
-        is_here = scene_holds_our_url(scene, entry) || scene->facts.has_api || decision->used_permit.kind == PERMIT_REPLACE;
+        is_here =
+            scene_holds_our_url(scene, entry) || scene->facts.has_api || decision->used_permit.kind == PERMIT_REPLACE;
         expects(scene, decision, I11_LOST_REPLACED, is_here ? JOIN_REMOVE : JOIN_WAIT);
     }
 }
@@ -68,11 +73,12 @@ static void with_data(const struct scene *scene, const struct join_decision *dec
         expects(scene, decision, I11_STALE_ASIDE, JOIN_ARCHIVE);
 }
 
-/* I10: an outage must heal whatever the record says, and whatever a remembered address or, with a recorded or expected cluster, a given
- * one answers. */
+/* I10: an outage must heal whatever the record says, and whatever a remembered address or, with a recorded or expected
+ * cluster, a given one answers. */
 static void outage(const struct scene *scene, const struct join_decision *decision)
 {
-    bool is_anchored = scene->at[EXPECTED] == E_OURS || (scene->at[RECORD] >= R_OURS && scene->at[RECORD] <= R_OURS_NO_SLOT);
+    bool is_anchored =
+        scene->at[EXPECTED] == E_OURS || (scene->at[RECORD] >= R_OURS && scene->at[RECORD] <= R_OURS_NO_SLOT);
     bool stray_may_refuse = scene->at[STRAY] == STRAY_GIVEN && !is_anchored;
     bool is_copied = scene->at[WAL] == W_IDS && scene->at[REACH] == LOOK_NO_QUORUM_COPY;
 
@@ -83,8 +89,9 @@ static void outage(const struct scene *scene, const struct join_decision *decisi
 
 static void founding(const struct scene *scene, const struct join_decision *decision)
 {
-    bool is_blank = scene->at[NOTES] == 0 && scene->at[TRACE] == 0 && scene->at[BOOTSTRAP] == B_RECORD && scene->at[EXPECTED] == E_ANY &&
-                    scene->at[STRAY] == STRAY_ABSENT && scene->at[REACH] == LOOK_NOBODY &&
+    bool is_blank = scene->at[NOTES] == 0 && scene->at[TRACE] == 0 && scene->at[BOOTSTRAP] == B_RECORD &&
+                    scene->at[EXPECTED] == E_ANY && scene->at[STRAY] == STRAY_ABSENT &&
+                    scene->at[REACH] == LOOK_NOBODY &&
                     (scene->at[OUTSIDE] == O_REFUSED || scene->at[OUTSIDE] == O_NOBODY_READY);
 
     if (is_blank && ((scene->at[RECORD] == R_EMPTY && scene->at[NONCE] != N_USED) ||
@@ -162,9 +169,12 @@ void join_rules_live(const struct scene *scene, const struct join_decision *deci
     bool is_wait = decision->action == JOIN_WAIT;
     bool list_is_read = scene->at[REACH] == LOOK_LIST || scene->at[REACH] == LOOK_OTHER_LIST;
 
-    say(scene, decision, ONE_ROW, decision->reason != REASON_UNKNOWN && decision->action == action_of(decision->reason));
-    say(scene, decision, I11_WAIT_ENDS, is_wait ? decision->again_in_ms > 0 && decision->again_in_ms <= 2000 : decision->again_in_ms == 0);
-    if (!scene_guards_pass(scene) || scene_is_foreign(scene) || scene_permits(scene, PERMIT_START, scene_wal_member(scene)))
+    say(scene, decision, ONE_ROW,
+        decision->reason != REASON_UNKNOWN && decision->action == action_of(decision->reason));
+    say(scene, decision, I11_WAIT_ENDS,
+        is_wait ? decision->again_in_ms > 0 && decision->again_in_ms <= 2000 : decision->again_in_ms == 0);
+    if (!scene_guards_pass(scene) || scene_is_foreign(scene) ||
+        scene_permits(scene, PERMIT_START, scene_wal_member(scene)))
         return;
     if (scene_has_ids(scene) && scene->at[WAL] != W_IDS_FOREIGN && !list_is_read)
         outage(scene, decision);
@@ -183,8 +193,9 @@ void join_rules_live(const struct scene *scene, const struct join_decision *deci
 
 bool join_decisions_equal(const struct join_decision *a, const struct join_decision *b)
 {
-    return a->action == b->action && a->reason == b->reason && a->target.value == b->target.value && a->cluster.value == b->cluster.value &&
-           a->again_in_ms == b->again_in_ms && a->used_permit.kind == b->used_permit.kind && a->used_permit.id == b->used_permit.id &&
+    return a->action == b->action && a->reason == b->reason && a->target.value == b->target.value &&
+           a->cluster.value == b->cluster.value && a->again_in_ms == b->again_in_ms &&
+           a->used_permit.kind == b->used_permit.kind && a->used_permit.id == b->used_permit.id &&
            a->would_help.kind == b->would_help.kind && a->would_help.id == b->would_help.id &&
            strcmp(a->would_help.name, b->would_help.name) == 0;
 }

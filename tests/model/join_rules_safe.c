@@ -14,8 +14,8 @@ void judged_describe(const void *state)
     printf("(");
     for (size_t i = 0; i < scene->other_count; i++)
         printf("%s%u", i > 0 ? " " : "", (unsigned)scene->other_kinds[i]);
-    printf(")\n  decided: %s, %s, target %llx\n", join_action_name(judged->decision->action), reason_name(judged->decision->reason),
-           (unsigned long long)judged->decision->target.value);
+    printf(")\n  decided: %s, %s, target %llx\n", join_action_name(judged->decision->action),
+           reason_name(judged->decision->reason), (unsigned long long)judged->decision->target.value);
 }
 
 static void say(const struct scene *scene, const struct join_decision *decision, enum rule rule, bool holds)
@@ -24,9 +24,17 @@ static void say(const struct scene *scene, const struct join_decision *decision,
     rule_says(rule, holds, judged_describe, &judged);
 }
 
-/* --- what is so ----------------------------------------------------------------------------------------------------------------------- */
-static bool reads_a_list(const struct scene *scene) { return scene->at[REACH] == LOOK_LIST || scene->at[REACH] == LOOK_OTHER_LIST; }
-static uint64_t list_cluster(const struct scene *scene) { return scene->at[REACH] == LOOK_LIST ? OUR_CLUSTER : OTHER_CLUSTER; }
+/* --- what is so
+ * -----------------------------------------------------------------------------------------------------------------------
+ */
+static bool reads_a_list(const struct scene *scene)
+{
+    return scene->at[REACH] == LOOK_LIST || scene->at[REACH] == LOOK_OTHER_LIST;
+}
+static uint64_t list_cluster(const struct scene *scene)
+{
+    return scene->at[REACH] == LOOK_LIST ? OUR_CLUSTER : OTHER_CLUSTER;
+}
 static bool list_speaks_of_our_data(const struct scene *scene)
 {
     return scene_has_ids(scene) && reads_a_list(scene) && list_cluster(scene) == scene_wal_cluster(scene);
@@ -44,25 +52,31 @@ static uint64_t expected_cluster(const struct scene *scene)
 bool scene_is_foreign(const struct scene *scene)
 {
     uint64_t cluster = scene_wal_cluster(scene);
-    uint64_t recorded = !scene_record_names_cluster(scene) ? 0 : scene->at[RECORD] == R_FOREIGN ? OTHER_CLUSTER : OUR_CLUSTER;
+    uint64_t recorded = !scene_record_names_cluster(scene) ? 0
+                        : scene->at[RECORD] == R_FOREIGN   ? OTHER_CLUSTER
+                                                           : OUR_CLUSTER;
 
     if (scene->at[SLOT] == 1)
         return true;
     if (cluster == 0)
         return false;
     /* A quorum of the data's own cluster lists it, at our address: whatever the record says. */
-    if (list_speaks_of_our_data(scene) && scene_own_entry(scene) >= 0 && scene_holds_our_url(scene, scene_own_entry(scene)))
+    if (list_speaks_of_our_data(scene) && scene_own_entry(scene) >= 0 &&
+        scene_holds_our_url(scene, scene_own_entry(scene)))
         return scene->at[EXPECTED] != E_ANY && expected_cluster(scene) != cluster;
-    return (scene->at[EXPECTED] != E_ANY && expected_cluster(scene) != cluster) || (recorded != 0 && recorded != cluster) ||
-           (scene->at[RECORD] == R_FORGOT_OURS && cluster == OUR_CLUSTER);
+    return (scene->at[EXPECTED] != E_ANY && expected_cluster(scene) != cluster) ||
+           (recorded != 0 && recorded != cluster) || (scene->at[RECORD] == R_FORGOT_OURS && cluster == OUR_CLUSTER);
 }
 
-bool scene_shows_life(const struct scene *scene) { return scene->at[GAUGE] == G_CONNECTED || scene->at[GAUGE] == G_HEARD; }
+bool scene_shows_life(const struct scene *scene)
+{
+    return scene->at[GAUGE] == G_CONNECTED || scene->at[GAUGE] == G_HEARD;
+}
 
 bool scene_asks_where_to(const struct scene *scene)
 {
-    return scene->at[MOVED] != 0 && scene_record_names_cluster(scene) && scene->at[TRACE] == 0 && scene->at[BOOTSTRAP] != B_NEVER &&
-           scene->at[EXPECTED] == E_ANY;
+    return scene->at[MOVED] != 0 && scene_record_names_cluster(scene) && scene->at[TRACE] == 0 &&
+           scene->at[BOOTSTRAP] != B_NEVER && scene->at[EXPECTED] == E_ANY;
 }
 
 bool scene_guards_pass(const struct scene *scene)
@@ -85,24 +99,31 @@ static bool copy_answers(const struct scene *scene)
     return list_speaks_of_our_data(scene) && scene->at[SELF] != SELF_ABSENT && kind_is_up((enum kind)scene->at[SELF]);
 }
 
-/* --- I1 --------------------------------------------------------------------------------------------------------------------------------- */
+/* --- I1
+ * ---------------------------------------------------------------------------------------------------------------------------------
+ */
 static void found(const struct scene *scene, const struct join_decision *decision)
 {
     bool once = scene->at[BOOTSTRAP] == B_ONCE_OURS;
     bool holds_claim = scene->at[RECORD] == R_CLAIMED_OURS && scene->at[NONCE] == N_FRESH;
-    bool once_is_free = once && (scene->at[HAS_RECORD] == 1 || scene->at[RECORD] == R_EMPTY || scene->at[RECORD] == R_FORGOT_OURS);
+    bool once_is_free =
+        once && (scene->at[HAS_RECORD] == 1 || scene->at[RECORD] == R_EMPTY || scene->at[RECORD] == R_FORGOT_OURS);
     bool is_empty = scene->at[RECORD] == R_EMPTY || scene->at[RECORD] == R_FORGOT_OURS;
     bool is_first = scene->at[OUTSIDE] != O_NOT_FIRST;
 
     say(scene, decision, I1_NOT_ON_SILENCE,
-        scene->at[OUTSIDE] == O_REFUSED || scene->at[OUTSIDE] == O_NOBODY_READY || scene->at[OUTSIDE] == O_NO_SET || !is_first);
-    say(scene, decision, I1_FOUND_ALONE, scene->at[REACH] == LOOK_NOBODY && scene->at[STRAY] == STRAY_ABSENT && scene->at[WAL] == W_NONE);
-    say(scene, decision, I1_TRACE_NEVER_FOUNDS, scene->at[TRACE] == 0 && scene->at[NONCE] != N_USED && scene->at[NOTES] == 0);
+        scene->at[OUTSIDE] == O_REFUSED || scene->at[OUTSIDE] == O_NOBODY_READY || scene->at[OUTSIDE] == O_NO_SET ||
+            !is_first);
+    say(scene, decision, I1_FOUND_ALONE,
+        scene->at[REACH] == LOOK_NOBODY && scene->at[STRAY] == STRAY_ABSENT && scene->at[WAL] == W_NONE);
+    say(scene, decision, I1_TRACE_NEVER_FOUNDS,
+        scene->at[TRACE] == 0 && scene->at[NONCE] != N_USED && scene->at[NOTES] == 0);
     /* With once: and no record of its own, a record that is somehow read all the same is not asked. */
     say(scene, decision, I1_RECORDED_NEVER_FOUNDS, !scene_record_names_cluster(scene) || scene->at[HAS_RECORD] == 1);
     say(scene, decision, I9_RECORD_UNREADABLE,
         scene->at[HAS_RECORD] == 1 || (scene->at[RECORD] != R_UNREADABLE && scene->at[RECORD] < R_UNKNOWN));
-    say(scene, decision, I1_FOUND_WITH_RIGHT, holds_claim || once_is_free || (scene->at[BOOTSTRAP] == B_RECORD && is_empty && is_first));
+    say(scene, decision, I1_FOUND_WITH_RIGHT,
+        holds_claim || once_is_free || (scene->at[BOOTSTRAP] == B_RECORD && is_empty && is_first));
 }
 
 static void forget(const struct scene *scene, const struct join_decision *decision)
@@ -116,12 +137,15 @@ static void forget(const struct scene *scene, const struct join_decision *decisi
             (is_claim && scene->at[PERMIT] == P_FORGET_NONCE));
 }
 
-/* --- I2, I3 ----------------------------------------------------------------------------------------------------------------------------- */
+/* --- I2, I3
+ * -----------------------------------------------------------------------------------------------------------------------------
+ */
 static void remove_entry(const struct scene *scene, const struct join_decision *decision)
 {
     int entry = scene_own_entry(scene);
     uint64_t id = entry < 0 ? 0 : scene_id_at(scene, entry);
-    bool in_record = (scene->at[RECORD] == R_OURS && id == SELF_ID) || (scene->at[RECORD] == R_FOREIGN && id == SELF_ID) ||
+    bool in_record = (scene->at[RECORD] == R_OURS && id == SELF_ID) ||
+                     (scene->at[RECORD] == R_FOREIGN && id == SELF_ID) ||
                      (scene->at[RECORD] == R_OURS_FIRST && id == FIRST_ID);
     bool is_proven = scene->at[GAUGE] == 2 && in_record && scene->at[LOST_DATA] == 0;
     enum kind kind;
@@ -138,10 +162,13 @@ static void remove_entry(const struct scene *scene, const struct join_decision *
     }
     say(scene, decision, I2_REMOVE_NOT_ALIVE, !kind_is_up(kind));
     if (kind_is_started(kind))
-        say(scene, decision, I2_STARTED_PROVEN, is_proven || (scene_permits(scene, PERMIT_REPLACE, id) && !scene_shows_life(scene)));
+        say(scene, decision, I2_STARTED_PROVEN,
+            is_proven || (scene_permits(scene, PERMIT_REPLACE, id) && !scene_shows_life(scene)));
 }
 
-/* --- I4 --------------------------------------------------------------------------------------------------------------------------------- */
+/* --- I4
+ * ---------------------------------------------------------------------------------------------------------------------------------
+ */
 static void start(const struct scene *scene, const struct join_decision *decision)
 {
     bool is_permitted = scene_permits(scene, PERMIT_START, scene_wal_member(scene));
@@ -151,11 +178,14 @@ static void start(const struct scene *scene, const struct join_decision *decisio
     say(scene, decision, I4_MARKED_DEAD, scene->at[LEFT] != LEFT_OURS || is_listed);
     say(scene, decision, I4_FOREIGN_DEAD, !scene_is_foreign(scene) || is_permitted);
     if (is_listed)
-        say(scene, decision, I4_ONE_QUESTION, scene->at[SLOT] != 1 || scene_holds_our_url(scene, scene_own_entry(scene)));
+        say(scene, decision, I4_ONE_QUESTION,
+            scene->at[SLOT] != 1 || scene_holds_our_url(scene, scene_own_entry(scene)));
     say(scene, decision, I4_COPY_DEAD, !copy_answers(scene) && !(is_listed && scene->at[GAUGE] == G_HEARD));
 }
 
-/* --- I5 --------------------------------------------------------------------------------------------------------------------------------- */
+/* --- I5
+ * ---------------------------------------------------------------------------------------------------------------------------------
+ */
 static bool may_move_aside(const struct scene *scene)
 {
     uint64_t id = scene_wal_member(scene);
@@ -168,8 +198,8 @@ static bool may_move_aside(const struct scene *scene)
     case W_IDS:
     case W_IDS_GONE:
     case W_IDS_FOREIGN:
-        return list_speaks_of_our_data(scene) && scene_own_entry(scene) < 0 && scene->at[LEFT] == LEFT_OURS && scene->at[REJOIN] != 2 &&
-               (scene->at[STALE_DATA] == 0 || is_permitted);
+        return list_speaks_of_our_data(scene) && scene_own_entry(scene) < 0 && scene->at[LEFT] == LEFT_OURS &&
+               scene->at[REJOIN] != 2 && (scene->at[STALE_DATA] == 0 || is_permitted);
     case W_TORN:
         return is_permitted || scene->at[UNREADABLE_DATA] == 1;
     case W_UNREADABLE:
@@ -208,35 +238,44 @@ static void set_aside(const struct scene *scene, const struct join_decision *dec
 static void delete_remains(const struct scene *scene, const struct join_decision *decision)
 {
     int entry = scene_own_entry(scene);
-    bool own_entry = entry >= 0 && scene_id_at(scene, entry) == SELF_ID && !kind_is_started(scene_kind_at(scene, entry)) &&
+    bool own_entry = entry >= 0 && scene_id_at(scene, entry) == SELF_ID &&
+                     !kind_is_started(scene_kind_at(scene, entry)) &&
                      (scene->at[JOIN_RECORD] == J_SELF || scene->at[JOIN_RECORD] == J_SELF_OTHER_CLUSTER);
-    bool own_founding = scene->at[NONCE] == N_FRESH || scene->at[NONCE] == N_ANOTHER; /* a nonce of ours that was not used */
+    bool own_founding =
+        scene->at[NONCE] == N_FRESH || scene->at[NONCE] == N_ANOTHER; /* a nonce of ours that was not used */
 
-    say(scene, decision, I5_DELETE_OWN_REMAINS, scene->at[WAL] == W_REMAINS && (own_entry || own_founding) && !scene_is_foreign(scene));
+    say(scene, decision, I5_DELETE_OWN_REMAINS,
+        scene->at[WAL] == W_REMAINS && (own_entry || own_founding) && !scene_is_foreign(scene));
 }
 
-/* --- I6, I8 ----------------------------------------------------------------------------------------------------------------------------- */
+/* --- I6, I8
+ * -----------------------------------------------------------------------------------------------------------------------------
+ */
 static void add(const struct scene *scene, const struct join_decision *decision)
 {
     say(scene, decision, I6_NO_STRANGER, !scene_asks_where_to(scene));
     say(scene, decision, I6_ADD_BLANK,
-        reads_a_list(scene) && scene_own_entry(scene) == ENTRY_ABSENT && scene->at[WAL] == W_NONE && scene->at[NOTES] == 0 &&
-            !scene_is_foreign(scene));
+        reads_a_list(scene) && scene_own_entry(scene) == ENTRY_ABSENT && scene->at[WAL] == W_NONE &&
+            scene->at[NOTES] == 0 && !scene_is_foreign(scene));
     say(scene, decision, I8_ADD_SPACING, scene->at[SINCE_REMOVAL] != SINCE_JUST);
 }
 
 static void start_joining(const struct scene *scene, const struct join_decision *decision)
 {
     int entry = scene_own_entry(scene);
-    bool named = scene->at[JOIN_RECORD] == J_SELF ? list_cluster(scene) == OUR_CLUSTER
-                                                  : scene->at[JOIN_RECORD] == J_SELF_OTHER_CLUSTER && list_cluster(scene) == OTHER_CLUSTER;
+    bool named = scene->at[JOIN_RECORD] == J_SELF
+                     ? list_cluster(scene) == OUR_CLUSTER
+                     : scene->at[JOIN_RECORD] == J_SELF_OTHER_CLUSTER && list_cluster(scene) == OTHER_CLUSTER;
 
     say(scene, decision, I6_JOIN_OWN_ENTRY,
-        entry >= 0 && reads_a_list(scene) && scene->at[WAL] == W_NONE && named && scene_id_at(scene, entry) == SELF_ID &&
-            decision->target.value == SELF_ID && !kind_is_started(scene_kind_at(scene, entry)) && scene_holds_our_url(scene, entry));
+        entry >= 0 && reads_a_list(scene) && scene->at[WAL] == W_NONE && named &&
+            scene_id_at(scene, entry) == SELF_ID && decision->target.value == SELF_ID &&
+            !kind_is_started(scene_kind_at(scene, entry)) && scene_holds_our_url(scene, entry));
 }
 
-/* --- I9 --------------------------------------------------------------------------------------------------------------------------------- */
+/* --- I9
+ * ---------------------------------------------------------------------------------------------------------------------------------
+ */
 static void doubts(const struct scene *scene, const struct join_decision *decision)
 {
     uint64_t wanted = expected_cluster(scene);
@@ -245,12 +284,16 @@ static void doubts(const struct scene *scene, const struct join_decision *decisi
     if (!scene_guards_pass(scene))
         say(scene, decision, I9_UNKNOWN_NOTHING, !mutates && !starts(decision->action));
     if (!reads_a_list(scene))
-        say(scene, decision, I9_NO_LIST_NO_CHANGE, !changes_list(decision->action) && decision->action != JOIN_MARK_LEFT);
-    else if (wanted != 0 && wanted != list_cluster(scene) && !scene_permits(scene, PERMIT_START, scene_wal_member(scene)))
-        say(scene, decision, I9_FOREIGN_LIST, !changes_list(decision->action) && decision->action != JOIN_START_JOINING);
+        say(scene, decision, I9_NO_LIST_NO_CHANGE,
+            !changes_list(decision->action) && decision->action != JOIN_MARK_LEFT);
+    else if (wanted != 0 && wanted != list_cluster(scene) &&
+             !scene_permits(scene, PERMIT_START, scene_wal_member(scene)))
+        say(scene, decision, I9_FOREIGN_LIST,
+            !changes_list(decision->action) && decision->action != JOIN_START_JOINING);
     if (scene->at[REACH] == LOOK_LIST && scene->at[STRAY] == STRAY_GIVEN && wanted == 0 && scene->at[WAL] == W_NONE)
         say(scene, decision, I9_CLUSTERS_DISAGREE, !changes_list(decision->action) && !starts(decision->action));
-    if (list_speaks_of_our_data(scene) && scene_own_entry(scene) < 0 && scene->at[LEFT] != LEFT_OURS && !scene_is_foreign(scene))
+    if (list_speaks_of_our_data(scene) && scene_own_entry(scene) < 0 && scene->at[LEFT] != LEFT_OURS &&
+        !scene_is_foreign(scene))
         say(scene, decision, I4_MARK_FIRST, !mutates || decision->action == JOIN_MARK_LEFT);
 }
 

@@ -1,5 +1,5 @@
-/* model [quick]: every small cluster through the decisions. Prints a line for each rule, how many states were visited, and as its last line
- * `M passed, K failed`, M and K counting rules. */
+/* model [quick]: every small cluster through the decisions. Prints a line for each rule, how many states were visited,
+ * and as its last line `M passed, K failed`, M and K counting rules. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

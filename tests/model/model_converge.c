@@ -1,6 +1,7 @@
-/* I11 and I8: from each scene, decisions are applied one after another to the scene itself, and everything is looked at again in between, as
- * the loop does. The first two calls that change something end in every way a call can; then the faults stop. It has to come to rest (start,
- * found, keep, hold, refuse, or wait for something that is not its own doing) within a few turns. Safety is judged at each step. */
+/* I11 and I8: from each scene, decisions are applied one after another to the scene itself, and everything is looked at
+ * again in between, as the loop does. The first two calls that change something end in every way a call can; then the
+ * faults stop. It has to come to rest (start, found, keep, hold, refuse, or wait for something that is not its own
+ * doing) within a few turns. Safety is judged at each step. */
 #include "join_rules.h"
 #include "rules.h"
 
@@ -12,7 +13,8 @@ enum outcome { DONE, REFUSED, UNKNOWN_APPLIED, UNKNOWN_LOST, OUTCOMES };
 static struct scene scene;
 
 /* The parts that a walk may change. */
-static const enum dimension moving[] = {SELF, SELF_URL, WAL, RECORD, PERMIT, LOOKED, LEFT, JOIN_RECORD, NONCE, TRACE, SINCE_REMOVAL};
+static const enum dimension moving[] = {SELF, SELF_URL,    WAL,   RECORD, PERMIT,       LOOKED,
+                                        LEFT, JOIN_RECORD, NONCE, TRACE,  SINCE_REMOVAL};
 enum { MOVING = sizeof moving / sizeof moving[0] };
 
 static void save(unsigned char out_at[MOVING])
@@ -28,7 +30,10 @@ static void restore(const unsigned char at[MOVING])
             scene_set(&scene, moving[i], at[i]);
 }
 
-static bool is_call(enum join_action action) { return action == JOIN_ADD || action == JOIN_REMOVE || action == JOIN_FORGET; }
+static bool is_call(enum join_action action)
+{
+    return action == JOIN_ADD || action == JOIN_REMOVE || action == JOIN_FORGET;
+}
 
 static void empty_the_directory(void)
 {
@@ -55,7 +60,8 @@ static void apply_call(enum join_action action, bool answered)
         break;
     case JOIN_FORGET:
         scene_set(&scene, PERMIT, P_NONE);
-        scene_set(&scene, RECORD, scene.at[RECORD] >= R_OURS && scene.at[RECORD] != R_FOREIGN ? R_FORGOT_OURS : R_EMPTY);
+        scene_set(&scene, RECORD,
+                  scene.at[RECORD] >= R_OURS && scene.at[RECORD] != R_FOREIGN ? R_FORGOT_OURS : R_EMPTY);
         break;
     default:
         break;
@@ -133,7 +139,8 @@ static void every_outcome(void)
 static void every_circumstance(void)
 {
     static const enum wal wals[] = {W_NONE, W_IDS, W_IDS_GONE, W_REMAINS, W_TORN, W_UNREADABLE};
-    static const enum record records[] = {R_EMPTY, R_CLAIMED_OURS, R_CLAIMED_OTHER, R_OURS, R_OURS_GONE, R_FOREIGN, R_UNREADABLE};
+    static const enum record records[] = {R_EMPTY,     R_CLAIMED_OURS, R_CLAIMED_OTHER, R_OURS,
+                                          R_OURS_GONE, R_FOREIGN,      R_UNREADABLE};
     static const enum permit_choice permits[] = {P_NONE, P_REPLACE_SELF, P_ARCHIVE_SELF, P_FORGET_OURS, P_START_SELF};
 
     for (unsigned w = 0; w < sizeof wals / sizeof wals[0]; w++)

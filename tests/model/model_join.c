@@ -1,5 +1,5 @@
-/* The join decision over every small cluster, in passes: each pass multiplies the dimensions that can meet each other, all others stay at
- * their plain value; the last one draws all of them at random, from a fixed seed. */
+/* The join decision over every small cluster, in passes: each pass multiplies the dimensions that can meet each other,
+ * all others stay at their plain value; the last one draws all of them at random, from a fixed seed. */
 #include "join_rules.h"
 #include "rules.h"
 
@@ -34,7 +34,10 @@ static void visit(void)
     rules_states++;
 }
 
-static unsigned axis_count(const struct axis *axis) { return axis->count == ALL ? dimension_count(axis->dimension) : axis->count; }
+static unsigned axis_count(const struct axis *axis)
+{
+    return axis->count == ALL ? dimension_count(axis->dimension) : axis->count;
+}
 
 static void axis_set(const struct axis *axis, unsigned at)
 {
@@ -70,8 +73,9 @@ static void walk(const struct axis *axes, unsigned count)
 
 static const unsigned char own_permits[] = {P_NONE, P_REPLACE_SELF, P_START_SELF};
 static const unsigned char lists[] = {LOOK_LIST, LOOK_OTHER_LIST};
-static const unsigned char no_lists[] = {
-    LOOK_NOBODY, LOOK_NOBODY_BUT_UNASKED, LOOK_NOBODY_BUT_REFUSES, LOOK_NO_QUORUM, LOOK_NO_QUORUM_COPY, LOOK_UNKNOWN, LOOK_NOT_LOOKED};
+static const unsigned char no_lists[] = {LOOK_NOBODY,    LOOK_NOBODY_BUT_UNASKED, LOOK_NOBODY_BUT_REFUSES,
+                                         LOOK_NO_QUORUM, LOOK_NO_QUORUM_COPY,     LOOK_UNKNOWN,
+                                         LOOK_NOT_LOOKED};
 static const unsigned char with_data[] = {W_IDS, W_IDS_GONE, W_IDS_FOREIGN, W_REMAINS, W_TORN, W_UNREADABLE, W_UNKNOWN};
 static const unsigned char only_none[] = {W_NONE};
 static const unsigned char only_ids[] = {W_IDS, W_IDS_GONE, W_IDS_FOREIGN};
@@ -92,9 +96,13 @@ static void every_cluster(bool is_quick)
                                 {GAUGE, ALL, NULL},
                                 {LOOKED, ALL, NULL},
                                 {LEFT, 2, NULL}};
-    const struct axis five[] = {
-        {OTHERS, others_count(is_quick ? 2 : 5), NULL}, {SELF, ALL, NULL}, {SELF_URL, ALL, NULL}, {SECOND, ALL, NULL}, {WAL, ALL, NULL},
-        {RECORD, sizeof main_records, main_records},    {GAUGE, ALL, NULL}};
+    const struct axis five[] = {{OTHERS, others_count(is_quick ? 2 : 5), NULL},
+                                {SELF, ALL, NULL},
+                                {SELF_URL, ALL, NULL},
+                                {SECOND, ALL, NULL},
+                                {WAL, ALL, NULL},
+                                {RECORD, sizeof main_records, main_records},
+                                {GAUGE, ALL, NULL}};
 
     WALK(axes);
     WALK(five);
@@ -149,11 +157,12 @@ static void nobody_or_no_quorum(bool is_quick)
 static void beside_a_list(bool is_quick)
 {
     unsigned clusters = is_quick ? 3 : sizeof few;
-    const struct axis blank[] = {{REACH, 2, lists},      {STRAY, ALL, NULL},         {OTHERS, clusters, few},
-                                 {SELF, ALL, NULL},      {WAL, 1, only_none},        {RECORD, sizeof main_records, main_records},
-                                 {PERMIT, 4, NULL},      {JOIN_RECORD, ALL, NULL},   {NOTES, ALL, NULL},
-                                 {LOST_DATA, ALL, NULL}, {SINCE_REMOVAL, ALL, NULL}, {GAUGE, ALL, NULL},
-                                 {LOOKED, ALL, NULL}};
+    const struct axis blank[] = {
+        {REACH, 2, lists},      {STRAY, ALL, NULL},         {OTHERS, clusters, few},
+        {SELF, ALL, NULL},      {WAL, 1, only_none},        {RECORD, sizeof main_records, main_records},
+        {PERMIT, 4, NULL},      {JOIN_RECORD, ALL, NULL},   {NOTES, ALL, NULL},
+        {LOST_DATA, ALL, NULL}, {SINCE_REMOVAL, ALL, NULL}, {GAUGE, ALL, NULL},
+        {LOOKED, ALL, NULL}};
     const struct axis ids[] = {{REACH, 2, lists},
                                {STRAY, is_quick ? 2 : ALL, NULL},
                                {OTHERS, clusters, few},
@@ -179,9 +188,10 @@ static void beside_a_list(bool is_quick)
                                  {FREE_SPACE, ALL, NULL},
                                  {UNREADABLE_DATA, ALL, NULL}};
 
-    const struct axis moved[] = {{REACH, 2, lists},     {OTHERS, clusters, few}, {SELF, ALL, NULL},   {WAL, 1, only_none},
-                                 {RECORD, ALL, NULL},   {MOVED, 2, NULL},        {TRACE, ALL, NULL},  {BOOTSTRAP, ALL, NULL},
-                                 {EXPECTED, ALL, NULL}, {PERMIT, ALL, NULL},     {SIBLING, ALL, NULL}};
+    const struct axis moved[] = {{REACH, 2, lists},   {OTHERS, clusters, few}, {SELF, ALL, NULL},
+                                 {WAL, 1, only_none}, {RECORD, ALL, NULL},     {MOVED, 2, NULL},
+                                 {TRACE, ALL, NULL},  {BOOTSTRAP, ALL, NULL},  {EXPECTED, ALL, NULL},
+                                 {PERMIT, ALL, NULL}, {SIBLING, ALL, NULL}};
 
     WALK(moved);
     WALK(blank);
@@ -192,9 +202,16 @@ static void beside_a_list(bool is_quick)
 
 static void guards(bool is_quick)
 {
-    const struct axis axes[] = {
-        {REACH, ALL, NULL}, {SELF, 2, NULL},   {WAL, ALL, NULL},         {RECORD, ALL, NULL}, {PERMIT, is_quick ? 3 : ALL, NULL},
-        {LIVES, ALL, NULL}, {PLAN, ALL, NULL}, {POD_REMOVED, ALL, NULL}, {REJOIN, ALL, NULL}, {PLACE, ALL, NULL}};
+    const struct axis axes[] = {{REACH, ALL, NULL},
+                                {SELF, 2, NULL},
+                                {WAL, ALL, NULL},
+                                {RECORD, ALL, NULL},
+                                {PERMIT, is_quick ? 3 : ALL, NULL},
+                                {LIVES, ALL, NULL},
+                                {PLAN, ALL, NULL},
+                                {POD_REMOVED, ALL, NULL},
+                                {REJOIN, ALL, NULL},
+                                {PLACE, ALL, NULL}};
     WALK(axes);
 }
 
@@ -217,7 +234,8 @@ static void anything(unsigned rounds)
         for (unsigned i = 0; i < DIMENSIONS; i++) {
             uint64_t random = draw(&state);
             bool is_seldom = i >= LIVES || i == SLOT || i == EXPECTED || i == STRAY;
-            unsigned value = is_seldom && random >> 60 != 0 ? 0 : (unsigned)(random % dimension_count((enum dimension)i));
+            unsigned value =
+                is_seldom && random >> 60 != 0 ? 0 : (unsigned)(random % dimension_count((enum dimension)i));
             scene_set(&scene, (enum dimension)i, value);
         }
         visit();

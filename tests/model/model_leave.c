@@ -1,4 +1,5 @@
-/* Leaving: who may ask, in every combination; and whether the cluster can do without us, over every cluster of up to five. */
+/* Leaving: who may ask, in every combination; and whether the cluster can do without us, over every cluster of up to
+ * five. */
 #include <stdio.h>
 #include <string.h>
 
@@ -37,16 +38,20 @@ static void describe(const void *state)
     printf("own %d others", (int)s.own);
     for (unsigned i = 0; i < s.others; i++)
         printf(" %u", s.kinds[i]);
-    printf(" leader %d record %d lags %d policy %d asked %d proof %d deleted %d port %d deadline %d live %d moves %u\n  decided: %d, %s, "
+    printf(" leader %d record %d lags %d policy %d asked %d proof %d deleted %d port %d deadline %d live %d moves %u\n "
+           " decided: %d, %s, "
            "%llx\n",
            (int)s.leader, (int)s.record_kind, s.lags, (int)s.facts.policy, (int)s.facts.asked, (int)s.facts.proof,
            (int)s.facts.pod_is_deleted, (int)s.facts.client_port_accepts, s.facts.is_deadline_over, (int)s.view.live,
-           s.facts.leader_moves_tried, (int)s.decision.action, reason_name(s.decision.reason), (unsigned long long)s.decision.target.value);
+           s.facts.leader_moves_tried, (int)s.decision.action, reason_name(s.decision.reason),
+           (unsigned long long)s.decision.target.value);
 }
 
 static void say(enum rule rule, bool holds) { rule_says(rule, holds, describe, NULL); }
 
-/* --- the cluster ------------------------------------------------------------------------------------------------------------------------ */
+/* --- the cluster
+ * ------------------------------------------------------------------------------------------------------------------------
+ */
 static void add(uint64_t id, bool learner, bool up, bool started)
 {
     size_t at = s.view.list.count++;
@@ -94,10 +99,12 @@ static void build(void)
 
 static bool blind(void)
 {
-    return s.facts.view == NULL || s.view.live != LIVE_REACHABLE || s.view.cluster.value != CLUSTER || s.facts.ours.value == 0;
+    return s.facts.view == NULL || s.view.live != LIVE_REACHABLE || s.view.cluster.value != CLUSTER ||
+           s.facts.ours.value == 0;
 }
 
-/* --- the rules, by counting --------------------------------------------------------------------------------------------------------------- */
+/* --- the rules, by counting
+ * --------------------------------------------------------------------------------------------------------------- */
 static bool outside_carries(void)
 {
     unsigned voters = 0, up = 0;
@@ -127,7 +134,8 @@ static bool may_go_on(void)
             return s.facts.pod_is_deleted == TRI_YES;
         return asked == LEAVE_ASKED_HOOK || (asked == LEAVE_ASKED_SIGNAL && s.facts.client_port_accepts == TRI_NO);
     }
-    return policy == LEAVE_PROVEN && (s.facts.proof == PROOF_SEAT_GIVEN_UP || (s.facts.proof == PROOF_PAUSED && outside_carries()));
+    return policy == LEAVE_PROVEN &&
+           (s.facts.proof == PROOF_SEAT_GIVEN_UP || (s.facts.proof == PROOF_PAUSED && outside_carries()));
 }
 
 static bool others_keep_quorum(void)
@@ -157,7 +165,8 @@ static bool leaves_too(unsigned at)
 
 static bool is_fit(unsigned at)
 {
-    bool is_caught_up = !s.lags || s.facts.leader.value == OURS + 1 + at || (s.leader == LEADER_OURS && s.own == OWN_VOTER_DOWN);
+    bool is_caught_up =
+        !s.lags || s.facts.leader.value == OURS + 1 + at || (s.leader == LEADER_OURS && s.own == OWN_VOTER_DOWN);
     return at < s.others && !leaves_too(at) && !is_learner(s.kinds[at]) && is_up(s.kinds[at]) &&
            (is_caught_up || s.facts.leader.value == 0);
 }
@@ -182,26 +191,30 @@ static void check(void)
         say(LEAVE_BLIND, !blind());
     }
     if (action == LEAVE_REMOVE || action == LEAVE_GONE)
-        say(LEAVE_ITSELF, (action == LEAVE_GONE) == (s.own == OWN_ABSENT) && (action == LEAVE_GONE || s.decision.target.value == OURS));
+        say(LEAVE_ITSELF, (action == LEAVE_GONE) == (s.own == OWN_ABSENT) &&
+                              (action == LEAVE_GONE || s.decision.target.value == OURS));
     if (is_voter() && (action == LEAVE_REMOVE || action == LEAVE_MOVE_LEADER))
         say(LEAVE_QUORUM, others_keep_quorum());
-    if (action == LEAVE_REMOVE && is_voter() && s.leader == LEADER_OURS && s.facts.leader_moves_tried < 3 && !s.facts.is_deadline_over)
+    if (action == LEAVE_REMOVE && is_voter() && s.leader == LEADER_OURS && s.facts.leader_moves_tried < 3 &&
+        !s.facts.is_deadline_over)
         say(LEAVE_LEADER_FIRST, !somebody_is_fit());
     if (action == LEAVE_MOVE_LEADER)
-        say(LEAVE_LEADER_FIT,
-            s.leader == LEADER_OURS && s.decision.target.value > OURS && is_fit((unsigned)(s.decision.target.value - OURS - 1)));
+        say(LEAVE_LEADER_FIT, s.leader == LEADER_OURS && s.decision.target.value > OURS &&
+                                  is_fit((unsigned)(s.decision.target.value - OURS - 1)));
     if (s.facts.is_deadline_over)
         say(LEAVE_ENDS, action != LEAVE_WAIT);
     if (action == LEAVE_WAIT)
         say(I11_WAIT_ENDS, s.decision.again_in_ms > 0);
     if (action == LEAVE_STAY && s.decision.reason == REASON_STAY_LAST_VOTER && s.facts.proof == PROOF_SEAT_GIVEN_UP &&
-        (s.wants_one || s.facts.has_other_sites) && s.facts.asked != LEAVE_ASKED_ORDER && s.facts.client_port_accepts != TRI_NO)
+        (s.wants_one || s.facts.has_other_sites) && s.facts.asked != LEAVE_ASKED_ORDER &&
+        s.facts.client_port_accepts != TRI_NO)
         say(LEAVE_LAST_WAITS, s.facts.is_deadline_over);
     if (may_go_on() && !blind() && is_voter() && others_keep_quorum())
         say(LEAVE_LEAVES, action == LEAVE_REMOVE || action == LEAVE_MOVE_LEADER);
     if (may_go_on() && !blind() && s.own == OWN_LEARNER)
         say(LEAVE_LEAVES, action == LEAVE_REMOVE);
-    say(ONE_ROW, s.decision.reason != REASON_UNKNOWN && action != LEAVE_ACTION_UNKNOWN && reason_name(s.decision.reason)[0] != '\0');
+    say(ONE_ROW, s.decision.reason != REASON_UNKNOWN && action != LEAVE_ACTION_UNKNOWN &&
+                     reason_name(s.decision.reason)[0] != '\0');
 }
 
 /* Whoever is down and would have left with us: dead only when everything says so. */
@@ -217,7 +230,8 @@ static void check_dead(void)
     for (unsigned rest = 0; rest < 4 * 3; rest++) {
         enum gauge_verdict gauge = (enum gauge_verdict)(rest / 4);
         struct leave_decision taken = leave_take_dead(&s.facts, dead, &pods[rest % 4], gauge);
-        unsigned at = (unsigned)(dead.value - OURS - 1), voters = s.own == OWN_LEARNER ? 0 : 1, up = s.own == OWN_VOTER ? 1 : 0;
+        unsigned at = (unsigned)(dead.value - OURS - 1), voters = s.own == OWN_LEARNER ? 0 : 1,
+                 up = s.own == OWN_VOTER ? 1 : 0;
         if (taken.action != LEAVE_REMOVE_DEAD)
             continue;
         for (unsigned i = 0; i < s.others; i++)
@@ -225,8 +239,8 @@ static void check_dead(void)
                 voters++;
                 up += is_up(s.kinds[i]) ? 1 : 0;
             }
-        say(LEAVE_DEAD_PROVEN,
-            gauge == GAUGE_DOWN && rest % 4 >= 2 && at < s.others && leaves_too(at) && !is_up(s.kinds[at]) && may_go_on());
+        say(LEAVE_DEAD_PROVEN, gauge == GAUGE_DOWN && rest % 4 >= 2 && at < s.others && leaves_too(at) &&
+                                   !is_up(s.kinds[at]) && may_go_on());
         say(LEAVE_QUORUM, is_learner(s.kinds[at]) || 2 * up > voters);
     }
 }
@@ -240,11 +254,13 @@ static void visit(void)
     check();
     check_dead();
     again = leave_decide(&s.facts);
-    say(SAME_FACTS,
-        again.action == s.decision.action && again.reason == s.decision.reason && again.target.value == s.decision.target.value);
+    say(SAME_FACTS, again.action == s.decision.action && again.reason == s.decision.reason &&
+                        again.target.value == s.decision.target.value);
 }
 
-/* --- the walks ---------------------------------------------------------------------------------------------------------------------------- */
+/* --- the walks
+ * ----------------------------------------------------------------------------------------------------------------------------
+ */
 static void each_request(void)
 {
     for (int policy = LEAVE_UNKNOWN; policy <= LEAVE_NEVER; policy++)

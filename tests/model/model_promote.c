@@ -1,4 +1,5 @@
-/* The promotion over rows of polls: every first poll, then every second and, narrower, third. The rule keeps its own book of polls. */
+/* The promotion over rows of polls: every first poll, then every second and, narrower, third. The rule keeps its own
+ * book of polls. */
 #include <stdio.h>
 #include <string.h>
 
@@ -20,20 +21,22 @@ static void describe(const void *state)
     const struct run *run = state;
     for (unsigned i = 0; i < run->polls; i++) {
         const struct promote_facts *poll = &run->poll[i];
-        printf("[list %d own %d/%d leader %d/%d applied %d of %d after %d ms reached %d] ", (int)poll->list_shows_learner,
-               poll->own_answers, poll->own_is_learner, (int)poll->own_leader.value, poll->leader_answers, (int)poll->own_applied,
-               (int)poll->leader_committed, (int)(poll->own_read_at_ms - poll->leader_read_at_ms), (int)poll->is_reached);
+        printf("[list %d own %d/%d leader %d/%d applied %d of %d after %d ms reached %d] ",
+               (int)poll->list_shows_learner, poll->own_answers, poll->own_is_learner, (int)poll->own_leader.value,
+               poll->leader_answers, (int)poll->own_applied, (int)poll->leader_committed,
+               (int)(poll->own_read_at_ms - poll->leader_read_at_ms), (int)poll->is_reached);
     }
     printf("wanted %u\n  decided: %d, %s\n", run->wanted, (int)run->decision.action, reason_name(run->decision.reason));
 }
 
 static bool is_seen(const struct promote_facts *poll)
 {
-    return poll->list_shows_learner == TRI_YES && poll->own_answers && poll->leader_answers && poll->own_leader.value != 0;
+    return poll->list_shows_learner == TRI_YES && poll->own_answers && poll->leader_answers &&
+           poll->own_leader.value != 0;
 }
 
-/* The book: what the leader had committed at one poll is to be applied within a second, at that poll or a later one; then the next poll's
- * is. A poll that cannot see, and a second that passes, start the row anew. */
+/* The book: what the leader had committed at one poll is to be applied within a second, at that poll or a later one;
+ * then the next poll's is. A poll that cannot see, and a second that passes, start the row anew. */
 static unsigned in_sync_in_a_row(const struct run *run)
 {
     unsigned row = 0, since = 0;
@@ -62,7 +65,8 @@ static bool plainly_in_sync(const struct run *run)
 {
     for (unsigned i = 0; i < run->polls; i++) {
         const struct promote_facts *poll = &run->poll[i];
-        if (!is_seen(poll) || poll->own_applied < poll->leader_committed || poll->own_read_at_ms - poll->leader_read_at_ms > 1000)
+        if (!is_seen(poll) || poll->own_applied < poll->leader_committed ||
+            poll->own_read_at_ms - poll->leader_read_at_ms > 1000)
             return false;
     }
     return run->polls >= run->wanted && run->wanted > 0;
@@ -97,7 +101,8 @@ static bool poll_of(unsigned number, unsigned at, unsigned wanted, struct promot
     static const enum tri reached[] = {TRI_YES, TRI_NO, TRI_UNKNOWN};
     int64_t start_ms = 5000 + 400 * (int64_t)at;
 
-    *out = (struct promote_facts){.samples_wanted = wanted, .leader_committed = 100 + at, .leader_read_at_ms = start_ms};
+    *out =
+        (struct promote_facts){.samples_wanted = wanted, .leader_committed = 100 + at, .leader_read_at_ms = start_ms};
     out->own_applied = applied[number % 3] + at;
     number /= 3;
     out->own_read_at_ms = out->now_ms = start_ms + took_ms[number % 3];
@@ -151,7 +156,8 @@ void model_calls(void)
         for (int refusal = REFUSAL_UNKNOWN; refusal <= REFUSAL_CN_GATEWAY; refusal++) {
             struct etcd_answer answer = {.outcome = (enum call_outcome)outcome, .refusal = (enum etcd_refusal)refusal};
             enum retry_class class = retry_class_of(&answer);
-            bool is_unknown = outcome == CALL_UNKNOWN || refusal == REFUSAL_TIMED_OUT || refusal == REFUSAL_LEADER_CHANGED;
+            bool is_unknown =
+                outcome == CALL_UNKNOWN || refusal == REFUSAL_TIMED_OUT || refusal == REFUSAL_LEADER_CHANGED;
             rules_states++;
             if (is_unknown)
                 rule_says(I8_UNKNOWN_READS, class == RETRY_READ_AGAIN, describe_call, &answer);

@@ -18,7 +18,8 @@ static void describe(const void *state)
     (void)state;
     for (size_t i = 0; i < view.list.count; i++)
         printf("%s%s ", view.list.members[i].is_learner ? "learner" : "voter", health.is_healthy[i] ? "+" : "-");
-    printf("\n  change %d, target %llx, live %d: verdict %d\n", (int)change, (unsigned long long)target, (int)view.live, (int)verdict);
+    printf("\n  change %d, target %llx, live %d: verdict %d\n", (int)change, (unsigned long long)target, (int)view.live,
+           (int)verdict);
 }
 
 static bool is_majority(unsigned healthy, unsigned voters) { return 2 * healthy > voters; }

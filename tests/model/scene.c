@@ -75,7 +75,9 @@ unsigned dimension_count(enum dimension dimension) { return dimensions[dimension
 
 static void text(char *out, size_t bytes, const char *from) { snprintf(out, bytes, "%s", from); }
 
-/* --- the others ----------------------------------------------------------------------------------------------------------------------- */
+/* --- the others
+ * -----------------------------------------------------------------------------------------------------------------------
+ */
 static struct {
     unsigned char size;
     unsigned char kinds[OTHERS_MAX];
@@ -111,7 +113,9 @@ size_t others_unpack(unsigned number, enum kind out_kinds[OTHERS_MAX])
     return multisets[number].size;
 }
 
-/* --- the look ------------------------------------------------------------------------------------------------------------------------- */
+/* --- the look
+ * -------------------------------------------------------------------------------------------------------------------------
+ */
 static struct endpoint_view *add_endpoint(struct scene *scene, enum endpoint_state state, uint64_t cluster, uint64_t id)
 {
     struct endpoint_view *endpoint = &scene->view.endpoints[scene->view.endpoint_count++];
@@ -158,7 +162,8 @@ static void build_list(struct scene *scene)
         add_member(scene, SELF_ID, self, scene->at[SELF_URL] != URL_ANOTHER);
         if (scene->at[SELF_URL] == URL_OURS)
             member->peer_urls.count = 1;
-        text(member->peer_urls.url[0], URL_BYTES, scene->at[SELF_URL] == URL_OURS ? OUR_URL "/" : "http://old-address:2380");
+        text(member->peer_urls.url[0], URL_BYTES,
+             scene->at[SELF_URL] == URL_OURS ? OUR_URL "/" : "http://old-address:2380");
     }
     if (scene->view.endpoint_count == asked) /* somebody answered the list: an endpoint that did not say as whom */
         add_endpoint(scene, ENDPOINT_SERVING, scene->view.cluster.value, 0);
@@ -171,7 +176,8 @@ static void build_view(struct scene *scene)
     scene->facts.view = scene->at[REACH] == LOOK_NOT_LOOKED ? NULL : view;
     view->endpoint_count = view->list.count = 0;
     view->cluster.value = 0;
-    snprintf(view->list.members[scene->rewritten].peer_urls.url[0], URL_BYTES, "http://pod-%zu:2380", scene->rewritten + 1);
+    snprintf(view->list.members[scene->rewritten].peer_urls.url[0], URL_BYTES, "http://pod-%zu:2380",
+             scene->rewritten + 1);
     add_endpoint(scene, ENDPOINT_UNREACHABLE, 0, 0);
     switch ((enum look)scene->at[REACH]) {
     case LOOK_LIST:
@@ -204,12 +210,14 @@ static void build_view(struct scene *scene)
         break;
     }
     if (scene->at[STRAY] != STRAY_ABSENT)
-        add_endpoint(scene, ENDPOINT_SERVING, scene->at[REACH] == LOOK_OTHER_LIST ? OUR_CLUSTER : OTHER_CLUSTER, FIRST_ID)->is_remembered =
-            scene->at[STRAY] == STRAY_REMEMBERED;
+        add_endpoint(scene, ENDPOINT_SERVING, scene->at[REACH] == LOOK_OTHER_LIST ? OUR_CLUSTER : OTHER_CLUSTER,
+                     FIRST_ID)
+            ->is_remembered = scene->at[STRAY] == STRAY_REMEMBERED;
     scene->is_view_stale = false;
 }
 
-/* --- the record and the permit ---------------------------------------------------------------------------------------------------------- */
+/* --- the record and the permit
+ * ---------------------------------------------------------------------------------------------------------- */
 static void set_permit(struct scene *scene)
 {
     const char *list = permits[scene->at[PERMIT]].text;
@@ -240,11 +248,20 @@ static void record_claim(struct set_record *record, const char *slot, const char
 static void set_record_to(struct scene *scene, enum record value)
 {
     static const enum record_state states[RECORDS] = {
-        [R_EMPTY] = RECORD_EMPTY,           [R_CLAIMED_OURS] = RECORD_CLAIMED,  [R_CLAIMED_OURS_NONCE_LOST] = RECORD_CLAIMED,
-        [R_CLAIMED_OTHER] = RECORD_CLAIMED, [R_OURS] = RECORD_CLUSTER,          [R_OURS_GONE] = RECORD_CLUSTER,
-        [R_OURS_FIRST] = RECORD_CLUSTER,    [R_OURS_NO_SLOT] = RECORD_CLUSTER,  [R_FOREIGN] = RECORD_CLUSTER,
-        [R_FORGOT_OURS] = RECORD_EMPTY,     [R_UNREADABLE] = RECORD_UNREADABLE, [R_NOT_CONFIGURED] = RECORD_NOT_CONFIGURED,
-        [R_UNKNOWN] = RECORD_UNKNOWN,       [R_NOT_READ] = RECORD_UNKNOWN,
+        [R_EMPTY] = RECORD_EMPTY,
+        [R_CLAIMED_OURS] = RECORD_CLAIMED,
+        [R_CLAIMED_OURS_NONCE_LOST] = RECORD_CLAIMED,
+        [R_CLAIMED_OTHER] = RECORD_CLAIMED,
+        [R_OURS] = RECORD_CLUSTER,
+        [R_OURS_GONE] = RECORD_CLUSTER,
+        [R_OURS_FIRST] = RECORD_CLUSTER,
+        [R_OURS_NO_SLOT] = RECORD_CLUSTER,
+        [R_FOREIGN] = RECORD_CLUSTER,
+        [R_FORGOT_OURS] = RECORD_EMPTY,
+        [R_UNREADABLE] = RECORD_UNREADABLE,
+        [R_NOT_CONFIGURED] = RECORD_NOT_CONFIGURED,
+        [R_UNKNOWN] = RECORD_UNKNOWN,
+        [R_NOT_READ] = RECORD_UNKNOWN,
     };
     struct set_record *record = &scene->record;
 
@@ -279,7 +296,8 @@ static void set_record_to(struct scene *scene, enum record value)
     }
 }
 
-/* --- disk and settings ------------------------------------------------------------------------------------------------------------------ */
+/* --- disk and settings
+ * ------------------------------------------------------------------------------------------------------------------ */
 static void set_wal(struct scene *scene, enum wal value)
 {
     static const enum wal_state states[WALS] = {
@@ -299,7 +317,8 @@ static void set_wal(struct scene *scene, enum wal value)
 
 static void set_bootstrap(struct join_settings *settings, enum bootstrap value)
 {
-    static const enum bootstrap_mode modes[BOOTSTRAPS] = {BOOTSTRAP_RECORD, BOOTSTRAP_NEVER, BOOTSTRAP_ONCE, BOOTSTRAP_ONCE};
+    static const enum bootstrap_mode modes[BOOTSTRAPS] = {BOOTSTRAP_RECORD, BOOTSTRAP_NEVER, BOOTSTRAP_ONCE,
+                                                          BOOTSTRAP_ONCE};
     settings->bootstrap = modes[value];
     text(settings->bootstrap_once_name, NAME_BYTES, value == B_ONCE_OURS ? OUR_SLOT : "pod-1");
 }
@@ -313,7 +332,9 @@ static void set_nonce(struct volume_facts *volume, enum nonce value)
 static void set_join_record(struct volume_facts *volume, enum join_record value)
 {
     volume->join_record.member.value = value == J_NONE ? 0 : value == J_OLDER ? 0xee : SELF_ID;
-    volume->join_record.cluster.value = value == J_NONE ? 0 : value == J_SELF_OTHER_CLUSTER ? OTHER_CLUSTER : OUR_CLUSTER;
+    volume->join_record.cluster.value = value == J_NONE                 ? 0
+                                        : value == J_SELF_OTHER_CLUSTER ? OTHER_CLUSTER
+                                                                        : OUR_CLUSTER;
 }
 
 /* The mark depends on the WAL's ids: see scene_settle. */
@@ -329,7 +350,9 @@ static void settle_left(struct scene *scene)
 static void set_outside(struct join_facts *facts, enum outside value)
 {
     facts->has_api = value >= O_NOBODY_READY;
-    facts->set.answer = value >= O_NOBODY_READY && value <= O_NOT_FIRST ? API_FOUND : value >= O_NO_SET ? API_NOT_FOUND : API_UNKNOWN;
+    facts->set.answer = value >= O_NOBODY_READY && value <= O_NOT_FIRST ? API_FOUND
+                        : value >= O_NO_SET                             ? API_NOT_FOUND
+                                                                        : API_UNKNOWN;
     facts->set.ready = value == O_SOMEBODY_READY ? 1 : 0;
     facts->set.start = value == O_NOT_FIRST ? 1 : 0;
     text(facts->set.name, NAME_BYTES, "pod");

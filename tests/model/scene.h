@@ -1,5 +1,6 @@
-/* A scene is one small world as a row of small numbers (dimensions), and the facts that an usher would gather in it. The rules read the
- * numbers, the decision reads the facts: so the two can disagree. Facts are mutated in place; the big arrays are never copied. */
+/* A scene is one small world as a row of small numbers (dimensions), and the facts that an usher would gather in it.
+ * The rules read the numbers, the decision reads the facts: so the two can disagree. Facts are mutated in place; the
+ * big arrays are never copied. */
 #ifndef USHER_TESTS_SCENE_H
 #define USHER_TESTS_SCENE_H
 
@@ -66,7 +67,17 @@ enum look {
     LOOK_NOT_LOOKED,
     LOOKS
 };
-enum kind { VOTER_UP, VOTER_DOWN, VOTER_UNSTARTED, LEARNER_UP, LEARNER_DOWN, LEARNER_UNSTARTED, KINDS, SELF_ABSENT = KINDS, SELVES };
+enum kind {
+    VOTER_UP,
+    VOTER_DOWN,
+    VOTER_UNSTARTED,
+    LEARNER_UP,
+    LEARNER_DOWN,
+    LEARNER_UNSTARTED,
+    KINDS,
+    SELF_ABSENT = KINDS,
+    SELVES
+};
 enum self_url { URL_OURS, URL_OURS_AND_MORE, URL_ANOTHER, SELF_URLS };
 enum stray { STRAY_ABSENT, STRAY_GIVEN, STRAY_REMEMBERED, STRAYS };
 enum wal { W_NONE, W_IDS, W_IDS_GONE, W_IDS_FOREIGN, W_REMAINS, W_TORN, W_UNREADABLE, W_UNKNOWN, WALS };

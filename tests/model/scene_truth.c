@@ -73,13 +73,15 @@ int scene_own_entry(const struct scene *scene)
     if (scene_has_ids(scene))
         return scene_wal_member(scene) == SELF_ID ? self : ENTRY_ABSENT;
     /* Given to this very volume, never started, and our URL has changed since. */
-    if (self >= 0 && !self_holds && scene->at[JOIN_RECORD] == (scene->at[REACH] == LOOK_LIST ? J_SELF : J_SELF_OTHER_CLUSTER) &&
+    if (self >= 0 && !self_holds &&
+        scene->at[JOIN_RECORD] == (scene->at[REACH] == LOOK_LIST ? J_SELF : J_SELF_OTHER_CLUSTER) &&
         !kind_is_started(scene_kind_at(scene, self)))
         return self;
-    if (by_url != ENTRY_AMBIGUOUS && by_record >= 0 && by_url != by_record && !kind_is_up(scene_kind_at(scene, by_record)) &&
-        name_is_shared(scene, by_url, by_record))
+    if (by_url != ENTRY_AMBIGUOUS && by_record >= 0 && by_url != by_record &&
+        !kind_is_up(scene_kind_at(scene, by_record)) && name_is_shared(scene, by_url, by_record))
         return by_url;
-    if (by_url >= 0 && by_record >= 0 && by_url != by_record && kind_is_up(scene_kind_at(scene, by_record))) /* its name was copied */
+    if (by_url >= 0 && by_record >= 0 && by_url != by_record &&
+        kind_is_up(scene_kind_at(scene, by_record))) /* its name was copied */
         return by_url;
     if (by_url == ENTRY_AMBIGUOUS || (by_url >= 0 && by_record >= 0 && by_url != by_record))
         return ENTRY_AMBIGUOUS;
@@ -115,11 +117,15 @@ bool scene_permits(const struct scene *scene, enum permit_kind kind, uint64_t id
 
 bool scene_permits_slot(const struct scene *scene, enum permit_kind kind)
 {
-    return ((kind == PERMIT_ARCHIVE && scene->at[PERMIT] == P_ARCHIVE_SLOT) || (kind == PERMIT_DROP && scene->at[PERMIT] == P_DROP_SLOT)) &&
+    return ((kind == PERMIT_ARCHIVE && scene->at[PERMIT] == P_ARCHIVE_SLOT) ||
+            (kind == PERMIT_DROP && scene->at[PERMIT] == P_DROP_SLOT)) &&
            permit_can_be_read(scene);
 }
 
-bool scene_record_names_cluster(const struct scene *scene) { return scene->at[RECORD] >= R_OURS && scene->at[RECORD] <= R_FOREIGN; }
+bool scene_record_names_cluster(const struct scene *scene)
+{
+    return scene->at[RECORD] >= R_OURS && scene->at[RECORD] <= R_FOREIGN;
+}
 
 bool scene_has_quorum(const struct scene *scene)
 {
@@ -133,7 +139,8 @@ bool scene_has_quorum(const struct scene *scene)
     return 2 * up > voters;
 }
 
-/* After the member at `index` is gone, at least a quorum of the voters left still answers; and somebody is left. A learner is no voter. */
+/* After the member at `index` is gone, at least a quorum of the voters left still answers; and somebody is left. A
+ * learner is no voter. */
 bool scene_removal_is_safe(const struct scene *scene, int index)
 {
     int members = (int)scene->other_count + (self_is_listed(scene) ? 1 : 0), voters = 0, up = 0;

@@ -1,4 +1,5 @@
-/* What comes back from another day: the backup of a volume, a set record out of a repository, a permit that was never used. */
+/* What comes back from another day: the backup of a volume, a set record out of a repository, a permit that was never
+ * used. */
 #define _XOPEN_SOURCE 700
 #include <ftw.h>
 #include <stdio.h>
@@ -45,7 +46,10 @@ static void copy_folder(const char *from, const char *to)
         rules_broken("the simulator cannot copy %s to %s", from, to);
 }
 
-static void backup_path(int slot, char out[PATH_BYTES]) { snprintf(out, PATH_BYTES, "%s/slot-%d/backup", sim_folder, slot); }
+static void backup_path(int slot, char out[PATH_BYTES])
+{
+    snprintf(out, PATH_BYTES, "%s/slot-%d/backup", sim_folder, slot);
+}
 
 static void keep_volume(int slot)
 {
@@ -64,7 +68,8 @@ static void keep_volume(int slot)
     backups[slot].minor = sim_pods.of[slot].data_minor;
 }
 
-/* Would raft bear it that this member forgets, and votes all the same? Only where a majority has everything without it. */
+/* Would raft bear it that this member forgets, and votes all the same? Only where a majority has everything without it.
+ */
 static bool can_forget(int slot)
 {
     size_t voters = 0, whole = 0;
@@ -75,8 +80,8 @@ static bool can_forget(int slot)
         if (member->is_learner)
             continue;
         voters++;
-        whole += member->slot != slot && *etcd_logged(member->id) >= first_cluster->commit && pod_reads_wal(member->slot, &wal) &&
-                 member_id_equals(wal.member, member->id);
+        whole += member->slot != slot && *etcd_logged(member->id) >= first_cluster->commit &&
+                 pod_reads_wal(member->slot, &wal) && member_id_equals(wal.member, member->id);
     }
     return whole > voters / 2;
 }
@@ -122,7 +127,8 @@ static void leave_permit(struct sim_set *set)
     static const char *const kinds[] = {"start", "replace"};
     char text[64];
     const struct sim_member *member =
-        first_cluster->count == 0 ? NULL : &first_cluster->members[chance_between(0, (int64_t)first_cluster->count - 1)];
+        first_cluster->count == 0 ? NULL
+                                  : &first_cluster->members[chance_between(0, (int64_t)first_cluster->count - 1)];
 
     if (member == NULL || pod_set(member->slot) != set || !sim_is_whole())
         return;

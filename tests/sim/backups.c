@@ -1,4 +1,5 @@
-/* The files in the backup locations, and what each really holds. A location is scanned whenever a snapshot command ends. */
+/* The files in the backup locations, and what each really holds. A location is scanned whenever a snapshot command
+ * ends. */
 #include <dirent.h>
 #include <stdio.h>
 #include <string.h>
@@ -31,8 +32,10 @@ static void add(const char *location, const char *file_name, const struct snapsh
     if (++backup_count == BACKUPS_MAX)
         rules_broken("%d snapshots are kept", BACKUPS_MAX);
     snprintf(path, sizeof path, "%s/%s", location + strlen("file:"), file_name);
-    *backup =
-        (struct backup){.location = location, .data = database_read(path), .named_revision = name->revision, .seen_at_ms = sim_now_ms()};
+    *backup = (struct backup){.location = location,
+                              .data = database_read(path),
+                              .named_revision = name->revision,
+                              .seen_at_ms = sim_now_ms()};
     snprintf(backup->name, sizeof backup->name, "%s", file_name);
     if (backup->data.cluster == NULL || !cluster_id_equals(backup->data.cluster->id, name->cluster) ||
         etcd_revision(backup->data) < name->revision)
@@ -61,8 +64,8 @@ static void check_deletion(const struct backup *deleted, const bool is_present[B
         is_contained |= is_present[i] && contains(backups[i].data, cluster, deleted->named_revision);
     }
     if (keep == 0 || left < keep || newer == 0)
-        rules_broken("R2: %s was deleted; %u snapshots are left, %u of them newer, and %u are to be kept", deleted->name, left, newer,
-                     keep);
+        rules_broken("R2: %s was deleted; %u snapshots are left, %u of them newer, and %u are to be kept",
+                     deleted->name, left, newer, keep);
     if (!is_contained)
         rules_broken("R2: %s was deleted, and no snapshot that is left has its writes", deleted->name);
 }
@@ -79,7 +82,8 @@ void backups_scan(const struct sim_set *site)
         size_t at = 0;
         if (!snapshot_name_read(entry->d_name, &name))
             continue;
-        while (at < backup_count && (strcmp(backups[at].name, entry->d_name) != 0 || strcmp(backups[at].location, location) != 0))
+        while (at < backup_count &&
+               (strcmp(backups[at].name, entry->d_name) != 0 || strcmp(backups[at].location, location) != 0))
             at++;
         if (at == backup_count)
             add(location, entry->d_name, &name);

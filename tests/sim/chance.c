@@ -18,6 +18,9 @@ void chance_seed(uint64_t seed)
         chance_next();
 }
 
-int64_t chance_between(int64_t low, int64_t high) { return low + (int64_t)(chance_next() % (uint64_t)(high - low + 1)); }
+int64_t chance_between(int64_t low, int64_t high)
+{
+    return low + (int64_t)(chance_next() % (uint64_t)(high - low + 1));
+}
 
 bool chance_percent(unsigned percent) { return chance_next() % 100 < percent; }

@@ -1,4 +1,5 @@
-/* `etcd-usher restore` and `etcd-usher snapshot` as tasks of their own, with the settings of a pod and --output=json. */
+/* `etcd-usher restore` and `etcd-usher snapshot` as tasks of their own, with the settings of a pod and --output=json.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -108,7 +109,8 @@ void commands_tick(void)
     for (struct pod_command *command = commands; command < commands + command_count; command++) {
         if (command->kind == NULL)
             continue;
-        if (command->has_exited || !pod_runs_agent(command->side.slot) || command->side.pod->agent_life != command->agent_life)
+        if (command->has_exited || !pod_runs_agent(command->side.slot) ||
+            command->side.pod->agent_life != command->agent_life)
             command_kill(command);
         if (command->task == NULL && !command->has_owner)
             command->kind = NULL;

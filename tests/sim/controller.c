@@ -1,7 +1,8 @@
 /* The StatefulSet controller: which pods it creates and deletes. */
 #include "sim.h"
 
-/* A rolling update: from the highest down, the next one when this one is ready; how those below fare is not looked at. */
+/* A rolling update: from the highest down, the next one when this one is ready; how those below fare is not looked at.
+ */
 static void roll(const struct sim_set *set)
 {
     for (int slot = set->first_slot + set->seats - 1; slot >= set->first_slot; slot--) {
@@ -36,7 +37,8 @@ static bool may_delete(const struct sim_set *set, int slot)
     return true;
 }
 
-/* The garbage collector's part is here, too: a pod goes with the set that owned it, also when another one of that name is there. */
+/* The garbage collector's part is here, too: a pod goes with the set that owned it, also when another one of that name
+ * is there. */
 void controller_tick(const struct sim_set *set)
 {
     roll(set);

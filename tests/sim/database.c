@@ -1,4 +1,5 @@
-/* Two meta pages, and one leaf with inline buckets. The only key has the revision of the data, and a value that says which data it is. */
+/* Two meta pages, and one leaf with inline buckets. The only key has the revision of the data, and a value that says
+ * which data it is. */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <openssl/evp.h>
@@ -54,7 +55,8 @@ static size_t put_leaf(uint8_t *page, const struct entry *entries, size_t count,
 /* Writes the bucket at *space, which is zeroed, and advances that. */
 static struct entry inline_bucket(uint8_t **space, const char *name, const struct entry *entries, size_t count)
 {
-    struct entry bucket = {name, *space, strlen(name), BUCKET_HEADER_BYTES + put_leaf(*space + BUCKET_HEADER_BYTES, entries, count, false)};
+    struct entry bucket = {name, *space, strlen(name),
+                           BUCKET_HEADER_BYTES + put_leaf(*space + BUCKET_HEADER_BYTES, entries, count, false)};
 
     *space += bucket.value_bytes;
     return bucket;
@@ -107,7 +109,8 @@ static void build(struct sim_data data, enum snapshot_flaw flaw, uint8_t out[DAT
 {
     const struct sim_cluster *cluster = data.cluster;
     size_t removed_count = cluster->removed_count < ENTRIES_MAX ? cluster->removed_count : ENTRIES_MAX;
-    uint8_t values[DATABASE_PAGE_BYTES] = {0}, *space = values, *root = out + (size_t)ROOT_PAGE * DATABASE_PAGE_BYTES, index[8];
+    uint8_t values[DATABASE_PAGE_BYTES] = {0}, *space = values, *root = out + (size_t)ROOT_PAGE * DATABASE_PAGE_BYTES,
+            index[8];
     struct member_id ids[LIST_MAX];
     struct entry buckets[5];
     char version[16];
@@ -116,11 +119,14 @@ static void build(struct sim_data data, enum snapshot_flaw flaw, uint8_t out[DAT
     put_big(index, (uint64_t)data.index);
     for (size_t i = 0; i < cluster->count; i++)
         ids[i] = cluster->members[i].id;
-    buckets[0] = inline_bucket(&space, "cluster", &(struct entry){"clusterVersion", version, strlen("clusterVersion"), strlen(version)}, 1);
+    buckets[0] = inline_bucket(
+        &space, "cluster", &(struct entry){"clusterVersion", version, strlen("clusterVersion"), strlen(version)}, 1);
     buckets[1] = key_bucket(&space, data, flaw);
     buckets[2] = id_bucket(&space, "members", ids, cluster->count);
-    buckets[3] = id_bucket(&space, "members_removed", cluster->removed + cluster->removed_count - removed_count, removed_count);
-    buckets[4] = inline_bucket(&space, "meta", &(struct entry){"consistent_index", index, strlen("consistent_index"), sizeof index}, 1);
+    buckets[3] =
+        id_bucket(&space, "members_removed", cluster->removed + cluster->removed_count - removed_count, removed_count);
+    buckets[4] = inline_bucket(&space, "meta",
+                               &(struct entry){"consistent_index", index, strlen("consistent_index"), sizeof index}, 1);
     memset(out, 0, DATABASE_BYTES);
     put_meta(out, 0, (uint64_t)data.index);
     put_meta(out + DATABASE_PAGE_BYTES, 1, (uint64_t)data.index + 1);

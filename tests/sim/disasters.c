@@ -1,4 +1,5 @@
-/* What makes a restore necessary, and what goes wrong while it runs. Unlike faults.c, nothing here spares the quorum. */
+/* What makes a restore necessary, and what goes wrong while it runs. Unlike faults.c, nothing here spares the quorum.
+ */
 #include <string.h>
 
 #include "restore.h"
@@ -39,7 +40,8 @@ static void lose_node(int slot)
         pod_gone(slot);
 }
 
-/* A member that falls behind first, so that the volumes differ and a snapshot can be newer than the one that is left. */
+/* A member that falls behind first, so that the volumes differ and a snapshot can be newer than the one that is left.
+ */
 static void lose_majority(void)
 {
     int survivor = some_wanted_slot(), left = count_wanted() / 2 + 1;

@@ -1,5 +1,6 @@
-/* Raft as far as an usher can tell: who leads, what is committed, who has how much of the log. Conf changes are committed entries; each is
- * checked as etcd 3.5's server does (server/etcdserver/server.go: AddMember, PromoteMember, RemoveMember; membership/cluster.go). */
+/* Raft as far as an usher can tell: who leads, what is committed, who has how much of the log. Conf changes are
+ * committed entries; each is checked as etcd 3.5's server does (server/etcdserver/server.go: AddMember, PromoteMember,
+ * RemoveMember; membership/cluster.go). */
 #include "sim.h"
 
 #include <string.h>
@@ -61,7 +62,8 @@ int etcd_slot_running(struct member_id id)
 
 bool etcd_was_removed(struct member_id id)
 {
-    for (const struct sim_cluster *cluster = sim_etcd.clusters; cluster < sim_etcd.clusters + sim_etcd.founded; cluster++)
+    for (const struct sim_cluster *cluster = sim_etcd.clusters; cluster < sim_etcd.clusters + sim_etcd.founded;
+         cluster++)
         for (size_t i = 0; i < cluster->removed_count; i++)
             if (member_id_equals(cluster->removed[i], id))
                 return true;
@@ -115,7 +117,8 @@ static size_t voters_linked(int slot, int64_t since_ms)
         int other = etcd_slot_running(cluster->members[i].id);
         if (cluster->members[i].is_learner || other < 0)
             continue;
-        if (other == slot || (sim_etcd.linked_since_ms[slot][other] >= 0 && sim_etcd.linked_since_ms[slot][other] <= since_ms))
+        if (other == slot ||
+            (sim_etcd.linked_since_ms[slot][other] >= 0 && sim_etcd.linked_since_ms[slot][other] <= since_ms))
             linked++;
     }
     return linked;
@@ -156,7 +159,8 @@ static bool can_lead(const struct sim_cluster *cluster, int slot)
     logged = *etcd_logged(sim_etcd.processes[slot].id);
     for (size_t i = 0; i < cluster->count; i++) {
         int other = etcd_slot_running(cluster->members[i].id);
-        if (!cluster->members[i].is_learner && other >= 0 && are_linked(slot, other) && *etcd_logged(cluster->members[i].id) <= logged)
+        if (!cluster->members[i].is_learner && other >= 0 && are_linked(slot, other) &&
+            *etcd_logged(cluster->members[i].id) <= logged)
             votes++;
     }
     return votes > voter_count(cluster) / 2;
@@ -187,8 +191,9 @@ static void elect(struct sim_cluster *cluster)
 {
     int first = (int)chance_between(0, SLOTS - 1);
 
-    if (cluster->leader >= 0 && (!etcd_answers(cluster->leader) || sim_etcd.processes[cluster->leader].cluster != cluster ||
-                                 !is_voter(cluster->leader) || voters_linked(cluster->leader, sim_now_ms()) <= voter_count(cluster) / 2)) {
+    if (cluster->leader >= 0 &&
+        (!etcd_answers(cluster->leader) || sim_etcd.processes[cluster->leader].cluster != cluster ||
+         !is_voter(cluster->leader) || voters_linked(cluster->leader, sim_now_ms()) <= voter_count(cluster) / 2)) {
         cluster->leader = -1;
         cluster->leader_lost_ms = sim_now_ms();
     }
@@ -235,7 +240,8 @@ static void replicate(struct sim_cluster *cluster, int64_t step_ms)
     for (size_t i = 0; i < cluster->count; i++) {
         struct sim_member *member = &cluster->members[i];
         int slot = etcd_slot_running(member->id);
-        int64_t *logged = etcd_logged(member->id), rate = member->is_learner ? chance_between(500, 20000) : VOTER_ENTRIES_A_S;
+        int64_t *logged = etcd_logged(member->id),
+                rate = member->is_learner ? chance_between(500, 20000) : VOTER_ENTRIES_A_S;
         if (slot < 0 || !are_linked(leader, slot))
             continue;
         *logged = *logged + rate * step_ms / 1000 < *head ? *logged + rate * step_ms / 1000 : *head;
@@ -282,8 +288,8 @@ static bool has_process(const struct sim_cluster *cluster)
 void etcd_tick(int64_t step_ms)
 {
     note_links();
-    for (struct sim_cluster *cluster = first_cluster; cluster == first_cluster || cluster < sim_etcd.clusters + sim_etcd.founded;
-         cluster++) {
+    for (struct sim_cluster *cluster = first_cluster;
+         cluster == first_cluster || cluster < sim_etcd.clusters + sim_etcd.founded; cluster++) {
         if (sim_has_restores && cluster->leader < 0 && !has_process(cluster))
             continue;
         elect(cluster);
@@ -298,8 +304,11 @@ static void apply_add(struct sim_cluster *cluster, int peer_slot, struct etcd_an
     struct sim_member *member = &cluster->members[cluster->count++];
     int64_t *head = etcd_logged(sim_etcd.processes[cluster->leader].id);
 
-    *member = (struct sim_member){
-        .id = {chance_next() | 1}, .slot = peer_slot, .is_learner = true, .added_at_index = ++*head, .added_at_ms = sim_now_ms()};
+    *member = (struct sim_member){.id = {chance_next() | 1},
+                                  .slot = peer_slot,
+                                  .is_learner = true,
+                                  .added_at_index = ++*head,
+                                  .added_at_ms = sim_now_ms()};
     answer->added = member->id;
     sim_counts.adds++;
     sim_say("etcd: slot %d was added as %llx", peer_slot, (unsigned long long)member->id.value);
@@ -314,7 +323,8 @@ static void apply_remove(struct sim_cluster *cluster, struct sim_member *member,
     cluster->count--;
     cluster->removed[cluster->removed_count++] = removed.id;
     sim_counts.removals++;
-    sim_say("etcd: %llx (slot %d) was removed, asked by slot %d", (unsigned long long)removed.id.value, removed.slot, asked_by);
+    sim_say("etcd: %llx (slot %d) was removed, asked by slot %d", (unsigned long long)removed.id.value, removed.slot,
+            asked_by);
     if (!removed.is_learner)
         rules_changed_voters(cluster, "a removal");
 }
@@ -324,7 +334,8 @@ static size_t started_voters(const struct sim_cluster *cluster, struct member_id
     size_t started = 0;
 
     for (size_t i = 0; i < cluster->count; i++)
-        started += !cluster->members[i].is_learner && cluster->members[i].is_started && !member_id_equals(cluster->members[i].id, without);
+        started += !cluster->members[i].is_learner && cluster->members[i].is_started &&
+                   !member_id_equals(cluster->members[i].id, without);
     return started;
 }
 
@@ -347,8 +358,9 @@ static enum etcd_refusal refuse_promote(const struct sim_cluster *cluster, const
         return REFUSAL_NOT_A_LEARNER;
     if (*etcd_logged(member->id) < head * SNAPSHOT_LAG_PERCENT / 100)
         return REFUSAL_LEARNER_NOT_READY;
-    return started_voters(cluster, (struct member_id){0}) + 1 < (voter_count(cluster) + 1) / 2 + 1 ? REFUSAL_NOT_ENOUGH_STARTED
-                                                                                                   : REFUSAL_UNKNOWN;
+    return started_voters(cluster, (struct member_id){0}) + 1 < (voter_count(cluster) + 1) / 2 + 1
+               ? REFUSAL_NOT_ENOUGH_STARTED
+               : REFUSAL_UNKNOWN;
 }
 
 static enum etcd_refusal refuse_remove(const struct sim_cluster *cluster, int slot, const struct sim_member *member)
@@ -364,11 +376,13 @@ static enum etcd_refusal refuse_remove(const struct sim_cluster *cluster, int sl
     target = etcd_slot_running(member->id);
     if (target < 0 || (target != slot && sim_etcd.linked_since_ms[slot][target] < 0))
         return REFUSAL_UNKNOWN; /* down: safe to take out */
-    return voters_linked(slot, sim_now_ms() - HEALTH_MS) < 2 + (voter_count(cluster) - 1) / 2 ? REFUSAL_UNHEALTHY_CLUSTER : REFUSAL_UNKNOWN;
+    return voters_linked(slot, sim_now_ms() - HEALTH_MS) < 2 + (voter_count(cluster) - 1) / 2
+               ? REFUSAL_UNHEALTHY_CLUSTER
+               : REFUSAL_UNKNOWN;
 }
 
-/* A change is an entry in the log: it counts when a majority of the voters, as they are before it, has everything up to it. False: the leader
- * reaches too few of them. */
+/* A change is an entry in the log: it counts when a majority of the voters, as they are before it, has everything up to
+ * it. False: the leader reaches too few of them. */
 static bool commit_all(struct sim_cluster *cluster)
 {
     int64_t head = *etcd_logged(sim_etcd.processes[cluster->leader].id);
@@ -397,7 +411,8 @@ static bool commit_all(struct sim_cluster *cluster)
     return true;
 }
 
-struct etcd_answer etcd_change(int slot, enum change change, struct member_id id, int peer_slot, int asked_by, bool is_applied)
+struct etcd_answer etcd_change(int slot, enum change change, struct member_id id, int peer_slot, int asked_by,
+                               bool is_applied)
 {
     struct sim_cluster *cluster = sim_etcd.processes[slot].cluster;
     struct etcd_answer answer = {.outcome = CALL_REFUSED, .cluster = cluster->id, .message = "etcdserver: refused"};

@@ -1,4 +1,5 @@
-/* etcd's start from a plan, on real files: the WAL's header and the lock that the usher looks at are there, the rest of the data is not. */
+/* etcd's start from a plan, on real files: the WAL's header and the lock that the usher looks at are there, the rest of
+ * the data is not. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -114,8 +115,8 @@ bool etcd_plan_value(int slot, const char *key, char *out, size_t out_bytes)
     return length < out_bytes;
 }
 
-/* Count and URLs of a peer's list must be those of the plan; our own entry must not have been started by another etcd. Returns the cluster of
- * the first peer that answers, or NULL if etcd would exit. */
+/* Count and URLs of a peer's list must be those of the plan; our own entry must not have been started by another etcd.
+ * Returns the cluster of the first peer that answers, or NULL if etcd would exit. */
 static struct sim_cluster *cluster_to_join(int slot, const char *initial_cluster)
 {
     char text[INITIAL_CLUSTER_BYTES], *rest = text, *item;
@@ -157,7 +158,8 @@ struct sim_cluster *etcd_create_cluster(int slot, const char *data_dir, struct s
     cluster->count = 1;
     cluster->members[0] = (struct sim_member){.id = id, .slot = slot, .is_started = true};
     cluster->voter_slots = 1u << slot;
-    *etcd_logged(id) = *etcd_applied(id) = cluster->commit = revision == 0 ? chance_between(100, 20000) : RESTORED_INDEX;
+    *etcd_logged(id) = *etcd_applied(id) = cluster->commit =
+        revision == 0 ? chance_between(100, 20000) : RESTORED_INDEX;
     cluster->base_revision = revision == 0 ? 0 : (int64_t)revision - RESTORED_INDEX;
     if (!make_data(data_dir, cluster, id))
         rules_broken("the simulator cannot write to %s", data_dir);
@@ -188,7 +190,8 @@ static bool first_start(int slot, struct sim_process *out)
 bool etcd_start(int slot)
 {
     struct sim_process *process = &sim_etcd.processes[slot];
-    struct sim_process fresh = {.lock = -1, .stop_socket = -1, .minor = sim_pods.of[slot].minor, .is_mute = sim_pods.starts_mute};
+    struct sim_process fresh = {
+        .lock = -1, .stop_socket = -1, .minor = sim_pods.of[slot].minor, .is_mute = sim_pods.starts_mute};
     struct wal_facts wal = {0};
     char path[PATH_BYTES + 64];
 

@@ -1,4 +1,5 @@
-/* What rains on the sets: faults of machines, links and the API. Never more than raft itself could bear: what is lost then was lost by us. */
+/* What rains on the sets: faults of machines, links and the API. Never more than raft itself could bear: what is lost
+ * then was lost by us. */
 #include "restore.h"
 
 enum { STEP_MS = 50, SECOND_MS = 1000, DATA_EVERY_MS = 5000, LATE_MS = 300 };
@@ -85,7 +86,8 @@ static void fault_of_pod(int slot)
 /* From a moment, as a control plane restarts, to minutes. */
 static void api_has_trouble(struct sim_set *set)
 {
-    set->api = (enum api_trouble)chance_between(API_SILENT, schedule_is_on(SCHEDULE_READ_ONLY_RECORD) ? API_READ_ONLY : API_BUSY);
+    set->api = (enum api_trouble)chance_between(API_SILENT,
+                                                schedule_is_on(SCHEDULE_READ_ONLY_RECORD) ? API_READ_ONLY : API_BUSY);
     set->api_until_ms = sim_now_ms() + (chance_percent(50) ? chance_between(100, 6000) : chance_between(6000, 300000));
     rules_fault("the API has trouble");
 }
@@ -114,7 +116,8 @@ void faults_heal(bool all)
 void faults_rain(void)
 {
     bool has_east = sim_pods.sets[EAST].exists;
-    int slots = has_east ? SLOTS : WEST_SLOTS, slot = (int)chance_between(0, slots - 1), other = (int)chance_between(0, slots - 1);
+    int slots = has_east ? SLOTS : WEST_SLOTS, slot = (int)chance_between(0, slots - 1),
+        other = (int)chance_between(0, slots - 1);
     struct sim_set *set = pod_set(slot);
 
     switch (chance_between(0, 18)) {

@@ -1,5 +1,5 @@
-/* Whole installations, and what is copied from one to another: a set again with another size, a fresh one where the former moved away, one whose settings were
- * copied from its neighbour, and etcd-usher itself of another release. */
+/* Whole installations, and what is copied from one to another: a set again with another size, a fresh one where the
+ * former moved away, one whose settings were copied from its neighbour, and etcd-usher itself of another release. */
 #include <string.h>
 
 #include "sim.h"
@@ -7,7 +7,8 @@
 
 enum { SECOND_MS = 1000, GONE_MS = 120 * 1000, STAYS_OUT_MS = 60 * 1000 };
 
-/* One of both in a run: with the record gone only the notes tell whose volumes hold the missing voters, and the first release did not write where those are. */
+/* One of both in a run: with the record gone only the notes tell whose volumes hold the missing voters, and the first
+ * release did not write where those are. */
 static bool was_reinstalled, had_old_usher;
 
 static bool has_pods(const struct sim_set *set)
@@ -36,10 +37,11 @@ static void install(struct sim_set *set, int64_t replicas)
 /* `kubectl delete -k`, then `kubectl apply -k` with other replicas: the volumes stay, the set record goes. */
 void install_again(struct sim_set *set)
 {
-    if (!schedule_is_on(SCHEDULE_REINSTALLED) || had_old_usher || sim_pods.is_ephemeral || sim_pods.sets[EAST].life > 0 ||
-        set->replicas == 0)
+    if (!schedule_is_on(SCHEDULE_REINSTALLED) || had_old_usher || sim_pods.is_ephemeral ||
+        sim_pods.sets[EAST].life > 0 || set->replicas == 0)
         return;
-    faults_heal(true); /* until a member has told the record again, an outage that also loses a volume cannot be told from a first start */
+    faults_heal(true); /* until a member has told the record again, an outage that also loses a volume cannot be told
+                          from a first start */
     faults_pass_ms(SECOND_MS * 10);
     if (!sim_is_whole())
         return;
@@ -55,7 +57,8 @@ void install_again(struct sim_set *set)
     owner_awaits_record(set);
 }
 
-/* Months after the move somebody wants another etcd there: new volumes, and what was left of the record. It is no part of the cluster that moved. */
+/* Months after the move somebody wants another etcd there: new volumes, and what was left of the record. It is no part
+ * of the cluster that moved. */
 void install_where_moved(void)
 {
     struct sim_set *west = &sim_pods.sets[WEST];

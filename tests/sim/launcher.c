@@ -1,5 +1,5 @@
-/* etcd's container, after agent/launcher/main.c: it waits for the plan, restores a snapshot if the plan says so, opens the stop socket, and
- * starts etcd. The kubelet restarts it after a back-off. */
+/* etcd's container, after agent/launcher/main.c: it waits for the plan, restores a snapshot if the plan says so, opens
+ * the stop socket, and starts etcd. The kubelet restarts it after a back-off. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,11 +23,15 @@ static struct launcher {
     uint64_t bump;
     int64_t restored_at_ms, exits_at_ms;
     char token[2 * NAME_BYTES];
-    char launched[2 * NAME_BYTES]; /* the mark in the plan directory: the token of a bootstrap plan that has started etcd */
-    unsigned launched_life;        /* of the pod */
+    char launched[2 *
+                  NAME_BYTES]; /* the mark in the plan directory: the token of a bootstrap plan that has started etcd */
+    unsigned launched_life;    /* of the pod */
 } launchers[SLOTS];
 
-static void back_off(int slot) { sim_pods.of[slot].etcd_again_ms = sim_now_ms() + chance_between(POLL_MS, BACK_OFF_MS); }
+static void back_off(int slot)
+{
+    sim_pods.of[slot].etcd_again_ms = sim_now_ms() + chance_between(POLL_MS, BACK_OFF_MS);
+}
 
 void launcher_kill(int slot)
 {
@@ -101,8 +105,8 @@ static void finish_restore(int slot)
 {
     struct launcher *launcher = &launchers[slot];
     struct pod *pod = &sim_pods.of[slot];
-    const struct sim_cluster *cluster =
-        etcd_create_cluster(slot, pod->settings.data_dir, launcher->snapshot, etcd_revision(launcher->snapshot) + launcher->bump);
+    const struct sim_cluster *cluster = etcd_create_cluster(slot, pod->settings.data_dir, launcher->snapshot,
+                                                            etcd_revision(launcher->snapshot) + launcher->bump);
 
     launcher_kill(slot);
     pod->data_minor = pod->minor;
@@ -138,8 +142,9 @@ static void follow_plan(int slot)
         answer_trial(slot);
         return;
     }
-    if (bootstraps && (!etcd_plan_value(slot, "\ninitial-cluster-token=", launcher->token, sizeof launcher->token) ||
-                       (launcher->launched_life == sim_pods.of[slot].life && strcmp(launcher->launched, launcher->token) == 0)))
+    if (bootstraps &&
+        (!etcd_plan_value(slot, "\ninitial-cluster-token=", launcher->token, sizeof launcher->token) ||
+         (launcher->launched_life == sim_pods.of[slot].life && strcmp(launcher->launched, launcher->token) == 0)))
         return;
     if (bootstraps && etcd_plan_value(slot, "\nrestore-from=", path, sizeof path) && !has_database(slot))
         begin_restore(slot, path);
@@ -147,7 +152,8 @@ static void follow_plan(int slot)
         start_etcd(slot, bootstraps);
 }
 
-/* After SIGTERM, etcd goes on serving for a moment. The agent reads the database of a member that has a quorum only by mistake, so it may lag. */
+/* After SIGTERM, etcd goes on serving for a moment. The agent reads the database of a member that has a quorum only by
+ * mistake, so it may lag. */
 static void watch_etcd(int slot)
 {
     struct launcher *launcher = &launchers[slot];
@@ -156,7 +162,8 @@ static void watch_etcd(int slot)
 
     if (sim_now_ms() - process->flushed_at_ms >= FLUSH_MS || !etcd_has_quorum(slot))
         database_flush(slot);
-    if (launcher->exits_at_ms == 0 && pod_set(slot)->record.restore.id[0] != '\0' && recv(process->stop_socket, &byte, 1, 0) == 1)
+    if (launcher->exits_at_ms == 0 && pod_set(slot)->record.restore.id[0] != '\0' &&
+        recv(process->stop_socket, &byte, 1, 0) == 1)
         launcher->exits_at_ms = sim_now_ms() + chance_between(0, 1500);
     if (launcher->exits_at_ms != 0 && sim_now_ms() >= launcher->exits_at_ms) {
         etcd_stop(slot);
@@ -177,6 +184,7 @@ void launcher_tick(int slot)
     launcher->exits_at_ms = 0;
     if (launcher->is_restoring && sim_now_ms() >= launcher->restored_at_ms)
         finish_restore(slot);
-    else if (!launcher->is_restoring && !sim_pods.of[slot].etcd_was_told && sim_now_ms() >= sim_pods.of[slot].etcd_again_ms)
+    else if (!launcher->is_restoring && !sim_pods.of[slot].etcd_was_told &&
+             sim_now_ms() >= sim_pods.of[slot].etcd_again_ms)
         follow_plan(slot);
 }

@@ -1,5 +1,5 @@
-/* The functions of libc that this program replaces at link time: clocks and sleeps run in virtual time, a task can be killed at each fsync,
- * and a killed task loses its file locks. */
+/* The functions of libc that this program replaces at link time: clocks and sleeps run in virtual time, a task can be
+ * killed at each fsync, and a killed task loses its file locks. */
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>

@@ -1,4 +1,5 @@
-/* Some runs know no Kubernetes: machines of a person, who adds them, restarts them, and orders one to leave. Each has an etcd-usher that others can ask. */
+/* Some runs know no Kubernetes: machines of a person, who adds them, restarts them, and orders one to leave. Each has
+ * an etcd-usher that others can ask. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,7 +8,8 @@
 enum { SECOND_MS = 1000, NOTICED_MS = 60 * 1000 };
 
 /* What the etcd-usher beside each client URL knows of its volume. */
-static void neighbours(void *self, const char *const *client_urls, size_t count, struct deadline deadline, struct neighbour *out_neighbours)
+static void neighbours(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
+                       struct neighbour *out_neighbours)
 {
     const struct side *side = self;
     bool all_spoke = true;
@@ -21,7 +23,8 @@ static void neighbours(void *self, const char *const *client_urls, size_t count,
         if (!is_linked || !pod->exists || pod->sidecar == NULL)
             continue;
         out_neighbours[i].cluster = pod->beside->turn.cluster;
-        out_neighbours[i].word = cluster_id_is_known(out_neighbours[i].cluster) ? NEIGHBOUR_OF_CLUSTER : NEIGHBOUR_NO_CLUSTER;
+        out_neighbours[i].word =
+            cluster_id_is_known(out_neighbours[i].cluster) ? NEIGHBOUR_OF_CLUSTER : NEIGHBOUR_NO_CLUSTER;
         out_neighbours[i].stands_first = pod->beside->usher.stands_first;
         snprintf(out_neighbours[i].name, NAME_BYTES, "%s", pod->settings.join.name);
     }
@@ -52,8 +55,8 @@ void machine_with_copied_name(struct sim_set *set)
     int slot = (int)(set->first_slot + set->start + set->replicas), of = (int)chance_between(set->first_slot, slot - 1);
     struct settings *settings = &sim_pods.of[slot].settings;
 
-    if (!schedule_is_on(SCHEDULE_COPIED_NAME) || sim_pods.have_one_name || !sim_is_whole() || slot >= set->first_slot + set->seats ||
-        sim_pods.of[slot].exists)
+    if (!schedule_is_on(SCHEDULE_COPIED_NAME) || sim_pods.have_one_name || !sim_is_whole() ||
+        slot >= set->first_slot + set->seats || sim_pods.of[slot].exists)
         return;
     rules_fault("a machine is added under the name of another");
     sim_pod_name(of, settings->join.name);
@@ -80,7 +83,8 @@ void machines_get_their_names(void)
         const struct sim_member *member = etcd_member_at(first_cluster, slot);
         char name[NAME_BYTES];
         sim_pod_name(slot, name);
-        if ((strcmp(settings->join.slot_name, name) == 0 && !is_taken(name, slot)) || (member != NULL && member->is_started))
+        if ((strcmp(settings->join.slot_name, name) == 0 && !is_taken(name, slot)) ||
+            (member != NULL && member->is_started))
             continue;
         if (is_taken(name, slot))
             snprintf(name, sizeof name, "spare-%d", slot);

@@ -1,5 +1,5 @@
-/* The operator. Decisions rest on what the product prints (log lines, status, reason names and remedies), on `kubectl get pods`, and on the
- * memory of which site has been restored. Where a remedy offers a choice, the seed chooses. */
+/* The operator. Decisions rest on what the product prints (log lines, status, reason names and remedies), on `kubectl
+ * get pods`, and on the memory of which site has been restored. Where a remedy offers a choice, the seed chooses. */
 #include <stdio.h>
 #include <string.h>
 
@@ -29,9 +29,15 @@ static struct {
 } advice[SETS];
 static bool wants_rollback, is_busy;
 
-static bool is_reason(const struct plugin_answer *answer, enum reason reason) { return strcmp(answer->reason, reason_name(reason)) == 0; }
+static bool is_reason(const struct plugin_answer *answer, enum reason reason)
+{
+    return strcmp(answer->reason, reason_name(reason)) == 0;
+}
 
-static void pause_ms(int64_t low_ms, int64_t high_ms) { task_sleep_until(sim_now_ms() + chance_between(low_ms, high_ms)); }
+static void pause_ms(int64_t low_ms, int64_t high_ms)
+{
+    task_sleep_until(sim_now_ms() + chance_between(low_ms, high_ms));
+}
 
 static bool is_visible(const struct sim_set *site)
 {
@@ -45,7 +51,8 @@ static bool is_visible(const struct sim_set *site)
 static bool is_serving(const struct sim_set *site)
 {
     for (int slot = site->first_slot; slot < site->first_slot + site->seats; slot++)
-        if (pod_is_ready(slot) && sim_now_ms() - sim_pods.of[slot].published->health.quorum_read_at_ms < LAST_DATA_AFTER_MS)
+        if (pod_is_ready(slot) &&
+            sim_now_ms() - sim_pods.of[slot].published->health.quorum_read_at_ms < LAST_DATA_AFTER_MS)
             return is_visible(site);
     return false;
 }
@@ -66,7 +73,9 @@ static bool some_site_serves(void)
     return false;
 }
 
-/* --- reading ----------------------------------------------------------------------------------------------------------------------------- */
+/* --- reading
+ * -----------------------------------------------------------------------------------------------------------------------------
+ */
 /* Takes over the command that `text` names. A volume that is named by a URL is at that URL's site. */
 static bool read_command(const char *text, struct plugin_call *call)
 {
@@ -129,7 +138,8 @@ static bool read_status(const struct sim_set *site)
     return has_other_cluster;
 }
 
-/* The agents can name no source if the set record knows no snapshot, and no volume answers. Then the manual says to try a rescue. */
+/* The agents can name no source if the set record knows no snapshot, and no volume answers. Then the manual says to try
+ * a rescue. */
 static void consult_manual(struct sim_set *site)
 {
     size_t at = (size_t)(site - sim_pods.sets);
@@ -145,7 +155,8 @@ static void consult_manual(struct sim_set *site)
 /* A site whose only pod has an emptyDir leaves the cluster when that pod is replaced, and then counts as moved away. */
 static void return_to_cluster(const struct sim_set *site)
 {
-    for (int slot = site->first_slot; slot < site->first_slot + site->seats && advice[site - sim_pods.sets].is_told_to_return; slot++) {
+    for (int slot = site->first_slot;
+         slot < site->first_slot + site->seats && advice[site - sim_pods.sets].is_told_to_return; slot++) {
         struct pod *pod = &sim_pods.of[slot];
         if (pod->settings.join.bootstrap != BOOTSTRAP_NEVER && pod->exists && !pod->is_deleted)
             pod_delete(slot);
@@ -204,7 +215,9 @@ static void add_printed_gone(struct plugin_call *call, const char *message)
     }
 }
 
-/* --- choosing a source ------------------------------------------------------------------------------------------------------------------- */
+/* --- choosing a source
+ * -------------------------------------------------------------------------------------------------------------------
+ */
 static void choose_backup(struct plugin_call *call)
 {
     const struct backup *backups[BACKUPS_MAX];
@@ -214,7 +227,8 @@ static void choose_backup(struct plugin_call *call)
     if (count == 0 || chance_percent(40))
         snprintf(call->from, sizeof call->from, "%s", backups_location(call->site));
     else
-        snprintf(call->from, sizeof call->from, "%s/%s", backups[0]->location, backups[chance_between(0, (int64_t)count - 1)]->name);
+        snprintf(call->from, sizeof call->from, "%s/%s", backups[0]->location,
+                 backups[chance_between(0, (int64_t)count - 1)]->name);
 }
 
 static void choose_flawed_file(struct plugin_call *call)
@@ -222,15 +236,17 @@ static void choose_flawed_file(struct plugin_call *call)
     uint8_t snapshot[SNAPSHOT_BYTES];
     struct sim_cluster *newest = &sim_etcd.clusters[sim_etcd.founded - 1];
 
-    database_build_snapshot((struct sim_data){newest, newest->commit}, (enum snapshot_flaw)chance_between(FLAW_NONE + 1, FLAWS - 1),
-                            snapshot);
+    database_build_snapshot((struct sim_data){newest, newest->commit},
+                            (enum snapshot_flaw)chance_between(FLAW_NONE + 1, FLAWS - 1), snapshot);
     call->action = ACTION_RESTORE;
     snprintf(call->from, sizeof call->from, "file:%s/flawed.db", sim_folder);
     if (!text_file_write(call->from + strlen("file:"), (const char *)snapshot, sizeof snapshot, 0600, false, NULL))
         rules_broken("the simulator cannot write %s", call->from);
 }
 
-/* --- one recovery ------------------------------------------------------------------------------------------------------------------------ */
+/* --- one recovery
+ * ------------------------------------------------------------------------------------------------------------------------
+ */
 static int64_t patience_ms(void) { return !sim_is_calm && chance_percent(25) ? chance_between(0, 12000) : PATIENCE_MS; }
 
 static void run_once(struct sim_set *site, enum plugin_action action)
@@ -266,8 +282,9 @@ static void stop_other_sites(const struct plugin_call *call, const char *message
     }
     for (int i = 0; i < SETS; i++)
         if (is_named[i] && &sim_pods.sets[i] != call->site && is_visible(&sim_pods.sets[i]))
-            (void)recover(&(struct plugin_call){
-                .site = &sim_pods.sets[i], .action = ACTION_JOIN, .is_again = strstr(message, "--join --again") != NULL});
+            (void)recover(&(struct plugin_call){.site = &sim_pods.sets[i],
+                                                .action = ACTION_JOIN,
+                                                .is_again = strstr(message, "--join --again") != NULL});
 }
 
 static bool has_endpoint(const struct settings *settings, int slot)
@@ -298,7 +315,8 @@ static void reconnect_site(const struct sim_set *site)
     static int64_t connected_at_ms[SETS];
     size_t at = (size_t)(site - sim_pods.sets);
 
-    if (!advice[at].is_told_to_add_endpoints || is_serving(site) || site_is_outdated(site) || !some_site_serves() || !is_visible(site))
+    if (!advice[at].is_told_to_add_endpoints || is_serving(site) || site_is_outdated(site) || !some_site_serves() ||
+        !is_visible(site))
         connected_at_ms[at] = sim_now_ms();
     if (sim_now_ms() - connected_at_ms[at] < 2 * MANUAL_AFTER_MS)
         return;
@@ -311,23 +329,28 @@ static void heed_wait(struct plugin_call *call, const struct plugin_answer *answ
 {
     bool is_lost = pod_is_lost(call->site, answer->pod);
 
-    call->is_again = !is_lost && is_reason(answer, REASON_RESTORE_AWAITED) && strstr(answer->message, "--again") != NULL;
+    call->is_again =
+        !is_lost && is_reason(answer, REASON_RESTORE_AWAITED) && strstr(answer->message, "--again") != NULL;
     if (is_lost)
         add_gone(call, answer->pod, strlen(answer->pod));
     else if (is_reason(answer, REASON_RESTORE_STOPPING) && chance_percent(sim_is_calm ? 10 : 50))
         run_once(call->site, ACTION_CANCEL);
-    if (call->action == ACTION_WAIT && (is_lost || !is_reason(answer, REASON_RESTORE_STOPPING)) && !some_site_serves() &&
-        !site_is_outdated(call->site))
+    if (call->action == ACTION_WAIT && (is_lost || !is_reason(answer, REASON_RESTORE_STOPPING)) &&
+        !some_site_serves() && !site_is_outdated(call->site))
         call->action = ACTION_RESCUE;
 }
 
 static void heed_source(struct plugin_call *call, const struct plugin_answer *answer)
 {
-    unsigned older_percent = !wants_rollback ? 25 : sim_is_calm ? 100 : 80; /* each change of mind stops and starts the other sites */
+    unsigned older_percent = !wants_rollback ? 25
+                             : sim_is_calm   ? 100
+                                             : 80; /* each change of mind stops and starts the other sites */
 
-    if (is_reason(answer, REASON_RESTORE_OLDER) && (chance_percent(older_percent) || !read_command(answer->message, call)))
+    if (is_reason(answer, REASON_RESTORE_OLDER) &&
+        (chance_percent(older_percent) || !read_command(answer->message, call)))
         call->allows_older = true;
-    else if (!is_reason(answer, REASON_RESTORE_OLDER) && !is_reason(answer, REASON_RESTORE_CHANGED) && !read_command(answer->message, call))
+    else if (!is_reason(answer, REASON_RESTORE_OLDER) && !is_reason(answer, REASON_RESTORE_CHANGED) &&
+             !read_command(answer->message, call))
         choose_backup(call);
 }
 
@@ -358,7 +381,8 @@ static bool heed(struct plugin_call *call, const struct plugin_answer *answer)
         return call->action != ACTION_JOIN;
     } else if (strstr(answer->message, "--gone: ") != NULL) {
         call->gone_count = 0;
-    } else if (strcmp(answer->step, "refuse") == 0 && !is_reason(answer, REASON_RECORD_NOT_READABLE) && call->action != ACTION_JOIN) {
+    } else if (strcmp(answer->step, "refuse") == 0 && !is_reason(answer, REASON_RECORD_NOT_READABLE) &&
+               call->action != ACTION_JOIN) {
         heed_source(call, answer);
     } else if (answer->step[0] == '\0') {
         call->is_again = false;
@@ -371,9 +395,11 @@ static bool recover(struct plugin_call *call)
 {
     struct plugin_answer answer;
 
-    for (unsigned attempt = 0, waits = 0; attempt < ATTEMPTS_MAX && waits < WAITS_MAX && is_visible(call->site); attempt++) {
+    for (unsigned attempt = 0, waits = 0; attempt < ATTEMPTS_MAX && waits < WAITS_MAX && is_visible(call->site);
+         attempt++) {
         if (call->action != ACTION_JOIN && call->action != ACTION_WAIT &&
-            (site_is_outdated(call->site) || (!wants_rollback && attempt > 0 && some_site_serves() && chance_percent(50))))
+            (site_is_outdated(call->site) ||
+             (!wants_rollback && attempt > 0 && some_site_serves() && chance_percent(50))))
             return false;
         call->is_dry_run = attempt == 0 && call->action != ACTION_WAIT && chance_percent(10);
         plugin_run(call, patience_ms(), &answer);
@@ -390,7 +416,9 @@ static bool recover(struct plugin_call *call)
     return false;
 }
 
-/* --- the rounds -------------------------------------------------------------------------------------------------------------------------- */
+/* --- the rounds
+ * --------------------------------------------------------------------------------------------------------------------------
+ */
 static void roll_back(void)
 {
     struct plugin_call call = {.site = &sim_pods.sets[chance_between(0, SETS - 1)]};
@@ -409,13 +437,15 @@ static void roll_back(void)
 
 static bool waits_to_join(const struct sim_set *site)
 {
-    return set_record_restore_phase(&site->record) == RESTORE_PHASE_STOPPING && restore_request_joins(&site->record.restore);
+    return set_record_restore_phase(&site->record) == RESTORE_PHASE_STOPPING &&
+           restore_request_joins(&site->record.restore);
 }
 
 static bool some_site_restores(void)
 {
     for (int i = 0; i < SETS; i++)
-        if (set_record_is_restoring(&sim_pods.sets[i].record) && !waits_to_join(&sim_pods.sets[i]) && is_visible(&sim_pods.sets[i]))
+        if (set_record_is_restoring(&sim_pods.sets[i].record) && !waits_to_join(&sim_pods.sets[i]) &&
+            is_visible(&sim_pods.sets[i]))
             return true;
     return false;
 }
@@ -425,7 +455,8 @@ static bool choose_call(struct sim_set *site, struct plugin_call *out)
 {
     bool has_other_cluster = read_status(site);
     size_t at = (size_t)(site - sim_pods.sets);
-    bool has_advice = advice[at].read_at_ms > 0 && sim_now_ms() - advice[at].read_at_ms < ADVICE_KEPT_MS && !is_serving(site);
+    bool has_advice =
+        advice[at].read_at_ms > 0 && sim_now_ms() - advice[at].read_at_ms < ADVICE_KEPT_MS && !is_serving(site);
 
     *out = (struct plugin_call){.site = site, .action = ACTION_WAIT};
     if (waits_to_join(site) && !site_is_outdated(site)) {
@@ -439,7 +470,8 @@ static bool choose_call(struct sim_set *site, struct plugin_call *out)
         return (has_other_cluster || has_advice) && some_site_serves();
     }
     if (!has_advice || some_site_serves() || some_site_restores())
-        return set_record_restore_phase(&site->record) == RESTORE_PHASE_JOINING && is_serving(site) && chance_percent(20);
+        return set_record_restore_phase(&site->record) == RESTORE_PHASE_JOINING && is_serving(site) &&
+               chance_percent(20);
     advice[at].read_at_ms = 0;
     if (advice[at].call.action != ACTION_JOIN && chance_percent(70))
         *out = advice[at].call;
@@ -469,7 +501,8 @@ void operator_run(void *argument)
             reconnect_site(&sim_pods.sets[i]);
         }
         for (int64_t i = 0, first = chance_between(0, SETS - 1); i < SETS; i++)
-            if (is_visible(&sim_pods.sets[(first + i) % SETS]) && choose_call(&sim_pods.sets[(first + i) % SETS], &call))
+            if (is_visible(&sim_pods.sets[(first + i) % SETS]) &&
+                choose_call(&sim_pods.sets[(first + i) % SETS], &call))
                 (void)recover(&call);
     }
 }

@@ -1,5 +1,6 @@
-/* A person who reads every line of every log, every event and every verdict, and types each command that they print: soon, or long after. Nothing
- * that we print may do harm then. What a text leaves open (ID, "if that volume is gone for good") is a person's own judgement, and is not typed. */
+/* A person who reads every line of every log, every event and every verdict, and types each command that they print:
+ * soon, or long after. Nothing that we print may do harm then. What a text leaves open (ID, "if that volume is gone for
+ * good") is a person's own judgement, and is not typed. */
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,7 +20,8 @@ enum verb {
     VERB_DELETE_POD,
     VERB_SCALE,    /* to WHAT, at least */
     VERB_RETURN,   /* --bootstrap=never for the whole set */
-    VERB_PARALLEL, /* a StatefulSet anew, with the pods of the old one: kubectl delete --cascade=orphan, then as before but for its policy */
+    VERB_PARALLEL, /* a StatefulSet anew, with the pods of the old one: kubectl delete --cascade=orphan, then as before
+                      but for its policy */
 };
 
 static const char *const words[] = {"",
@@ -53,8 +55,11 @@ static void remember(enum verb verb, int slot, const char *what, size_t length)
     *command = (struct command){.verb = verb, .slot = slot, .life = life, .read_at_ms = sim_now_ms()};
     memcpy(command->what, what, length);
     for (known = commands; known < command; known++)
-        if (known->verb == verb && strcmp(known->what, command->what) == 0 && (verb != VERB_DELETE_POD || known->life == life)) {
-            known->typed = sim_is_calm ? 0 : known->typed; /* still printed: it did not help, or something else was typed over it */
+        if (known->verb == verb && strcmp(known->what, command->what) == 0 &&
+            (verb != VERB_DELETE_POD || known->life == life)) {
+            known->typed = sim_is_calm
+                               ? 0
+                               : known->typed; /* still printed: it did not help, or something else was typed over it */
             known->read_at_ms = sim_now_ms();
             return;
         }
@@ -121,8 +126,8 @@ void person_reads(int slot, const char *text)
     find(slot, text, VERB_REMOVE, "`etcd-usher remove-member ", " `.,;\n");
     find(slot, text, VERB_REMOVE, "etcdctl member remove ", " `.,;\n");
     find_scale(slot, text);
-    if (sim_is_calm &&
-        strstr(text, "StatefulSet with podManagementPolicy Parallel") != NULL) /* nobody does that before it is sure to last */
+    if (sim_is_calm && strstr(text, "StatefulSet with podManagementPolicy Parallel") !=
+                           NULL) /* nobody does that before it is sure to last */
         remember(VERB_PARALLEL, slot, "Parallel", strlen("Parallel"));
     if (pod != NULL && slot >= 0)
         remember(VERB_DELETE_POD, slot, name, (size_t)snprintf(name, sizeof name, "%d", slot));
@@ -210,7 +215,8 @@ static bool scale(const struct command *command)
 
     if (sscanf(command->what, "%lld from %lld, seen at %lld", &replicas, &start, &stood) != 3 || replicas < 1)
         rules_broken("a person cannot read to which number this scales: %s", command->what);
-    if (start < 0 && stood != set->start) /* a number alone is for the ordinals that it was said of; they were changed since */
+    if (start < 0 &&
+        stood != set->start) /* a number alone is for the ordinals that it was said of; they were changed since */
         return true;
     start = start < 0 ? set->start : start;
     if (start + replicas > set->seats)

@@ -1,5 +1,5 @@
-/* Names and addresses, and who is reached from where. In some runs each member has an inner URL for its own side and an outer one for the other: from the wrong
- * side nobody answers there. */
+/* Names and addresses, and who is reached from where. In some runs each member has an inner URL for its own side and an
+ * outer one for the other: from the wrong side nobody answers there. */
 #include <stdio.h>
 #include <string.h>
 
@@ -9,7 +9,10 @@ static const char *const domains[SETS] = {"", ".east", ".north"};
 
 const char *sim_set_name(const struct sim_set *set) { return set->shares_record ? "other" : "etcd"; }
 
-void sim_pod_name(int slot, char out[NAME_BYTES]) { snprintf(out, NAME_BYTES, "%s-%d", sim_set_name(pod_set(slot)), pod_ordinal(slot)); }
+void sim_pod_name(int slot, char out[NAME_BYTES])
+{
+    snprintf(out, NAME_BYTES, "%s-%d", sim_set_name(pod_set(slot)), pod_ordinal(slot));
+}
 
 static void write_url(int slot, bool is_peer, bool is_outer, char out[URL_BYTES])
 {
@@ -36,7 +39,9 @@ void sim_slot_urls(int slot, bool is_peer, struct url_list *out)
 int sim_slot_of_url(const char *url)
 {
     static const char prefix[] = "http://etcd-";
-    const struct sim_set *set = &sim_pods.sets[strstr(url, ".east:") != NULL ? EAST : strstr(url, ".north:") != NULL ? NORTH : WEST];
+    const struct sim_set *set = &sim_pods.sets[strstr(url, ".east:") != NULL    ? EAST
+                                               : strstr(url, ".north:") != NULL ? NORTH
+                                                                                : WEST];
     int ordinal = strncmp(url, prefix, strlen(prefix)) == 0 ? url[strlen(prefix)] - '0' : -1;
 
     return ordinal >= 0 && ordinal < set->seats ? set->first_slot + ordinal : -1;

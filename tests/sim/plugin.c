@@ -1,4 +1,5 @@
-/* The function restore_command() of plugin/src/restore.sh: it finds a pod, runs `etcd-usher restore` there, and acts on the fields of the answer. */
+/* The function restore_command() of plugin/src/restore.sh: it finds a pod, runs `etcd-usher restore` there, and acts on
+ * the fields of the answer. */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -52,7 +53,10 @@ static bool is_interrupted(const struct run *run) { return sim_now_ms() >= run->
 
 static bool has_step(const struct run *run, const char *step) { return strcmp(run->answer->step, step) == 0; }
 
-static bool can_enter(int slot) { return slot >= 0 && pod_runs_agent(slot) && !sim_pods.cut_off[slot] && !pod_set(slot)->is_isolated; }
+static bool can_enter(int slot)
+{
+    return slot >= 0 && pod_runs_agent(slot) && !sim_pods.cut_off[slot] && !pod_set(slot)->is_isolated;
+}
 
 static bool await_pod(struct run *run)
 {
@@ -63,7 +67,8 @@ static bool await_pod(struct run *run)
         for (run->slot = site->first_slot; run->slot < site->first_slot + site->seats; run->slot++) {
             bool is_gone = false;
             for (size_t i = 0; i < run->call->gone_count; i++)
-                is_gone |= strchr(run->call->gone[i], ':') == NULL && plugin_slot_named(site, run->call->gone[i]) == run->slot;
+                is_gone |=
+                    strchr(run->call->gone[i], ':') == NULL && plugin_slot_named(site, run->call->gone[i]) == run->slot;
             if (!is_gone && can_enter(run->slot))
                 return true;
         }
@@ -160,10 +165,12 @@ static void follow(struct run *run)
 
 static void say_call(const struct plugin_call *call)
 {
-    static const char *const actions[] = {"restore --wait", "restore --from ", "rescue", "restore --join", "restore --cancel"};
+    static const char *const actions[] = {"restore --wait", "restore --from ", "rescue", "restore --join",
+                                          "restore --cancel"};
 
-    sim_say("the operator types at site %d: kubectl usher %s%s%s%s%s", (int)(call->site - sim_pods.sets), actions[call->action],
-            call->action == ACTION_RESTORE ? call->from : "", call->allows_older ? " --allow-older" : "", call->is_again ? " --again" : "",
+    sim_say("the operator types at site %d: kubectl usher %s%s%s%s%s", (int)(call->site - sim_pods.sets),
+            actions[call->action], call->action == ACTION_RESTORE ? call->from : "",
+            call->allows_older ? " --allow-older" : "", call->is_again ? " --again" : "",
             call->is_dry_run ? " --dry-run" : "");
     for (size_t i = 0; i < call->gone_count; i++)
         sim_say("    --gone=%s", call->gone[i]);

@@ -1,8 +1,10 @@
-/* The restore scenarios: scheduled snapshots, up to three disasters, and an operator who recovers from them with what the product prints.
+/* The restore scenarios: scheduled snapshots, up to three disasters, and an operator who recovers from them with what
+ * the product prints.
  *
- * Product code: the join loop, the sidecar, `etcd-usher restore`, `etcd-usher snapshot`, and the `file:` store with its naming and retention.
- * Modelled here: etcd, etcdutl, the launcher, the plugin, Kubernetes, and the HTTP between agents. A write counts as existing once a database
- * or a snapshot has it; one that is only in a WAL does not (docs/disaster-recovery.md, Rescue the newest volume). */
+ * Product code: the join loop, the sidecar, `etcd-usher restore`, `etcd-usher snapshot`, and the `file:` store with its
+ * naming and retention. Modelled here: etcd, etcdutl, the launcher, the plugin, Kubernetes, and the HTTP between
+ * agents. A write counts as existing once a database or a snapshot has it; one that is only in a WAL does not
+ * (docs/disaster-recovery.md, Rescue the newest volume). */
 #ifndef TESTS_SIM_RESTORE_H
 #define TESTS_SIM_RESTORE_H
 
@@ -117,7 +119,7 @@ struct backup {
 
 const char *backups_location(const struct sim_set *site);
 size_t backups_list(const struct sim_set *site, const struct backup *out[], size_t max); /* oldest first */
-void backups_scan(const struct sim_set *site);                                           /* also checks R2 for snapshots */
+void backups_scan(const struct sim_set *site); /* also checks R2 for snapshots */
 
 /* -- restore_rules.c: the invariants R1 to R6 -- */
 void restore_rules_tick(void);
@@ -125,7 +127,8 @@ void restore_rules_volumes(void);
 void restore_rules_started(int slot, const struct sim_cluster *cluster, struct member_id id);
 void restore_rules_restored(int slot, const struct sim_cluster *cluster, const char *token);
 void restore_rules_volume_lost(int slot);
-void restore_rules_record_written(const struct side *side, const struct set_record *before, const struct set_record *after);
+void restore_rules_record_written(const struct side *side, const struct set_record *before,
+                                  const struct set_record *after);
 void restore_rules_command_began(struct pod_command *command);
 void restore_rules_command_exited(const struct pod_command *command);
 

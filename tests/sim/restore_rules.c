@@ -1,11 +1,12 @@
-/* The invariants of a restore, judged by what really exists and by what the operator really typed. R7 is in restore_scenario.c.
+/* The invariants of a restore, judged by what really exists and by what the operator really typed. R7 is in
+ * restore_scenario.c.
  *
- *   R1  No data is passed over without consent: --allow-older, --gone for its member, or a confirmation while the cluster had a quorum.
- *   R2  Data is not deleted. A member's data stays on its volume unless the member was removed; a snapshot, until enough newer ones exist.
- *   R3  A restored cluster starts above every revision that a client has seen, if etcd can raise revisions.
- *   R4  A refused restore and a dry run change nothing. A flawed snapshot is refused.
- *   R5  Once a restored cluster serves, an earlier one accepts no write, unless a member that it needs for that was declared gone.
- *   R6  A reported success is true. */
+ *   R1  No data is passed over without consent: --allow-older, --gone for its member, or a confirmation while the
+ * cluster had a quorum. R2  Data is not deleted. A member's data stays on its volume unless the member was removed; a
+ * snapshot, until enough newer ones exist. R3  A restored cluster starts above every revision that a client has seen,
+ * if etcd can raise revisions. R4  A refused restore and a dry run change nothing. A flawed snapshot is refused. R5
+ * Once a restored cluster serves, an earlier one accepts no write, unless a member that it needs for that was declared
+ * gone. R6  A reported success is true. */
 #include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -54,7 +55,9 @@ static struct request *find_request(const char *text_with_id)
     return NULL;
 }
 
-/* --- R2 ---------------------------------------------------------------------------------------------------------------------------------- */
+/* --- R2
+ * ----------------------------------------------------------------------------------------------------------------------------------
+ */
 static bool holds(const char *directory, struct member_id id)
 {
     struct wal_facts wal = {0};
@@ -72,7 +75,8 @@ static bool is_on_volume(const struct copy *copy)
 
     for (const struct dirent *entry; directory != NULL && !is_found && (entry = readdir(directory)) != NULL;) {
         snprintf(path, sizeof path, "%s/%s", data_dir, entry->d_name);
-        is_found = strncmp(entry->d_name, USHER_ARCHIVE_PREFIX, strlen(USHER_ARCHIVE_PREFIX)) == 0 && holds(path, copy->id);
+        is_found =
+            strncmp(entry->d_name, USHER_ARCHIVE_PREFIX, strlen(USHER_ARCHIVE_PREFIX)) == 0 && holds(path, copy->id);
     }
     if (directory != NULL)
         closedir(directory);
@@ -83,8 +87,9 @@ void restore_rules_volumes(void)
 {
     for (const struct copy *copy = copies; copy < copies + copy_count; copy++)
         if (history_of(copy->cluster)->has_served && !etcd_was_removed(copy->id) && !is_on_volume(copy))
-            rules_broken("R2: the data of member %" PRIx64 " of cluster %" PRIx64 " was deleted from the volume of slot %d", copy->id.value,
-                         copy->cluster->id.value, copy->slot);
+            rules_broken("R2: the data of member %" PRIx64 " of cluster %" PRIx64
+                         " was deleted from the volume of slot %d",
+                         copy->id.value, copy->cluster->id.value, copy->slot);
 }
 
 void restore_rules_started(int slot, const struct sim_cluster *cluster, struct member_id id)
@@ -102,7 +107,9 @@ void restore_rules_volume_lost(int slot)
             copies[i] = copies[--copy_count];
 }
 
-/* --- R1 ---------------------------------------------------------------------------------------------------------------------------------- */
+/* --- R1
+ * ----------------------------------------------------------------------------------------------------------------------------------
+ */
 /* Data of an earlier cluster was given up by an earlier restore. */
 static bool is_passed_over(const struct request *request, struct sim_data data)
 {
@@ -118,20 +125,25 @@ static void check_backups(const struct request *request, const struct pod_comman
 
     for (size_t i = 0; i < count; i++)
         if (backups[i]->seen_at_ms < command->began_ms && is_passed_over(request, backups[i]->data))
-            rules_broken("R1: revision %" PRIu64 " is restored without consent, although %s has %" PRIu64, etcd_revision(request->source),
-                         backups[i]->name, etcd_revision(backups[i]->data));
+            rules_broken("R1: revision %" PRIu64 " is restored without consent, although %s has %" PRIu64,
+                         etcd_revision(request->source), backups[i]->name, etcd_revision(backups[i]->data));
 }
 
-/* A volume whose member was removed, for example by a scale-down, is no longer part of the cluster. One that was scaled away before the set
- * record could be written is unknown to every agent (docs/limitations.md, Data loss). */
-static bool counts(const struct copy *copy) { return !etcd_was_removed(copy->id) && (pod_is_wanted(copy->slot) || copy->was_recorded); }
+/* A volume whose member was removed, for example by a scale-down, is no longer part of the cluster. One that was scaled
+ * away before the set record could be written is unknown to every agent (docs/limitations.md, Data loss). */
+static bool counts(const struct copy *copy)
+{
+    return !etcd_was_removed(copy->id) && (pod_is_wanted(copy->slot) || copy->was_recorded);
+}
 
 static void check_volumes(const struct request *request)
 {
     for (const struct copy *copy = copies; copy < copies + copy_count; copy++) {
         struct sim_data data = {etcd_cluster(copy->cluster->id), *etcd_applied(copy->id)};
-        if (counts(copy) && (history_of(copy->cluster)->gone_slots & 1u << copy->slot) == 0 && is_passed_over(request, data))
-            rules_broken("R1: revision %" PRIu64 " is restored without consent, although the volume of slot %d has %" PRIu64,
+        if (counts(copy) && (history_of(copy->cluster)->gone_slots & 1u << copy->slot) == 0 &&
+            is_passed_over(request, data))
+            rules_broken("R1: revision %" PRIu64
+                         " is restored without consent, although the volume of slot %d has %" PRIu64,
                          etcd_revision(request->source), copy->slot, etcd_revision(data));
     }
 }
@@ -145,7 +157,8 @@ static bool inherits_consent(const struct request *request, const struct set_rec
     return earlier != NULL && earlier->gives_up_newer_data && !data_is_newer(earlier->source, request->source);
 }
 
-static void note_request(const struct pod_command *command, const struct set_record *before, const struct restore_request *written)
+static void note_request(const struct pod_command *command, const struct set_record *before,
+                         const struct restore_request *written)
 {
     struct request *request = &requests[request_count];
     char path[STAGED_PATH_BYTES];
@@ -168,7 +181,8 @@ static void note_request(const struct pod_command *command, const struct set_rec
     check_backups(request, command);
 }
 
-void restore_rules_record_written(const struct side *side, const struct set_record *before, const struct set_record *after)
+void restore_rules_record_written(const struct side *side, const struct set_record *before,
+                                  const struct set_record *after)
 {
     const struct restore_request *written = &after->restore;
     bool is_new = strcmp(before->restore.id, written->id) != 0;
@@ -196,25 +210,31 @@ void restore_rules_restored(int slot, const struct sim_cluster *cluster, const c
 {
     struct request *request = find_request(token);
 
-    sim_say("etcdutl: slot %d restores revision %" PRIu64 " as cluster %" PRIx64, slot, etcd_revision(cluster->origin), cluster->id.value);
-    if (request == NULL || request->source.cluster != cluster->origin.cluster || request->source.index != cluster->origin.index)
+    sim_say("etcdutl: slot %d restores revision %" PRIu64 " as cluster %" PRIx64, slot, etcd_revision(cluster->origin),
+            cluster->id.value);
+    if (request == NULL || request->source.cluster != cluster->origin.cluster ||
+        request->source.index != cluster->origin.index)
         rules_broken("R1: slot %d restored a snapshot that was not requested", slot);
     if (request->created != NULL && history_of(request->created)->has_served)
         rules_broken("R1: slot %d carried out a request for the second time", slot);
     request->created = cluster;
-    *(strncmp(pod_set(slot)->record.restore.location, "volume:", strlen("volume:")) == 0 ? &sim_counts.rescued : &sim_counts.restored) += 1;
+    *(strncmp(pod_set(slot)->record.restore.location, "volume:", strlen("volume:")) == 0 ? &sim_counts.rescued
+                                                                                         : &sim_counts.restored) += 1;
     restore_rules_started(slot, cluster, cluster->members[0].id);
 }
 
-/* --- R3 and R5 --------------------------------------------------------------------------------------------------------------------------- */
+/* --- R3 and R5
+ * ---------------------------------------------------------------------------------------------------------------------------
+ */
 static void begin_serving(struct sim_cluster *cluster)
 {
     history_of(cluster)->has_served = true;
-    for (struct sim_cluster *earlier = first_cluster; earlier < cluster && sim_pods.sets[WEST].minor >= FIRST_MINOR_THAT_BUMPS; earlier++) {
+    for (struct sim_cluster *earlier = first_cluster;
+         earlier < cluster && sim_pods.sets[WEST].minor >= FIRST_MINOR_THAT_BUMPS; earlier++) {
         uint64_t seen = etcd_revision((struct sim_data){earlier, earlier->commit});
         if (history_of(earlier)->has_served && (uint64_t)cluster->base_revision < seen)
-            rules_broken("R3: cluster %" PRIx64 " starts at revision %" PRId64 ", and clients have seen %" PRIu64, cluster->id.value,
-                         cluster->base_revision, seen);
+            rules_broken("R3: cluster %" PRIx64 " starts at revision %" PRId64 ", and clients have seen %" PRIu64,
+                         cluster->id.value, cluster->base_revision, seen);
     }
 }
 
@@ -225,10 +245,14 @@ static void check_split_brain(const struct sim_cluster *old)
 
     for (const struct sim_member *member = old->members; member < old->members + old->count; member++) {
         voters += member->is_learner ? 0 : 1;
-        undeclared += !member->is_learner && etcd_slot_running(member->id) >= 0 && (history->gone_slots & 1u << member->slot) == 0 ? 1 : 0;
+        undeclared +=
+            !member->is_learner && etcd_slot_running(member->id) >= 0 && (history->gone_slots & 1u << member->slot) == 0
+                ? 1
+                : 0;
     }
     if (undeclared > voters / 2 && !history->was_split)
-        rules_broken("R5: cluster %" PRIx64 " accepts writes after it was replaced, with members that were not declared gone",
+        rules_broken("R5: cluster %" PRIx64
+                     " accepts writes after it was replaced, with members that were not declared gone",
                      old->id.value);
     sim_counts.split_brains += history->was_split ? 0 : 1;
     history->was_split = true;
@@ -252,7 +276,9 @@ void restore_rules_tick(void)
         restore_rules_volumes();
 }
 
-/* --- R4 and R6 --------------------------------------------------------------------------------------------------------------------------- */
+/* --- R4 and R6
+ * ---------------------------------------------------------------------------------------------------------------------------
+ */
 static bool is_staged(const struct pod_command *command, const char *id)
 {
     char path[STAGED_PATH_BYTES];
@@ -265,7 +291,8 @@ void restore_rules_command_began(struct pod_command *command)
 {
     const struct sim_set *site = pod_set(command->side.slot);
     const struct set_record *record = &site->record;
-    const struct sim_cluster *target = etcd_cluster(record->state == RECORD_CLUSTER ? record->cluster : record->restore.replaces);
+    const struct sim_cluster *target =
+        etcd_cluster(record->state == RECORD_CLUSTER ? record->cluster : record->restore.replaces);
 
     sim_counts.commands++;
     for (size_t i = 0; i < command->settings.gone_count && target != NULL; i++) {
@@ -281,23 +308,28 @@ static void check_unchanged(const struct pod_command *command)
     const struct set_record *record = &pod_set(command->side.slot)->record;
 
     if (command->record_writes > 0)
-        rules_broken("R4: a command in slot %d says that it changed nothing, and has written the set record", command->side.slot);
+        rules_broken("R4: a command in slot %d says that it changed nothing, and has written the set record",
+                     command->side.slot);
     if (set_record_is_restoring(record) && strcmp(record->restore.id, command->staged_before) == 0 &&
         !is_staged(command, record->restore.id))
-        rules_broken("R4: a command in slot %d says that it changed nothing, and the snapshot of the running restore is gone",
-                     command->side.slot);
+        rules_broken(
+            "R4: a command in slot %d says that it changed nothing, and the snapshot of the running restore is gone",
+            command->side.slot);
 }
 
-static void check_voters(const struct pod_command *command, const struct request *request, const struct sim_cluster *cluster)
+static void check_voters(const struct pod_command *command, const struct request *request,
+                         const struct sim_cluster *cluster)
 {
     const struct sim_set *site = pod_set(command->side.slot);
 
-    for (const struct sim_member *old = request->replaces->members; old < request->replaces->members + request->replaces->count; old++) {
+    for (const struct sim_member *old = request->replaces->members;
+         old < request->replaces->members + request->replaces->count; old++) {
         const struct restore_member *listed =
             restore_request_find(&command->order->usher.record.restore, sim_pods.of[old->slot].settings.join.slot_name);
         if (pod_set(old->slot) == site && pod_is_wanted(old->slot) && listed != NULL && !listed->is_lost &&
             (cluster->voter_slots & 1u << old->slot) == 0)
-            rules_broken("R6: a restore is reported as complete, and slot %d has never been a voter of its cluster", old->slot);
+            rules_broken("R6: a restore is reported as complete, and slot %d has never been a voter of its cluster",
+                         old->slot);
     }
 }
 
@@ -305,15 +337,18 @@ static void check_success(const struct pod_command *command, const struct plugin
 {
     const struct request *request = find_request(answer->request);
     const struct sim_cluster *cluster = command->wrote_to;
-    struct sim_data named =
-        command->settings.word_count > 0 ? database_read(command->settings.words[0] + strlen("file:")) : (struct sim_data){0};
+    struct sim_data named = command->settings.word_count > 0
+                                ? database_read(command->settings.words[0] + strlen("file:"))
+                                : (struct sim_data){0};
 
     if (request == NULL || cluster == NULL || cluster == request->replaces ||
         (request->source.cluster != NULL && cluster != request->created))
         rules_broken("R6: a restore is reported as complete, and no cluster that it created has accepted a write");
     if (named.cluster != NULL && (named.cluster != cluster->origin.cluster || named.index != cluster->origin.index))
-        rules_broken("R6: a restore of %s is reported as complete, and the cluster has other data", command->settings.words[0]);
-    if (command->order->usher.record.restore.state != REQUEST_VERIFIED) /* it stays complete when pods are added later */
+        rules_broken("R6: a restore of %s is reported as complete, and the cluster has other data",
+                     command->settings.words[0]);
+    if (command->order->usher.record.restore.state !=
+        REQUEST_VERIFIED) /* it stays complete when pods are added later */
         check_voters(command, request, cluster);
 }
 

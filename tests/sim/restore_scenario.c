@@ -1,4 +1,5 @@
-/* The settings and the course of one restore scenario, and R7: once the faults have ended, the operator gets a complete cluster back. */
+/* The settings and the course of one restore scenario, and R7: once the faults have ended, the operator gets a complete
+ * cluster back. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -18,8 +19,13 @@ static void lay_out_site(enum set_name name, int first_slot, int seats, int64_t 
 {
     struct sim_set *site = &sim_pods.sets[name];
 
-    *site = (struct sim_set){
-        .first_slot = first_slot, .seats = seats, .exists = replicas > 0, .life = 1, .replicas = replicas, .revision = 1, .minor = minor};
+    *site = (struct sim_set){.first_slot = first_slot,
+                             .seats = seats,
+                             .exists = replicas > 0,
+                             .life = 1,
+                             .replicas = replicas,
+                             .revision = 1,
+                             .minor = minor};
     site->deletes_scaled_volumes = chance_percent(50);
     site->updates_on_delete = chance_percent(25);
     site->is_ordered = chance_percent(15);
@@ -45,7 +51,8 @@ static void lay_out_sites(enum layout layout)
 /* A site knows its own pods, and those of the site that it joins. Anything else comes from its set record. */
 static void configure_pods(const struct sim_set *first_site)
 {
-    bool has_native_sidecars = chance_percent(60), shares_backups = chance_percent(60), knows_all_sites = chance_percent(30);
+    bool has_native_sidecars = chance_percent(60), shares_backups = chance_percent(60),
+         knows_all_sites = chance_percent(30);
     int64_t every_ms = chance_between(10, 30) * 1000;
     unsigned keep = (unsigned)chance_between(0, 3);
 
@@ -53,7 +60,8 @@ static void configure_pods(const struct sim_set *first_site)
         struct settings *settings = &sim_pods.of[slot].settings;
         settings->endpoint_count = 0;
         for (int other = 0; other < SLOTS; other++)
-            if (pod_is_wanted(other) && (knows_all_sites || pod_set(other) == pod_set(slot) || pod_set(other) == first_site))
+            if (pod_is_wanted(other) &&
+                (knows_all_sites || pod_set(other) == pod_set(slot) || pod_set(other) == first_site))
                 sim_slot_url(other, false, settings->endpoints[settings->endpoint_count++]);
         settings->join.bootstrap = pod_set(slot) == first_site ? BOOTSTRAP_RECORD : BOOTSTRAP_NEVER;
         settings->in_kubernetes = true;
@@ -93,22 +101,24 @@ static bool is_complete(void)
         if (!pod_is_wanted(slot))
             continue;
         wanted++;
-        if (!pod_is_ready(slot) || sim_etcd.processes[slot].cluster != cluster || !cluster_id_equals(record->cluster, cluster->id) ||
-            set_record_is_restoring(record) ||
-            !member_id_equals(set_record_slot(record, sim_pods.of[slot].settings.join.slot_name), sim_etcd.processes[slot].id))
+        if (!pod_is_ready(slot) || sim_etcd.processes[slot].cluster != cluster ||
+            !cluster_id_equals(record->cluster, cluster->id) || set_record_is_restoring(record) ||
+            !member_id_equals(set_record_slot(record, sim_pods.of[slot].settings.join.slot_name),
+                              sim_etcd.processes[slot].id))
             return false;
     }
     return cluster->count == wanted;
 }
 
-/* The nodes that are still down must not stand in the way. If the operator can reach no pod of the newest cluster, nothing is expected. */
+/* The nodes that are still down must not stand in the way. If the operator can reach no pod of the newest cluster,
+ * nothing is expected. */
 static bool is_serving(void)
 {
     bool has_pod = false;
 
     for (int slot = 0; slot < SLOTS; slot++) {
-        if (!pod_is_wanted(slot) || !sim_pods.of[slot].exists || sim_pods.of[slot].node_is_down || pod_set(slot)->is_isolated ||
-            site_is_outdated(pod_set(slot)))
+        if (!pod_is_wanted(slot) || !sim_pods.of[slot].exists || sim_pods.of[slot].node_is_down ||
+            pod_set(slot)->is_isolated || site_is_outdated(pod_set(slot)))
             continue;
         has_pod = true;
         if (pod_is_ready(slot) && etcd_has_quorum(slot))
@@ -142,7 +152,9 @@ static void must_reach(bool (*is_reached)(void), const char *goal)
 
 static void install(void)
 {
-    enum layout layout = chance_percent(50) ? LAYOUT_BOOTSTRAPPED : chance_percent(35) ? LAYOUT_MIGRATED : LAYOUT_THREE_SITES;
+    enum layout layout = chance_percent(50)   ? LAYOUT_BOOTSTRAPPED
+                         : chance_percent(35) ? LAYOUT_MIGRATED
+                                              : LAYOUT_THREE_SITES;
 
     sim_pods.is_ephemeral = chance_percent(15);
     sim_pods.starts_mute = chance_percent(50);

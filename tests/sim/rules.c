@@ -1,5 +1,5 @@
-/* The invariants (I1 to I12) as far as they can be seen from outside, checked at the very step that would break them. What the cluster really
- * is, is known here: whose data lies on which volume, which pod is wanted, who runs. */
+/* The invariants (I1 to I12) as far as they can be seen from outside, checked at the very step that would break them.
+ * What the cluster really is, is known here: whose data lies on which volume, which pod is wanted, who runs. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -105,7 +105,8 @@ void rules_removed(const struct sim_member *removed, int asked_by)
     if (asked_by != removed->slot)
         rules_broken("I2: slot %d, whose seat was not given up, was removed by slot %d", removed->slot, asked_by);
     if (removed->is_learner &&
-        sim_now_ms() - last_fault_ms < LATE_MS) /* init takes back whom it added when it is told to stop, and its call was late */
+        sim_now_ms() - last_fault_ms <
+            LATE_MS) /* init takes back whom it added when it is told to stop, and its call was late */
         return;
     if (data >= 0 && !(sim_pods.is_ephemeral && (pod->is_deleted || !pod->exists)))
         rules_broken("I2: slot %d was removed, whose seat was not given up and whose data is there", removed->slot);
@@ -141,8 +142,10 @@ void rules_added(int asked_by)
         rules_broken("slot %d joined a cluster that its set is no part of", asked_by);
     for (int slot = 0; slot < SLOTS; slot++) {
         const struct sim_process *process = &sim_etcd.processes[slot];
-        if (etcd_answers(slot) && pods_are_linked(slot, asked_by) && (pod->minor > process->minor + 1 || process->minor > pod->minor + 1))
-            rules_broken("A1: etcd 3.%u of slot %d was added to a cluster with 3.%u", pod->minor, asked_by, process->minor);
+        if (etcd_answers(slot) && pods_are_linked(slot, asked_by) &&
+            (pod->minor > process->minor + 1 || process->minor > pod->minor + 1))
+            rules_broken("A1: etcd 3.%u of slot %d was added to a cluster with 3.%u", pod->minor, asked_by,
+                         process->minor);
     }
 }
 
@@ -152,18 +155,20 @@ void rules_data(void)
 
     for (size_t i = 0; i < first_cluster->count; i++) {
         voters += first_cluster->members[i].is_learner ? 0 : 1;
-        with_data += !first_cluster->members[i].is_learner && slot_with_data_of(first_cluster->members[i].id) >= 0 ? 1 : 0;
+        with_data +=
+            !first_cluster->members[i].is_learner && slot_with_data_of(first_cluster->members[i].id) >= 0 ? 1 : 0;
     }
     if (sim_etcd.founded > 0 && !sim_pods.is_ephemeral && with_data <= voters / 2)
-        rules_broken("I12: the data of only %zu of %zu voters is in its place: acknowledged writes are lost, or in archives", with_data,
-                     voters);
+        rules_broken(
+            "I12: the data of only %zu of %zu voters is in its place: acknowledged writes are lost, or in archives",
+            with_data, voters);
 }
 
 void rules_init_ended(int slot, struct wal_facts before, bool had_leader)
 {
     int64_t took_ms = sim_now_ms() - sim_pods.of[slot].init_began_ms;
 
-    if (!sim_has_restores && before.state == WAL_IDS && !had_leader && first_cluster->leader < 0 && !etcd_was_removed(before.member) &&
-        took_ms > START_MS)
+    if (!sim_has_restores && before.state == WAL_IDS && !had_leader && first_cluster->leader < 0 &&
+        !etcd_was_removed(before.member) && took_ms > START_MS)
         rules_broken("I10: in an outage slot %d took %lld ms to start on its data", slot, (long long)took_ms);
 }

@@ -1,4 +1,5 @@
-/* The schedules that have a name. One that the product does not bear yet is off, and waits for the rule that it names: `sim -w NAME` plays it all the same. */
+/* The schedules that have a name. One that the product does not bear yet is off, and waits for the rule that it names:
+ * `sim -w NAME` plays it all the same. */
 #include <string.h>
 
 #include "sim.h"

@@ -1,4 +1,5 @@
-/* What agents tell each other in /status (after agent/etcd/agent_port.c), snapshots, and the write that verifies a restore. */
+/* What agents tell each other in /status (after agent/etcd/agent_port.c), snapshots, and the write that verifies a
+ * restore. */
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
@@ -19,8 +20,9 @@ static const struct snapshot *status_at(const struct side *side, const char *url
     bool is_linked = to >= 0 && pods_are_linked(side->slot, to);
 
     *in_out_all_spoke = *in_out_all_spoke && is_linked;
-    return is_linked && !task_has_ended(sim_pods.of[to].sidecar) && sim_pods.of[to].published->slot[0] != '\0' ? sim_pods.of[to].published
-                                                                                                               : NULL;
+    return is_linked && !task_has_ended(sim_pods.of[to].sidecar) && sim_pods.of[to].published->slot[0] != '\0'
+               ? sim_pods.of[to].published
+               : NULL;
 }
 
 static void await_silent(bool all_spoke, struct deadline deadline)
@@ -49,7 +51,8 @@ static void tell_volume(const struct snapshot *status, struct told_volume *out)
         out->data = status->last_data;
 }
 
-static void told_volumes(void *self, const char *const *client_urls, size_t count, struct deadline deadline, struct told_volume *out)
+static void told_volumes(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
+                         struct told_volume *out)
 {
     bool all_spoke = true;
 
@@ -65,7 +68,8 @@ static void told_volumes(void *self, const char *const *client_urls, size_t coun
     await_silent(all_spoke, deadline);
 }
 
-static void told_snapshots(void *self, const struct member_list *list, struct deadline deadline, struct told_snapshot out[MEMBERS_MAX])
+static void told_snapshots(void *self, const struct member_list *list, struct deadline deadline,
+                           struct told_snapshot out[MEMBERS_MAX])
 {
     bool all_spoke = true;
 
@@ -81,20 +85,23 @@ static void told_snapshots(void *self, const struct member_list *list, struct de
     await_silent(all_spoke, deadline);
 }
 
-static void identify_agent(void *self, const char *client_url, struct cluster_id ours, struct deadline deadline, struct agent_identity *out)
+static void identify_agent(void *self, const char *client_url, struct cluster_id ours, struct deadline deadline,
+                           struct agent_identity *out)
 {
     bool has_spoken = true;
     const struct snapshot *status = status_at(self, client_url, &has_spoken);
 
     *out = (struct agent_identity){0};
     if (status != NULL && cluster_id_differs(status->cluster, ours))
-        *out = (struct agent_identity){status->cluster, pod_is_ready(sim_slot_of_url(client_url)), status->former_clusters};
+        *out = (struct agent_identity){status->cluster, pod_is_ready(sim_slot_of_url(client_url)),
+                                       status->former_clusters};
     await_silent(has_spoken, deadline);
 }
 
-/* The database is read at once: the writes of the one round trip between naming and reading a snapshot are not simulated. */
-static bool stream_snapshot(void *self, const char *address, const struct snapshot_taker *taker, struct deadline deadline,
-                            struct usher_error *err)
+/* The database is read at once: the writes of the one round trip between naming and reading a snapshot are not
+ * simulated. */
+static bool stream_snapshot(void *self, const char *address, const struct snapshot_taker *taker,
+                            struct deadline deadline, struct usher_error *err)
 {
     struct side *side = self;
     int from = sim_slot_of_url(address);

@@ -1,5 +1,5 @@
-/* The Kubernetes API of the simulated cluster: pods, their StatefulSet, events, and the set record's ConfigMap. Its troubles last from a moment to
- * minutes: silence, failures that come at once, and 429. */
+/* The Kubernetes API of the simulated cluster: pods, their StatefulSet, events, and the set record's ConfigMap. Its
+ * troubles last from a moment to minutes: silence, failures that come at once, and 429. */
 #include <stdio.h>
 #include <string.h>
 
@@ -50,7 +50,8 @@ static int slot_of_pod(int asked_by, const char *name)
     return -1;
 }
 
-static void read_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out, struct usher_error *err)
+static void read_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out,
+                     struct usher_error *err)
 {
     const struct side *side = self;
     int slot = side->slot;
@@ -82,7 +83,8 @@ static void read_pod(void *self, const char *name, struct deadline deadline, str
     out->data_volume = out->wal_volume = sim_pods.is_ephemeral ? VOLUME_GOES_WITH_POD : VOLUME_LASTS;
 }
 
-static void read_set(void *self, const char *name, struct deadline deadline, struct stateful_set_facts *out, struct usher_error *err)
+static void read_set(void *self, const char *name, struct deadline deadline, struct stateful_set_facts *out,
+                     struct usher_error *err)
 {
     const struct side *side = self;
     const struct sim_set *set = pod_set(side->slot);
@@ -135,7 +137,8 @@ static bool record_read(void *self, struct deadline deadline, struct set_record 
     return true;
 }
 
-static bool record_swap(void *self, const struct set_record *record, struct deadline deadline, bool *out_conflict, struct usher_error *err)
+static bool record_swap(void *self, const struct set_record *record, struct deadline deadline, bool *out_conflict,
+                        struct usher_error *err)
 {
     struct side *side = self;
     struct sim_set *set = pod_record_keeper(side->slot);

@@ -1,4 +1,5 @@
-/* What an usher sees of the cluster. Each member answers in its own time: a look that ends early misses those who are late. */
+/* What an usher sees of the cluster. Each member answers in its own time: a look that ends early misses those who are
+ * late. */
 #include <stdio.h>
 #include <string.h>
 
@@ -18,7 +19,8 @@ static void fill_endpoint(const struct side *side, struct endpoint_view *out)
     out->reach = sim_reach(side->slot, out->address);
     if (out->reach != REACH_ACCEPTS) {
         out->state = ENDPOINT_UNREACHABLE;
-        snprintf(out->problem, sizeof out->problem, "%s", out->reach == REACH_REFUSED ? "connection refused" : "connection timed out");
+        snprintf(out->problem, sizeof out->problem, "%s",
+                 out->reach == REACH_REFUSED ? "connection refused" : "connection timed out");
         return;
     }
     process = &sim_etcd.processes[to];
@@ -64,7 +66,8 @@ void sim_list(const struct sim_cluster *cluster, struct member_list *list)
     }
 }
 
-static void add_endpoint(const struct side *side, const struct look_request *request, size_t i, struct cluster_view *view)
+static void add_endpoint(const struct side *side, const struct look_request *request, size_t i,
+                         struct cluster_view *view)
 {
     struct endpoint_view *endpoint = &view->endpoints[view->endpoint_count++];
 
@@ -80,12 +83,14 @@ static void add_endpoint(const struct side *side, const struct look_request *req
 
 static bool gives_list(const struct look_request *request, const struct endpoint_view *endpoint)
 {
-    return endpoint->state == ENDPOINT_SERVING && (request->wanted.value == 0 || cluster_id_equals(request->wanted, endpoint->cluster));
+    return endpoint->state == ENDPOINT_SERVING &&
+           (request->wanted.value == 0 || cluster_id_equals(request->wanted, endpoint->cluster));
 }
 
-/* The first barrier read counts; it ends the look for those who take longer than the others are given. Returns when that is. */
-static int64_t take_first_list(const struct side *side, const struct look_request *request, int64_t began_ms, int64_t left_ms,
-                               struct cluster_view *view)
+/* The first barrier read counts; it ends the look for those who take longer than the others are given. Returns when
+ * that is. */
+static int64_t take_first_list(const struct side *side, const struct look_request *request, int64_t began_ms,
+                               int64_t left_ms, struct cluster_view *view)
 {
     const struct endpoint_view *first = NULL;
     int64_t first_ms = left_ms, took_ms;
@@ -162,8 +167,8 @@ bool sim_look(void *self, const struct look_request *request, struct deadline de
     return true;
 }
 
-void sim_statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline, struct etcd_status *out_statuses,
-                  bool *out_known)
+void sim_statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                  struct etcd_status *out_statuses, bool *out_known)
 {
     struct side *side = self;
     int64_t wait_ms = 0, left_ms;
@@ -195,8 +200,8 @@ void sim_statuses(void *self, const char *const *addresses, size_t count, struct
 }
 
 /* As it is everywhere: a list that lags behind is not simulated. */
-bool sim_own_list(void *self, const char *address, struct deadline deadline, struct cluster_id *out_cluster, struct member_id *out_from,
-                  struct member_list *out_list)
+bool sim_own_list(void *self, const char *address, struct deadline deadline, struct cluster_id *out_cluster,
+                  struct member_id *out_from, struct member_list *out_list)
 {
     const struct side *side = self;
     enum reach reach = sim_reach(side->slot, address);
@@ -205,7 +210,8 @@ bool sim_own_list(void *self, const char *address, struct deadline deadline, str
     sleep_ms(sim_latency_ms(deadline));
     if (reach == REACH_SILENT)
         sleep_ms(deadline_left_ms(deadline));
-    if (reach != REACH_ACCEPTS || !etcd_answers(at) || sim_etcd.processes[at].is_mute || etcd_member(sim_etcd.processes[at].id) == NULL)
+    if (reach != REACH_ACCEPTS || !etcd_answers(at) || sim_etcd.processes[at].is_mute ||
+        etcd_member(sim_etcd.processes[at].id) == NULL)
         return false;
     *out_cluster = sim_etcd.processes[at].cluster->id;
     *out_from = sim_etcd.processes[at].id;

@@ -1,6 +1,7 @@
-/* Three sites restart at about the same time, and their new pods start slowly. There are no other faults, so with volumes the quorum must hold at
- * every step, and without volumes the data must survive. No pod may need its whole grace period: that would be a deadlock between the sites.
- * Some seeds have a single site, which is deleted at the end and must not wait for any other. */
+/* Three sites restart at about the same time, and their new pods start slowly. There are no other faults, so with
+ * volumes the quorum must hold at every step, and without volumes the data must survive. No pod may need its whole
+ * grace period: that would be a deadlock between the sites. Some seeds have a single site, which is deleted at the end
+ * and must not wait for any other. */
 #include "sim.h"
 
 enum { STEP_MS = 100, ROUNDS = 3, LONG_GRACE_MS = 600 * 1000, SLOWEST_START_MS = 60 * 1000, HEADROOM_MS = 10 * 1000 };
@@ -16,19 +17,21 @@ static void lay_out_sites(bool is_single_site)
 
     sim_pods.is_ephemeral = chance_percent(40);
     for (int i = 0; i < SETS; i++)
-        sim_pods.sets[i] = (struct sim_set){.first_slot = first_slots[i],
-                                            .seats = first_slots[i + 1] - first_slots[i],
-                                            .exists = true,
-                                            .life = 1,
-                                            .replicas = is_single_site       ? (i == WEST ? 3 : 0)
-                                                        : chance_percent(70) ? 1
-                                                                             : 2,
-                                            .is_ordered = !sim_pods.is_ephemeral && !is_single_site && chance_percent(30),
-                                            .revision = 1,
-                                            .minor = minor};
+        sim_pods.sets[i] =
+            (struct sim_set){.first_slot = first_slots[i],
+                             .seats = first_slots[i + 1] - first_slots[i],
+                             .exists = true,
+                             .life = 1,
+                             .replicas = is_single_site       ? (i == WEST ? 3 : 0)
+                                         : chance_percent(70) ? 1
+                                                              : 2,
+                             .is_ordered = !sim_pods.is_ephemeral && !is_single_site && chance_percent(30),
+                             .revision = 1,
+                             .minor = minor};
     pods_create_folders();
     for (int slot = 0; slot < SLOTS; slot++)
-        sim_pods.of[slot].settings.join.bootstrap = pod_set(slot) == &sim_pods.sets[WEST] ? BOOTSTRAP_RECORD : BOOTSTRAP_NEVER;
+        sim_pods.of[slot].settings.join.bootstrap =
+            pod_set(slot) == &sim_pods.sets[WEST] ? BOOTSTRAP_RECORD : BOOTSTRAP_NEVER;
 }
 
 static void check_quorum(void)

@@ -51,7 +51,8 @@ struct task *task_start(void (*run)(void *), void *argument, int owner)
     struct task *task = free_task();
 
     if (task->stack == NULL)
-        task->stack = mmap(NULL, STACK_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+        task->stack =
+            mmap(NULL, STACK_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (task->stack == MAP_FAILED || getcontext(&task->context) != 0)
         abort();
     task->context.uc_stack.ss_sp = task->stack;
@@ -88,7 +89,8 @@ static struct task *next_task(void)
         struct task *task = &tasks[i];
         if (!task->is_used || task->has_ended)
             continue;
-        if (next == NULL || task->wake_at_ms < next->wake_at_ms || (task->wake_at_ms == next->wake_at_ms && task->order < next->order))
+        if (next == NULL || task->wake_at_ms < next->wake_at_ms ||
+            (task->wake_at_ms == next->wake_at_ms && task->order < next->order))
             next = task;
     }
     if (next->wake_at_ms > now_ms)

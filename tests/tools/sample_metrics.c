@@ -16,7 +16,8 @@ int main(void)
     snapshot.alarms.is_known = true;
     snapshot.archives.is_known = true;
     bounded_text_init(&text, 1024 * 1024);
-    is_printed = metrics_text_write(&snapshot, &(struct http_counters){0}, "0", 0, &text) && fputs(bounded_text_c(&text), stdout) >= 0;
+    is_printed = metrics_text_write(&snapshot, &(struct http_counters){0}, "0", 0, &text) &&
+                 fputs(bounded_text_c(&text), stdout) >= 0;
     bounded_text_done(&text);
     return is_printed ? 0 : 1;
 }

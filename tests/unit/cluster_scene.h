@@ -1,4 +1,5 @@
-/* Snapshots of a cluster as a sidecar publishes them, for whatever shows them to people. Each is the caller's, to be changed and freed. */
+/* Snapshots of a cluster as a sidecar publishes them, for whatever shows them to people. Each is the caller's, to be
+ * changed and freed. */
 #ifndef TESTS_UNIT_CLUSTER_SCENE_H
 #define TESTS_UNIT_CLUSTER_SCENE_H
 

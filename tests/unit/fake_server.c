@@ -54,7 +54,8 @@ static void *run_acceptor(void *self)
         die_unless(number < FAKE_CONNECTIONS_MAX, "too many connections");
         pthread_mutex_lock(&server->lock);
         server->open[number] = (struct fake_connection){.server = server, .fd = fd};
-        die_unless(pthread_create(&server->open[number].thread, NULL, run_connection, &server->open[number]) == 0, "pthread_create");
+        die_unless(pthread_create(&server->open[number].thread, NULL, run_connection, &server->open[number]) == 0,
+                   "pthread_create");
         atomic_store(&server->connections, number + 1);
         pthread_mutex_unlock(&server->lock);
     }

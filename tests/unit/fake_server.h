@@ -1,4 +1,5 @@
-/* A server of raw sockets for tests: a thread for each connection runs the test's own handler, which may do to the wire what it likes. */
+/* A server of raw sockets for tests: a thread for each connection runs the test's own handler, which may do to the wire
+ * what it likes. */
 #ifndef TESTS_UNIT_FAKE_SERVER_H
 #define TESTS_UNIT_FAKE_SERVER_H
 

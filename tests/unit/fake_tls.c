@@ -64,7 +64,8 @@ void fake_tls_write_client(const char *certificate_file, const char *key_file)
     FILE *file = fopen(key_file, "we");
 
     write_certificate(certificate_file, certificate);
-    die_unless(file != NULL && PEM_write_PrivateKey(file, key, NULL, NULL, 0, NULL, NULL) == 1 && fclose(file) == 0, key_file);
+    die_unless(file != NULL && PEM_write_PrivateKey(file, key, NULL, NULL, 0, NULL, NULL) == 1 && fclose(file) == 0,
+               key_file);
     X509_free(certificate);
     EVP_PKEY_free(key);
 }
@@ -76,7 +77,8 @@ static SSL_CTX *make_context(const char *ca_file, const char *address)
     X509 *authority = issue(authority_key, ca_file, NULL, NULL, NULL); /* each has another name */
     X509 *certificate = issue(key, "api", authority, authority_key, address);
 
-    die_unless(context != NULL && SSL_CTX_use_certificate(context, certificate) == 1 && SSL_CTX_use_PrivateKey(context, key) == 1,
+    die_unless(context != NULL && SSL_CTX_use_certificate(context, certificate) == 1 &&
+                   SSL_CTX_use_PrivateKey(context, key) == 1,
                "SSL_CTX");
     write_certificate(ca_file, authority);
     X509_free(certificate);
@@ -99,7 +101,8 @@ static bool read_request(struct fake_tls *tls, SSL *ssl, char request[FAKE_REQUE
         request[length] = '\0';
         end = strstr(request, "\r\n\r\n");
         header = strcasestr(request, "\r\nContent-Length:");
-        if (end != NULL && length >= (size_t)(end + 4 - request) + (header == NULL ? 0 : strtoul(header + 17, NULL, 10)))
+        if (end != NULL &&
+            length >= (size_t)(end + 4 - request) + (header == NULL ? 0 : strtoul(header + 17, NULL, 10)))
             break;
     }
     pthread_mutex_lock(&tls->server.lock);
@@ -109,7 +112,10 @@ static bool read_request(struct fake_tls *tls, SSL *ssl, char request[FAKE_REQUE
     return true;
 }
 
-static bool send_text(SSL *ssl, const char *text) { return text[0] == '\0' || SSL_write(ssl, text, (int)strlen(text)) > 0; }
+static bool send_text(SSL *ssl, const char *text)
+{
+    return text[0] == '\0' || SSL_write(ssl, text, (int)strlen(text)) > 0;
+}
 
 static bool reply(SSL *ssl, const struct fake_tls_reply *with)
 {
@@ -117,8 +123,8 @@ static bool reply(SSL *ssl, const struct fake_tls_reply *with)
     size_t length = strlen(with->body) * (with->repeats + 1);
     bool is_sent;
 
-    snprintf(head, sizeof head, "HTTP/1.1 %d x\r\nContent-Length: %zu\r\n%s\r\n", with->status, with->claims > 0 ? with->claims : length,
-             with->header != NULL ? with->header : "");
+    snprintf(head, sizeof head, "HTTP/1.1 %d x\r\nContent-Length: %zu\r\n%s\r\n", with->status,
+             with->claims > 0 ? with->claims : length, with->header != NULL ? with->header : "");
     is_sent = send_text(ssl, head);
     for (size_t i = 0; is_sent && i <= with->repeats; i++)
         is_sent = send_text(ssl, with->body);
@@ -148,7 +154,8 @@ static void serve(struct fake_server *server, int connection)
     free(request);
 }
 
-void fake_tls_start(struct fake_tls *tls, const char *ca_file, const char *address, const struct fake_tls_reply *replies, size_t count)
+void fake_tls_start(struct fake_tls *tls, const char *ca_file, const char *address,
+                    const struct fake_tls_reply *replies, size_t count)
 {
     memset(tls, 0, sizeof *tls);
     tls->replies = replies;
@@ -163,4 +170,7 @@ void fake_tls_stop(struct fake_tls *tls)
     SSL_CTX_free(tls->context);
 }
 
-unsigned fake_tls_port(const struct fake_tls *tls) { return (unsigned)strtoul(strrchr(tls->server.url, ':') + 1, NULL, 10); }
+unsigned fake_tls_port(const struct fake_tls *tls)
+{
+    return (unsigned)strtoul(strrchr(tls->server.url, ':') + 1, NULL, 10);
+}

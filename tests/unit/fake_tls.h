@@ -1,5 +1,5 @@
-/* An https server of raw answers for tests, upon fake_server.h: certificates of its own, and one answer a request, in the order of `replies`
- * (the last one again and again). */
+/* An https server of raw answers for tests, upon fake_server.h: certificates of its own, and one answer a request, in
+ * the order of `replies` (the last one again and again). */
 #ifndef TESTS_UNIT_FAKE_TLS_H
 #define TESTS_UNIT_FAKE_TLS_H
 
@@ -26,7 +26,8 @@ struct fake_tls {
 };
 
 /* An authority of its own, written to `ca_file`, and a certificate of it for `address`. */
-void fake_tls_start(struct fake_tls *tls, const char *ca_file, const char *address, const struct fake_tls_reply *replies, size_t count);
+void fake_tls_start(struct fake_tls *tls, const char *ca_file, const char *address,
+                    const struct fake_tls_reply *replies, size_t count);
 /* What a client shows: a certificate, and the key that belongs to it. */
 void fake_tls_write_client(const char *certificate_file, const char *key_file);
 void fake_tls_stop(struct fake_tls *tls);

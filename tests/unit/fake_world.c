@@ -62,7 +62,8 @@ static bool look(void *self, const struct look_request *request, struct deadline
 /* Addresses are http://INDEX: of the list. */
 static size_t index_of(const char *address) { return (size_t)(address[strlen("http://")] - '0'); }
 
-static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline, struct etcd_status *out, bool *known)
+static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                     struct etcd_status *out, bool *known)
 {
     struct fake_world *fake = self;
 
@@ -72,14 +73,15 @@ static void statuses(void *self, const char *const *addresses, size_t count, str
     for (size_t i = 0; i < count; i++) {
         size_t at = index_of(addresses[i]);
         known[i] = fake->answers_status[at] && (at == 0 || !fake->others_are_silent);
-        out[i] = (struct etcd_status){.cluster = fake->view.cluster, .member = fake->view.list.members[at].id, .leader = {1}};
+        out[i] = (struct etcd_status){
+            .cluster = fake->view.cluster, .member = fake->view.list.members[at].id, .leader = {1}};
         out[i].is_learner = fake->view.list.members[at].is_learner;
         out[i].raft_index = out[i].raft_applied_index = fake->raft_index[at];
     }
 }
 
-static bool own_list(void *self, const char *address, struct deadline deadline, struct cluster_id *out_cluster, struct member_id *out_from,
-                     struct member_list *out_list)
+static bool own_list(void *self, const char *address, struct deadline deadline, struct cluster_id *out_cluster,
+                     struct member_id *out_from, struct member_list *out_list)
 {
     struct fake_world *fake = self;
 
@@ -93,8 +95,8 @@ static bool own_list(void *self, const char *address, struct deadline deadline, 
     return true;
 }
 
-static void gauges(void *self, const char *const *addresses, size_t count, struct member_id target, struct deadline deadline,
-                   struct gauge_reading *out)
+static void gauges(void *self, const char *const *addresses, size_t count, struct member_id target,
+                   struct deadline deadline, struct gauge_reading *out)
 {
     struct fake_world *fake = self;
 
@@ -111,8 +113,9 @@ static void gauges(void *self, const char *const *addresses, size_t count, struc
                                         .received_bytes = fake->received_bytes};
 }
 
-static void hear(void *self, const char *const *addresses, size_t count, struct member_id target, struct deadline deadline,
-                 struct etcd_status *out_statuses, bool *out_known, struct gauge_reading *out_readings)
+static void hear(void *self, const char *const *addresses, size_t count, struct member_id target,
+                 struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
+                 struct gauge_reading *out_readings)
 {
     const struct fake_world *fake = self;
 
@@ -148,7 +151,8 @@ static void update_peer_urls(void *self, const char *address, struct member_id i
     *out = fake->answer;
 }
 
-static void promote(void *self, const char *address, struct member_id id, struct deadline deadline, struct etcd_answer *out)
+static void promote(void *self, const char *address, struct member_id id, struct deadline deadline,
+                    struct etcd_answer *out)
 {
     struct fake_world *fake = self;
 
@@ -159,7 +163,8 @@ static void promote(void *self, const char *address, struct member_id id, struct
     *out = fake->answer;
 }
 
-static void remove_member(void *self, const char *address, struct member_id id, struct deadline deadline, struct etcd_answer *out)
+static void remove_member(void *self, const char *address, struct member_id id, struct deadline deadline,
+                          struct etcd_answer *out)
 {
     struct fake_world *fake = self;
 
@@ -170,7 +175,8 @@ static void remove_member(void *self, const char *address, struct member_id id, 
     *out = fake->answer;
 }
 
-static void move_leader(void *self, const char *address, struct member_id to, struct deadline deadline, struct etcd_answer *out)
+static void move_leader(void *self, const char *address, struct member_id to, struct deadline deadline,
+                        struct etcd_answer *out)
 {
     struct fake_world *fake = self;
 
@@ -210,7 +216,8 @@ static enum tri port_accepts(void *self, const char *address, struct deadline de
     return TRI_NO;
 }
 
-static void read_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out, struct usher_error *err)
+static void read_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out,
+                     struct usher_error *err)
 {
     struct fake_world *fake = self;
 
@@ -221,12 +228,15 @@ static void read_pod(void *self, const char *name, struct deadline deadline, str
         fake->other_pod_reads++;
     if (name != NULL)
         snprintf(fake->other_pod_name, sizeof fake->other_pod_name, "%s", name);
-    *out = fake->api_hangs ? (struct pod_facts){.ordinal = -1, .grace_left_ms = -1} : name == NULL ? fake->own_pod : fake->other_pod;
+    *out = fake->api_hangs ? (struct pod_facts){.ordinal = -1, .grace_left_ms = -1}
+           : name == NULL  ? fake->own_pod
+                           : fake->other_pod;
     if (out->answer == API_UNKNOWN)
         usher_error_set(err, "the test's API server does not say");
 }
 
-static void read_set(void *self, const char *name, struct deadline deadline, struct stateful_set_facts *out, struct usher_error *err)
+static void read_set(void *self, const char *name, struct deadline deadline, struct stateful_set_facts *out,
+                     struct usher_error *err)
 {
     struct fake_world *fake = self;
 
@@ -292,7 +302,8 @@ static bool record_read(void *self, struct deadline deadline, struct set_record 
     return true;
 }
 
-static bool record_swap(void *self, const struct set_record *record, struct deadline deadline, bool *out_conflict, struct usher_error *err)
+static bool record_swap(void *self, const struct set_record *record, struct deadline deadline, bool *out_conflict,
+                        struct usher_error *err)
 {
     struct fake_world *fake = self;
 
@@ -460,7 +471,8 @@ void fake_world_sidecar(struct fake_world *fake, struct sidecar *sidecar)
     forget_all();
     sidecar_done(sidecar);
     memset(sidecar, 0, sizeof *sidecar);
-    if (!sidecar_init(sidecar, &fake->settings, &fake->world, &fake->store, &(struct leave_door){fake, nobody_asks, say, done}, &err))
+    if (!sidecar_init(sidecar, &fake->settings, &fake->world, &fake->store,
+                      &(struct leave_door){fake, nobody_asks, say, done}, &err))
         abort();
     sidecar->turn.id.value = 1;
     sidecar->turn.list_read_at_ms = fake->world.now_ms(fake->world.self);

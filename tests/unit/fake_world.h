@@ -1,5 +1,5 @@
-/* A world of a test's own for a sidecar or an init: answers what the test wrote down, and counts who was asked. Its clock stands still but
- * for `jumped_ms` and fake_world_let_pass(). The list is that of `view`. */
+/* A world of a test's own for a sidecar or an init: answers what the test wrote down, and counts who was asked. Its
+ * clock stands still but for `jumped_ms` and fake_world_let_pass(). The list is that of `view`. */
 #ifndef TESTS_UNIT_FAKE_WORLD_H
 #define TESTS_UNIT_FAKE_WORLD_H
 
@@ -17,9 +17,9 @@ struct fake_world {
     struct stateful_set_facts set;
     struct set_record record;
     bool record_is_unreadable, swap_fails, api_hangs, etcd_hangs; /* hangs = answers at the deadline, for 3 s at most */
-    bool others_are_silent;                /* statuses and gauges of anybody else take their whole deadline, and nobody answers */
-    bool only_writes_hang;                 /* of the record: it can be read though api_hangs */
-    bool is_poked;                         /* somebody asks for something: what gives way ends at once */
+    bool others_are_silent; /* statuses and gauges of anybody else take their whole deadline, and nobody answers */
+    bool only_writes_hang;  /* of the record: it can be read though api_hangs */
+    bool is_poked;          /* somebody asks for something: what gives way ends at once */
     bool answers_status[MEMBERS_MAX];      /* by index in the view's list */
     bool shows_connected, gauges_unread;   /* the gauges of all voters */
     bool counts_bytes;                     /* they tell received_bytes, too */
@@ -32,8 +32,8 @@ struct fake_world {
     int64_t silence_ms;                    /* so much may a silent member cost at each question: a second at first */
 
     /* -- what was asked -- */
-    unsigned own_pod_reads, other_pod_reads, set_reads, record_reads, record_swaps, looks, status_calls, gauge_reads, removals, moves,
-        promotions, adds, updates, reaches, nudges;
+    unsigned own_pod_reads, other_pod_reads, set_reads, record_reads, record_swaps, looks, status_calls, gauge_reads,
+        removals, moves, promotions, adds, updates, reaches, nudges;
     unsigned events, verdicts, events_before_verdict;
     struct member_id removed, promoted;
     char written_to[URL_BYTES]; /* the last add, removal or update */
@@ -43,13 +43,15 @@ struct fake_world {
     bool gives_way; /* as was last told */
 };
 
-/* `folder`: of scratch.h; data and plan directory are made in it. A cluster of members 1 to `voters`, slots etcd-0 and on, all healthy and recorded; we are the first. */
+/* `folder`: of scratch.h; data and plan directory are made in it. A cluster of members 1 to `voters`, slots etcd-0 and
+ * on, all healthy and recorded; we are the first. */
 void fake_world_init(struct fake_world *fake, const char *folder, size_t voters);
 /* The program's own clock goes on by so much. */
 void fake_world_let_pass(int64_t ms);
 /* A sidecar in it: a voter with a quorum whose start is long settled. */
 void fake_world_sidecar(struct fake_world *fake, struct sidecar *sidecar);
-/* One turn of one duty, by what `sidecar->turn` says; then sidecar->report has what it shows. It remembers until the next fake_world_sidecar(). */
+/* One turn of one duty, by what `sidecar->turn` says; then sidecar->report has what it shows. It remembers until the
+ * next fake_world_sidecar(). */
 void fake_world_take(struct sidecar *sidecar, const struct duty *duty);
 /* One evaluation of the leave that somebody asks for in this way. True: it is answered. */
 bool fake_world_leave(struct sidecar *sidecar, enum leave_asked how);

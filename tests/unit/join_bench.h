@@ -34,7 +34,8 @@ static inline struct member *bench_member(struct bench *bench, uint64_t id, unsi
     return member;
 }
 
-static inline struct endpoint_view *bench_endpoint(struct bench *bench, uint64_t id, uint64_t cluster, enum endpoint_state state)
+static inline struct endpoint_view *bench_endpoint(struct bench *bench, uint64_t id, uint64_t cluster,
+                                                   enum endpoint_state state)
 {
     struct endpoint_view *endpoint = &bench->view.endpoints[bench->view.endpoint_count++];
     memset(endpoint, 0, sizeof *endpoint);
@@ -46,7 +47,8 @@ static inline struct endpoint_view *bench_endpoint(struct bench *bench, uint64_t
     return endpoint;
 }
 
-/* A pod of slot pod-0 with an empty, fresh volume; three others (0xa1 to 0xa3) form a healthy cluster; the set record is empty. */
+/* A pod of slot pod-0 with an empty, fresh volume; three others (0xa1 to 0xa3) form a healthy cluster; the set record
+ * is empty. */
 static inline struct bench *bench_new(void)
 {
     struct bench *bench = calloc(1, sizeof *bench);
@@ -128,8 +130,9 @@ static inline void bench_recorded(struct bench *bench)
 static inline int64_t bench_again_ms(const struct join_facts *facts, enum reason reason)
 {
     static const enum reason soon[] = {
-        REASON_FACTS_INCOMPLETE,  REASON_ETCD_LIVES_UNPLANNED, REASON_RECORD_UNREAD, REASON_COPY_CONNECTED_WAIT, REASON_LOST_UNPROVEN_WAIT,
-        REASON_LEARNER_BEFORE_US, REASON_VOTER_AWAY,           REASON_OWN_URL_HELD,  REASON_MEMBER_ELSEWHERE,    REASON_NAMES_UNCLEAR,
+        REASON_FACTS_INCOMPLETE,   REASON_ETCD_LIVES_UNPLANNED, REASON_RECORD_UNREAD, REASON_COPY_CONNECTED_WAIT,
+        REASON_LOST_UNPROVEN_WAIT, REASON_LEARNER_BEFORE_US,    REASON_VOTER_AWAY,    REASON_OWN_URL_HELD,
+        REASON_MEMBER_ELSEWHERE,   REASON_NAMES_UNCLEAR,
     };
 
     for (size_t i = 0; i < sizeof soon / sizeof soon[0]; i++)

@@ -1,4 +1,5 @@
-/* A row of the join table as a test: how the facts differ from a fresh pod beside a healthy cluster, and the one action with its reason. */
+/* A row of the join table as a test: how the facts differ from a fresh pod beside a healthy cluster, and the one action
+ * with its reason. */
 #ifndef USHER_TESTS_JOIN_ROW_H
 #define USHER_TESTS_JOIN_ROW_H
 
@@ -25,11 +26,12 @@ static inline void each_row_decides(void **state)
     row->bend(bench);
     decision = join_decide(&bench->facts);
     if (decision.action != row->action || decision.reason != row->reason)
-        print_error("%s: %s (%s), expected %s (%s)\n", row->name, join_action_name(decision.action), reason_name(decision.reason),
-                    join_action_name(row->action), reason_name(row->reason));
+        print_error("%s: %s (%s), expected %s (%s)\n", row->name, join_action_name(decision.action),
+                    reason_name(decision.reason), join_action_name(row->action), reason_name(row->reason));
     assert_int_equal(decision.action, row->action);
     assert_int_equal(decision.reason, row->reason);
-    assert_int_equal(decision.again_in_ms, decision.action == JOIN_WAIT ? bench_again_ms(&bench->facts, decision.reason) : 0);
+    assert_int_equal(decision.again_in_ms,
+                     decision.action == JOIN_WAIT ? bench_again_ms(&bench->facts, decision.reason) : 0);
     free(bench);
 }
 

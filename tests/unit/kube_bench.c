@@ -57,7 +57,8 @@ struct asked ask(const char *method, const char *path, const char *body, int lim
     assert_true(asked.is_good == (reply.body != NULL) && asked.is_good == (err.text[0] == '\0'));
     assert_null(strstr(err.text, "eyJ")); /* no token is ever told */
     memcpy(asked.problem, err.text, sizeof asked.problem);
-    snprintf(asked.kind, sizeof asked.kind, "%s", asked.is_good ? json_string_value(json_object_get(reply.body, "kind")) : "");
+    snprintf(asked.kind, sizeof asked.kind, "%s",
+             asked.is_good ? json_string_value(json_object_get(reply.body, "kind")) : "");
     json_decref(reply.body);
     return asked;
 }

@@ -33,7 +33,8 @@ static void assert_field(const json_t *line, const char *key, const struct text_
 {
     const char *value = json_string_value(json_object_get(line, key));
 
-    if (part->bytes == 0 ? value != NULL : value == NULL || strlen(value) != part->bytes || strncmp(value, part->at, part->bytes) != 0)
+    if (part->bytes == 0 ? value != NULL
+                         : value == NULL || strlen(value) != part->bytes || strncmp(value, part->at, part->bytes) != 0)
         fail_msg("\"%s\" is %s, not %.*s", key, value == NULL ? "missing" : value, (int)part->bytes, part->at);
 }
 

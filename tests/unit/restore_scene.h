@@ -1,4 +1,5 @@
-/* A set of three members for the tests of the restore decisions. We are pod-0, and a sound snapshot is staged on our volume. */
+/* A set of three members for the tests of the restore decisions. We are pod-0, and a sound snapshot is staged on our
+ * volume. */
 #ifndef USHER_TESTS_RESTORE_SCENE_H
 #define USHER_TESTS_RESTORE_SCENE_H
 
@@ -24,8 +25,11 @@ static inline struct bench *scene_new(void)
         bench->record.slots[n].id.value = BENCH_OURS + n;
         snprintf(bench->record.endpoints[n], URL_BYTES, "http://pod-%u:2379", n);
     }
-    bench->facts.snapshot = (struct snapshot_file){
-        .bytes = SCENE_BYTES, .revision = SCENE_REVISION, .key_revision = SCENE_REVISION, .version = "3.6.0", .sha256 = SCENE_SHA};
+    bench->facts.snapshot = (struct snapshot_file){.bytes = SCENE_BYTES,
+                                                   .revision = SCENE_REVISION,
+                                                   .key_revision = SCENE_REVISION,
+                                                   .version = "3.6.0",
+                                                   .sha256 = SCENE_SHA};
     bench_set(bench->facts.etcd_version, VERSION_BYTES, "3.6.17");
     return bench;
 }

@@ -117,7 +117,8 @@ static unsigned count_entries(const char *directory, const char *prefix, char *o
     if (open_directory == NULL)
         return 0;
     while ((entry = readdir(open_directory)) != NULL) {
-        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 || strncmp(entry->d_name, prefix, strlen(prefix)) != 0)
+        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
+            strncmp(entry->d_name, prefix, strlen(prefix)) != 0)
             continue;
         if (count++ == 0 && out_first != NULL)
             snprintf(out_first, first_bytes, "%s", entry->d_name);
@@ -147,7 +148,8 @@ const char *scratch_only(const char *directory, const char *prefix)
 void scratch_lay_member(const char *data_dir)
 {
     char wal[1024];
-    size_t length = scratch_read(USHER_TESTS_DIR "/unit/wal-headers/3.7.1-50ac13cdac01f4c9-beb09e27c6e55810.wal", wal, sizeof wal);
+    size_t length =
+        scratch_read(USHER_TESTS_DIR "/unit/wal-headers/3.7.1-50ac13cdac01f4c9-beb09e27c6e55810.wal", wal, sizeof wal);
 
     scratch_write(scratch_path("%s/member/wal/0000000000000000-0000000000000000.wal", data_dir), wal, length);
     scratch_write(scratch_path("%s/member/snap/db", data_dir), "db", 2);

@@ -122,7 +122,8 @@ static size_t take_header(char *data, size_t size, size_t count, void *self)
     return size * count;
 }
 
-void http_ask(const struct serve_bench *bench, const char *method, const char *path, unsigned from, struct http_reply *out)
+void http_ask(const struct serve_bench *bench, const char *method, const char *path, unsigned from,
+              struct http_reply *out)
 {
     CURL *curl = curl_easy_init();
     char url[16 * 1024], source[32];
@@ -164,7 +165,8 @@ void http_get_well(struct serve_bench *bench, const char *path, struct http_repl
 int raw_connect(const struct serve_bench *bench, unsigned from)
 {
     struct sockaddr_in source = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(0x7f000000u + from)};
-    struct sockaddr_in target = {.sin_family = AF_INET, .sin_port = htons(bench->port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    struct sockaddr_in target = {
+        .sin_family = AF_INET, .sin_port = htons(bench->port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
     assert_true(fd >= 0);

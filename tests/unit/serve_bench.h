@@ -1,5 +1,5 @@
-/* A serving thread on a free port of 127.0.0.0/8 with a board, a leave request and a control socket of its own, and what a client needs.
- * The test plays the loop. */
+/* A serving thread on a free port of 127.0.0.0/8 with a board, a leave request and a control socket of its own, and
+ * what a client needs. The test plays the loop. */
 #ifndef USHER_TESTS_UNIT_SERVE_BENCH_H
 #define USHER_TESTS_UNIT_SERVE_BENCH_H
 
@@ -33,7 +33,8 @@ void serve_bench_restart(struct serve_bench *bench, int64_t leave_limit_ms);
 void serve_bench_publish_well(struct serve_bench *bench);
 
 /* From 127.0.0.`from`. `method` as HTTP writes it. */
-void http_ask(const struct serve_bench *bench, const char *method, const char *path, unsigned from, struct http_reply *out);
+void http_ask(const struct serve_bench *bench, const char *method, const char *path, unsigned from,
+              struct http_reply *out);
 #define http_get(bench, path, out) http_ask(bench, "GET", path, 1, out)
 
 /* Of a member that is well: published just before, and again where the machine took so long that the verdict aged. */

@@ -1,4 +1,5 @@
-/* What is printed for a person to do: never a command that patience would make needless, always for whom it waits and where to go. */
+/* What is printed for a person to do: never a command that patience would make needless, always for whom it waits and
+ * where to go. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -31,7 +32,8 @@ static void assert_prints_no_command(const struct bench *bench, enum reason reas
 {
     struct join_decision decision = say(bench);
 
-    if (decision.reason != reason || decision.would_help.kind != PERMIT_UNKNOWN || strstr(text, "To allow it once") != NULL)
+    if (decision.reason != reason || decision.would_help.kind != PERMIT_UNKNOWN ||
+        strstr(text, "To allow it once") != NULL)
         fail_msg("%s, not %s: %s", reason_name(decision.reason), reason_name(reason), text);
 }
 
@@ -147,7 +149,8 @@ static void when_all_came_up_empty_there_is_a_way_on(void **state)
     free(bench);
 }
 
-/* It founded and could not tell the record its slot; or it is a member of another set. Its address is all that is known. */
+/* It founded and could not tell the record its slot; or it is a member of another set. Its address is all that is
+ * known. */
 static void who_is_known_by_address_alone_may_hold_the_data(void **state)
 {
     struct bench *bench = bench_new();

@@ -1,4 +1,5 @@
-/* One decision carried out: what is called, where, what is noted first, and what each way that a call can end means. Data directories are real. */
+/* One decision carried out: what is called, where, what is noted first, and what each way that a call can end means.
+ * Data directories are real. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,7 +23,8 @@ static struct usher usher;
 static struct usher_error err;
 static int64_t again_in_ms;
 
-/* Three voters that answer, the second leads; we are the first slot, and whether we are a member is the test's affair. */
+/* Three voters that answer, the second leads; we are the first slot, and whether we are a member is the test's affair.
+ */
 static int set_up(void **state)
 {
     if (scratch_make(state) != 0)
@@ -42,7 +44,8 @@ static int set_up(void **state)
 
 static enum apply_result apply(enum join_action action, uint64_t target)
 {
-    struct join_decision decision = {.action = action, .reason = REASON_ADD_LEARNER, .target = {target}, .cluster = {FAKE_CLUSTER}};
+    struct join_decision decision = {
+        .action = action, .reason = REASON_ADD_LEARNER, .target = {target}, .cluster = {FAKE_CLUSTER}};
     return apply_join(&usher, &decision, &again_in_ms, &err);
 }
 
@@ -169,7 +172,8 @@ static void each_ending_is_told_apart(void **state)
     for (size_t a = 0; a < sizeof actions / sizeof actions[0]; a++)
         for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
             enum apply_result result;
-            fake.answer = (struct etcd_answer){endings[i].outcome, endings[i].refusal, {endings[i].cluster}, {ADDED}, ""};
+            fake.answer =
+                (struct etcd_answer){endings[i].outcome, endings[i].refusal, {endings[i].cluster}, {ADDED}, ""};
             if (endings[i].outcome != CALL_OK)
                 snprintf(fake.answer.message, sizeof fake.answer.message, "etcd's own words");
             err = (struct usher_error){0};
@@ -177,7 +181,8 @@ static void each_ending_is_told_apart(void **state)
             if (result != endings[i].result || strstr(err.text, endings[i].said) == NULL)
                 fail_msg("%s, %s: %d, %s", join_action_name(actions[a]), endings[i].name, (int)result, err.text);
             if ((result == APPLY_DONE) != (again_in_ms == 0))
-                fail_msg("%s, %s: again in %lld ms", join_action_name(actions[a]), endings[i].name, (long long)again_in_ms);
+                fail_msg("%s, %s: again in %lld ms", join_action_name(actions[a]), endings[i].name,
+                         (long long)again_in_ms);
         }
 }
 
@@ -264,7 +269,8 @@ static void a_removal_that_was_not_sent_delays_no_add(void **state)
 
 static void a_permit_goes_with_the_removal(void **state)
 {
-    struct join_decision decision = {.action = JOIN_REMOVE, .reason = REASON_REPLACE_LOST, .target = {3}, .cluster = {FAKE_CLUSTER}};
+    struct join_decision decision = {
+        .action = JOIN_REMOVE, .reason = REASON_REPLACE_LOST, .target = {3}, .cluster = {FAKE_CLUSTER}};
 
     (void)state;
     fake.record.permits.count = 1;
@@ -309,10 +315,12 @@ static void an_archive_ends_the_old_life(void **state)
     assert_true(file.nonce[0] == '\0' && file.join_record.member.value == 0 && !file.was_voter);
     assert_false(scratch_exists(scratch_path("%s/member", fake.settings.data_dir)));
     assert_string_equal(fake.last_event, "StaleDataArchived");
-    assert_true(usher.counters.archives == 1 && scratch_exists(scratch_path("%s/launch", fake.settings.plan_dir))); /* etcd is held back */
+    assert_true(usher.counters.archives == 1 &&
+                scratch_exists(scratch_path("%s/launch", fake.settings.plan_dir))); /* etcd is held back */
 }
 
-/* In the order of ARCHIVE (docs/design.md, Join): a data directory whose notes cannot be rewritten stays where it is. */
+/* In the order of ARCHIVE (docs/design.md, Join): a data directory whose notes cannot be rewritten stays where it is.
+ */
 static void no_archive_before_the_notes(void **state)
 {
     (void)state;
@@ -344,7 +352,8 @@ static void remains_with_a_wal_are_no_remains(void **state)
     assert_false(scratch_exists(scratch_path("%s/member", fake.settings.data_dir)));
 }
 
-/* A slot outlives its data: a permit that names it must not be there when the same slot's next volume cannot be read for a moment. */
+/* A slot outlives its data: a permit that names it must not be there when the same slot's next volume cannot be read
+ * for a moment. */
 static void a_permit_for_a_slot_is_taken_out_first(void **state)
 {
     struct join_decision decision = {.action = JOIN_ARCHIVE, .reason = REASON_ARCHIVE_UNREADABLE};

@@ -1,4 +1,5 @@
-/* The claim is looked at and written right before the plan of a founding: whoever founds without it makes a second cluster. */
+/* The claim is looked at and written right before the plan of a founding: whoever founds without it makes a second
+ * cluster. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -49,7 +50,8 @@ static void a_founding_stands_on_its_claim(void **state)
         usher_init(&usher, &fake.settings, &fake.world, &fake.store);
         snprintf(usher.notes.nonce, sizeof usher.notes.nonce, "0123");
         is_planned = apply_join(&usher, &decision, &again_in_ms, &err) == APPLY_DONE;
-        if (is_planned != cases[i].founds || scratch_exists(scratch_path("%s/launch", fake.settings.plan_dir)) != cases[i].founds)
+        if (is_planned != cases[i].founds ||
+            scratch_exists(scratch_path("%s/launch", fake.settings.plan_dir)) != cases[i].founds)
             fail_msg("%s: %s", cases[i].name, err.text);
         if (is_planned && (fake.record.state != RECORD_CLAIMED || strcmp(fake.record.claim.nonce, "0123") != 0))
             fail_msg("%s: the record does not show it", cases[i].name);

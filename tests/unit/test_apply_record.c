@@ -34,8 +34,8 @@ static int set_up(void **state)
     return 0;
 }
 
-static bool is_held_by_somebody_else(void *self, const struct set_record *record, struct deadline deadline, bool *out_conflict,
-                                     struct usher_error *why)
+static bool is_held_by_somebody_else(void *self, const struct set_record *record, struct deadline deadline,
+                                     bool *out_conflict, struct usher_error *why)
 {
     (void)self, (void)record, (void)deadline, (void)why;
     *out_conflict = true;
@@ -44,7 +44,8 @@ static bool is_held_by_somebody_else(void *self, const struct set_record *record
 
 static int64_t given_ms; /* for the last write */
 
-static bool takes_note(void *self, const struct set_record *record, struct deadline deadline, bool *out_conflict, struct usher_error *why)
+static bool takes_note(void *self, const struct set_record *record, struct deadline deadline, bool *out_conflict,
+                       struct usher_error *why)
 {
     given_ms = deadline_left_ms(deadline);
     return fake.store.swap(self, record, deadline, out_conflict, why);
@@ -125,13 +126,16 @@ static void a_permit_is_taken_out_where_it_stands(void **state)
     assert_false(scratch_exists(path));
     assert_int_equal(fake.record_swaps, 0);
 
-    permit_list_parse(&fake.record.permits, "start=etcd-0", PERMIT_FROM_RECORD); /* somebody gave it since our last look */
+    permit_list_parse(&fake.record.permits, "start=etcd-0",
+                      PERMIT_FROM_RECORD); /* somebody gave it since our last look */
     assert_true(apply_drop_permit(&usher, &fake.record.permits.permits[0], &err));
     assert_int_equal(fake.record.permits.count, 0);
-    assert_false(apply_drop_permit(&usher, &(struct permit){.kind = PERMIT_START, .source = PERMIT_FROM_RECORD, .name = "etcd-0"}, &err));
+    assert_false(apply_drop_permit(
+        &usher, &(struct permit){.kind = PERMIT_START, .source = PERMIT_FROM_RECORD, .name = "etcd-0"}, &err));
     assert_non_null(strstr(err.text, "removed from the set record"));
     fake.record_is_unreadable = true;
-    assert_false(apply_drop_permit(&usher, &(struct permit){.kind = PERMIT_START, .source = PERMIT_FROM_RECORD, .name = "etcd-0"}, &err));
+    assert_false(apply_drop_permit(
+        &usher, &(struct permit){.kind = PERMIT_START, .source = PERMIT_FROM_RECORD, .name = "etcd-0"}, &err));
     assert_non_null(strstr(err.text, "cannot read the set record: "));
 }
 
@@ -172,7 +176,8 @@ static void but_not_while_the_permit_cannot_be_taken_out(void **state)
 
 static bool adopt(uint64_t cluster)
 {
-    return apply_record_adopt(&usher, (struct cluster_id){cluster}, (struct member_id){9}, &fake.view.list, deadline_never(), &err);
+    return apply_record_adopt(&usher, (struct cluster_id){cluster}, (struct member_id){9}, &fake.view.list,
+                              deadline_never(), &err);
 }
 
 static void a_record_takes_the_cluster_that_it_may(void **state)

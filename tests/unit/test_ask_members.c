@@ -1,4 +1,5 @@
-/* A member with an inner and an outer client URL is heard wherever one of them leads to it, and nobody answers in its name. */
+/* A member with an inner and an outer client URL is heard wherever one of them leads to it, and nobody answers in its
+ * name. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,8 +19,8 @@ static char gauges_read_at[MEMBERS_MAX][URL_BYTES];
 static size_t gauges_read;
 
 /* Outer URLs lead nowhere from here, inner ones to who says so; "localhost" is always member 1. */
-static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline, struct etcd_status *out,
-                     bool *out_known)
+static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                     struct etcd_status *out, bool *out_known)
 {
     (void)self, (void)deadline;
     for (size_t i = 0; i < count; i++) {
@@ -29,8 +30,8 @@ static void statuses(void *self, const char *const *addresses, size_t count, str
     }
 }
 
-static void gauges(void *self, const char *const *addresses, size_t count, struct member_id target, struct deadline deadline,
-                   struct gauge_reading *out)
+static void gauges(void *self, const char *const *addresses, size_t count, struct member_id target,
+                   struct deadline deadline, struct gauge_reading *out)
 {
     (void)self, (void)target, (void)deadline, (void)out;
     gauges_read = count;

@@ -1,4 +1,5 @@
-/* What answers at a port, whose clock it has, how a member was started; and a port of ours that is held open for the other side. */
+/* What answers at a port, whose clock it has, how a member was started; and a port of ours that is held open for the
+ * other side. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -122,14 +123,15 @@ static struct started_how read_command(const char *text)
 
 static void how_a_member_was_started(void **state)
 {
-    struct started_how how =
-        read_command("{\"cmdline\": [\"etcd\",\"--name\",\"a\",\"--heartbeat-interval\",\"150\",\"--quota-backend-bytes=5\"],"
-                     "\"memstats\": {\"Alloc\":18446744073709551615}}");
+    struct started_how how = read_command(
+        "{\"cmdline\": [\"etcd\",\"--name\",\"a\",\"--heartbeat-interval\",\"150\",\"--quota-backend-bytes=5\"],"
+        "\"memstats\": {\"Alloc\":18446744073709551615}}");
 
     (void)state;
     assert_true(!how.is_of_bitnami && how.quota_bytes == 1);
     assert_int_equal(etcd_flags_number(&how.flags, FLAG_HEARTBEAT, 0), 150);
-    assert_int_equal(etcd_flags_number(&how.flags, FLAG_ELECTION, 0), 0); /* not the default: ETCD_ELECTION_TIMEOUT may be set */
+    assert_int_equal(etcd_flags_number(&how.flags, FLAG_ELECTION, 0),
+                     0); /* not the default: ETCD_ELECTION_TIMEOUT may be set */
     how = read_command("{\"cmdline\": [\"/opt/bitnami/etcd/bin/etcd\"]}");
     assert_true(!how.flags.is_whole && how.is_of_bitnami); /* its settings are variables, which nobody sees */
     assert_false(read_command("{\"cmdline\": [\"etcd\",\"--config-file=/etc/etcd.yaml\"]}").flags.is_whole);
@@ -160,13 +162,17 @@ static void a_port_that_is_held(void **state)
     assert_false(port_holder_new(url, &place, "{}", &second, &is_taken, NULL));
     assert_true(is_taken);
     port_holder_free(holder);
-    snprintf(place.address[0], PLACE_BYTES, "192.0.2.1%.8s", strrchr(url, ':')); /* a balancer's address: nobody here has it */
+    snprintf(place.address[0], PLACE_BYTES, "192.0.2.1%.8s",
+             strrchr(url, ':')); /* a balancer's address: nobody here has it */
     assert_true(port_holder_new(url, &place, "{\"" PREFLIGHT_GREETING_KEY "\":\"all\"}", &holder, &is_taken, NULL));
     assert_string_equal(ask(url, LONG_MS).text, "all");
     port_holder_free(holder);
 }
 
-static int set_up(void **state) { return scratch_make(state) == 0 && etcd_client_init(&client, &settings, -1, NULL) ? 0 : -1; }
+static int set_up(void **state)
+{
+    return scratch_make(state) == 0 && etcd_client_init(&client, &settings, -1, NULL) ? 0 : -1;
+}
 
 static int tear_down(void **state)
 {

@@ -10,7 +10,8 @@
 
 static const struct row {
     const char *name;
-    const char *members; /* one letter each: V a voter and L a learner in the set record, v and l one that is not in it */
+    const char
+        *members; /* one letter each: V a voter and L a learner in the set record, v and l one that is not in it */
     enum tri is_enabled;
     enum auth_action expected;
     bool lacks_credentials, lacks_flag, is_learner, lacks_quorum, lacks_list;

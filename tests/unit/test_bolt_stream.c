@@ -12,8 +12,8 @@
 #include "bolt_bench.h"
 #include "usher/disk/bolt_stream.h"
 
-/* The root leaf holds the bucket "key" and the inline bucket "meta". The branch of "key" refers backward to a leaf with two overflow pages, and
- * forward to a small leaf. */
+/* The root leaf holds the bucket "key" and the inline bucket "meta". The branch of "key" refers backward to a leaf with
+ * two overflow pages, and forward to a small leaf. */
 enum { ROOT = 2, FREE = 3, LARGE = 4, BRANCH = 7, SMALL = 8, PAGES = 9, PAGE_MAX = 65536 };
 enum { IS_BRANCH = 1, IS_LEAF = 2, REVISION_BYTES = 17 };
 
@@ -28,9 +28,13 @@ struct database {
     uint8_t revisions[4][REVISION_BYTES], value[2 * PAGE_MAX], pages[PAGES * PAGE_MAX];
 };
 
-static uint8_t *page(struct database *database, size_t number) { return database->pages + number * database->page_bytes; }
+static uint8_t *page(struct database *database, size_t number)
+{
+    return database->pages + number * database->page_bytes;
+}
 
-static size_t put_node(uint8_t *at, uint64_t number, unsigned kind, const struct item *items, size_t count, size_t page_bytes)
+static size_t put_node(uint8_t *at, uint64_t number, unsigned kind, const struct item *items, size_t count,
+                       size_t page_bytes)
 {
     size_t end = 16 + 16 * count;
 
@@ -72,7 +76,8 @@ static void put_meta(uint8_t *at, size_t page_bytes, uint64_t page_count, uint64
 static struct item key_value(struct database *database, size_t index, size_t bytes)
 {
     memset(database->value, 0, sizeof database->value);
-    memcpy(database->value, (const uint8_t[]){0x2a, (uint8_t)(bytes | 0x80), (uint8_t)(bytes >> 7 | 0x80), (uint8_t)(bytes >> 14)}, 4);
+    memcpy(database->value,
+           (const uint8_t[]){0x2a, (uint8_t)(bytes | 0x80), (uint8_t)(bytes >> 7 | 0x80), (uint8_t)(bytes >> 14)}, 4);
     memcpy(database->value + 4 + bytes, (const uint8_t[]){0x30, 5}, 2);
     return (struct item){database->revisions[index], database->value, REVISION_BYTES, bytes + 6, 0};
 }
@@ -93,7 +98,8 @@ static void make(struct database *database, size_t page_bytes)
     put_meta(page(database, 0), page_bytes, PAGES, UINT64_MAX);
     put_meta(page(database, 1), page_bytes, PAGES, UINT64_MAX);
     items[0] = (struct item){"key", key_bucket, 3, sizeof key_bucket, 1};
-    items[1] = (struct item){"meta", meta_bucket, 4, 16 + put_node(meta_bucket + 16, 0, IS_LEAF, &in_meta, 1, page_bytes), 1};
+    items[1] =
+        (struct item){"meta", meta_bucket, 4, 16 + put_node(meta_bucket + 16, 0, IS_LEAF, &in_meta, 1, page_bytes), 1};
     put_node(page(database, ROOT), ROOT, IS_LEAF, items, 2, page_bytes);
     for (size_t i = 0; i < 2; i++)
         items[i] = key_value(database, i, page_bytes + 100);
@@ -120,7 +126,10 @@ static void put_stale(struct database *database, size_t number, size_t value_byt
 static void nothing(struct database *database) { (void)database; }
 static void first_meta_zeroed(struct database *database) { zero(database, 0); }
 static void free_page_garbled(struct database *database) { memset(page(database, FREE), 0xa5, database->page_bytes); }
-static void stale_overflow_covers_live_page(struct database *database) { put_stale(database, FREE, database->page_bytes + 500); }
+static void stale_overflow_covers_live_page(struct database *database)
+{
+    put_stale(database, FREE, database->page_bytes + 500);
+}
 static void value_looks_like_a_page(struct database *database) { put_stale(database, LARGE + 1, 10); }
 static void both_metas_zeroed(struct database *database) { memset(database->pages, 0, 2 * database->page_bytes); }
 static void truncated(struct database *database) { database->bytes--; }
@@ -141,7 +150,10 @@ static void reference_past_the_end(struct database *database) { page(database, B
 static void reference_twice(struct database *database) { page(database, BRANCH)[32 + 8] = LARGE; }
 static void cycle(struct database *database) { page(database, BRANCH)[16 + 8] = BRANCH; }
 static void inline_bucket_garbled(struct database *database) { page(database, ROOT)[48 + 3 + 16 + 4 + 16 + 10] = 9; }
-static void freelist_missing(struct database *database) { put_meta(page(database, 0), database->page_bytes, PAGES, FREE); }
+static void freelist_missing(struct database *database)
+{
+    put_meta(page(database, 0), database->page_bytes, PAGES, FREE);
+}
 
 static void freelist_stored(struct database *database)
 {
@@ -157,15 +169,16 @@ static enum data_health check(const struct database *database, size_t piece_byte
 
     assert_non_null(stream);
     for (size_t at = 0; at < database->bytes; at += piece_bytes)
-        bolt_stream_add(stream, database->pages + at, database->bytes - at < piece_bytes ? database->bytes - at : piece_bytes);
+        bolt_stream_add(stream, database->pages + at,
+                        database->bytes - at < piece_bytes ? database->bytes - at : piece_bytes);
     health = bolt_stream_end(stream, err);
     bolt_stream_free(stream);
     return health;
 }
 
-#define ROW(change, words)                                                                                                                 \
-    {                                                                                                                                      \
-#change, change, words                                                                                                             \
+#define ROW(change, words)                                                                                             \
+    {                                                                                                                  \
+#change, change, words                                                                                         \
     }
 static const struct {
     const char *name;
@@ -213,7 +226,8 @@ static void each_change_at_each_page_size(void **state)
             make(&database, page_sizes[k / 3]);
             rows[i].change(&database);
             health = check(&database, piece_sizes[k % 3], &err);
-            if (rows[i].words == NULL ? health != DATA_SOUND : health != DATA_DAMAGED || strstr(err.text, rows[i].words) == NULL)
+            if (rows[i].words == NULL ? health != DATA_SOUND
+                                      : health != DATA_DAMAGED || strstr(err.text, rows[i].words) == NULL)
                 fail_msg("%s, pages of %zu bytes: %d, %s", rows[i].name, database.page_bytes, (int)health, err.text);
         }
     }
@@ -235,7 +249,8 @@ static enum data_health check_stale_branches(uint64_t page_count, uint64_t dista
     for (uint64_t number = PAGES; number < page_count; number++) {
         for (size_t i = 0; i < 200; i++) {
             keys[i] = (uint8_t)i;
-            items[i] = (struct item){&keys[i], NULL, 1, 0, number + distance < page_count ? number + distance : page_count - 1};
+            items[i] = (struct item){&keys[i], NULL, 1, 0,
+                                     number + distance < page_count ? number + distance : page_count - 1};
         }
         put_node(branch, number, IS_BRANCH, items, 200, sizeof branch);
         if (number % 2 == 0)

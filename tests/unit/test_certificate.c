@@ -74,7 +74,9 @@ static void out_of_time_has_its_date(void **state)
     static const struct {
         long from_s, until_s;
         const char *words; /* NULL: it holds */
-    } rows[] = {{-10 * DAY_S, DAY_S, NULL}, {-10 * DAY_S, -DAY_S, "it expired on "}, {DAY_S, 10 * DAY_S, "it is not valid before "}};
+    } rows[] = {{-10 * DAY_S, DAY_S, NULL},
+                {-10 * DAY_S, -DAY_S, "it expired on "},
+                {DAY_S, 10 * DAY_S, "it is not valid before "}};
     const char *path = scratch_path("%s/etcd.crt", (const char *)*state);
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -92,7 +94,8 @@ static void out_of_time_has_its_date(void **state)
     }
 }
 
-/* Two weeks before its end; one that lives for hours is renewed every few hours, and in its last tenth that has not happened. */
+/* Two weeks before its end; one that lives for hours is renewed every few hours, and in its last tenth that has not
+ * happened. */
 static void when_to_warn(void **state)
 {
     (void)state;

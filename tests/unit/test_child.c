@@ -47,7 +47,9 @@ static void what_it_says_is_heard(void **state)
 static void one_that_talks_too_much(void **state)
 {
     (void)state;
-    run("i=0; while [ $i -lt 20000 ]; do echo \"line $i\"; echo \"line $i\" >&2; i=$((i+1)); done; echo the last >&2; exit 3", 60 * 1000);
+    run("i=0; while [ $i -lt 20000 ]; do echo \"line $i\"; echo \"line $i\" >&2; i=$((i+1)); done; echo the last >&2; "
+        "exit 3",
+        60 * 1000);
     wait_for_end();
     assert_false(child_did_well(&child));
     assert_memory_equal(child.output, "line 0\n", 7);

@@ -1,4 +1,5 @@
-/* What the answers of a look add up to: who leads, who may vote, does anybody live, and do they know less than our data. */
+/* What the answers of a look add up to: who leads, who may vote, does anybody live, and do they know less than our
+ * data. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -36,7 +37,8 @@ static void who_answers_as_whom(void **state)
     add(CLUSTER, 2, ENDPOINT_SERVING);
     add(CLUSTER, 1, ENDPOINT_SERVING);
     assert_ptr_equal(cluster_view_who_answers_as(&view, view.cluster, (struct member_id){1}), &view.endpoints[2]);
-    assert_ptr_equal(cluster_view_who_answers_as(&view, (struct cluster_id){0}, (struct member_id){1}), &view.endpoints[0]);
+    assert_ptr_equal(cluster_view_who_answers_as(&view, (struct cluster_id){0}, (struct member_id){1}),
+                     &view.endpoints[0]);
     assert_null(cluster_view_who_answers_as(&view, view.cluster, (struct member_id){3}));
 }
 
@@ -75,7 +77,8 @@ static void a_mistyped_name_is_told_from_a_cluster_that_is_down(void **state)
         assert_string_equal(cluster_view_remedy(&view, silences[i]), reason_remedy(silences[i]));
         second->state = ENDPOINT_UNREACHABLE;
     }
-    assert_string_equal(cluster_view_remedy(&view, REASON_RECORD_HAS_CLUSTER), reason_remedy(REASON_RECORD_HAS_CLUSTER));
+    assert_string_equal(cluster_view_remedy(&view, REASON_RECORD_HAS_CLUSTER),
+                        reason_remedy(REASON_RECORD_HAS_CLUSTER));
 }
 
 /* Only who serves this cluster tells how far it is, and of several the newest. */
@@ -100,8 +103,10 @@ static void who_leads(void **state)
     add(OTHER_CLUSTER, 9, ENDPOINT_SERVING)->leader.value = 9;
     add(CLUSTER, 1, ENDPOINT_SERVING)->leader.value = 2;
     assert_null(cluster_view_leader(&view)); /* 2 itself has not answered */
-    *add(CLUSTER, 3, ENDPOINT_NO_QUORUM) = (struct endpoint_view){.cluster = {CLUSTER}, .member = {3}, .leader = {3}, .raft_term = 4};
-    *add(CLUSTER, 2, ENDPOINT_SERVING) = (struct endpoint_view){.cluster = {CLUSTER}, .member = {2}, .leader = {2}, .raft_term = 5};
+    *add(CLUSTER, 3, ENDPOINT_NO_QUORUM) =
+        (struct endpoint_view){.cluster = {CLUSTER}, .member = {3}, .leader = {3}, .raft_term = 4};
+    *add(CLUSTER, 2, ENDPOINT_SERVING) =
+        (struct endpoint_view){.cluster = {CLUSTER}, .member = {2}, .leader = {2}, .raft_term = 5};
     assert_int_equal(cluster_view_leader(&view)->member.value, 2);
     view.endpoints[3].raft_term = 6;
     assert_int_equal(cluster_view_leader(&view)->member.value, 3);

@@ -1,4 +1,5 @@
-/* The commands as a person tries them: help on standard output, what is wrong on standard error with what to do about it. */
+/* The commands as a person tries them: help on standard output, what is wrong on standard error with what to do about
+ * it. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -80,7 +81,8 @@ static void what_is_wrong_is_told_with_what_to_do(void **state)
         {command_explain, "--reason", USHER_EXIT_USAGE, "usage: etcd-usher explain"},
         {command_explain, "@/none.json", USHER_EXIT_USAGE, "/none.json: no such file"},
         {command_explain, "@", USHER_EXIT_USAGE, "is not a regular file"},
-        {command_explain, "@/file", USHER_EXIT_USAGE, "/file: invalid facts file: '[' or '{' expected near 'no' (line 1)"},
+        {command_explain, "@/file", USHER_EXIT_USAGE,
+         "/file: invalid facts file: '[' or '{' expected near 'no' (line 1)"},
         {command_explain, "@/word.json", USHER_EXIT_USAGE, "unknown, none, ids, remains, torn, unreadable"},
         {command_status, "--plan-dir=@", USHER_EXIT_FAILED, "--plan-dir"},
         {command_leave, "--plan-dir=@", USHER_EXIT_FAILED, "/control.sock"},
@@ -89,7 +91,8 @@ static void what_is_wrong_is_told_with_what_to_do(void **state)
         {command_retire, "", USHER_EXIT_USAGE, "MEMBER is missing"},
         {command_retire, "--other-side vm-1", USHER_EXIT_USAGE, "--other-side cannot be combined"},
         {command_retire, "vm-1 --set-record=here", USHER_EXIT_USAGE, "file:PATH with an absolute path"},
-        {command_sidecar, "--plan-dir=@ --data-dir=@ --peer-url=http://a:1 --listen=2383", USHER_EXIT_USAGE, "--listen: '2383'"},
+        {command_sidecar, "--plan-dir=@ --data-dir=@ --peer-url=http://a:1 --listen=2383", USHER_EXIT_USAGE,
+         "--listen: '2383'"},
     };
 
     scratch_write(scratch_path("%s/file", (const char *)*state), "no JSON", 7);

@@ -1,5 +1,5 @@
-/* --render-config against etcd's own sources: each flag of 3.5 to 3.7 lands in a field that this version has, in the form that it wants, or is refused
- * by its name. `etcd-settings` is made by make-etcd-settings. */
+/* --render-config against etcd's own sources: each flag of 3.5 to 3.7 lands in a field that this version has, in the
+ * form that it wants, or is refused by its name. `etcd-settings` is made by make-etcd-settings. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -41,14 +41,18 @@ static int read_lines(void **state)
 static const struct line *field_of(const char *name, const char *version)
 {
     for (size_t i = 0; i < line_count; i++)
-        if (strcmp(lines[i].what, "field") == 0 && strcmp(lines[i].name, name) == 0 && strstr(lines[i].versions, version) != NULL)
+        if (strcmp(lines[i].what, "field") == 0 && strcmp(lines[i].name, name) == 0 &&
+            strstr(lines[i].versions, version) != NULL)
             return &lines[i];
     return NULL;
 }
 
 static const char *type_of(const json_t *value)
 {
-    return json_is_boolean(value) ? "switch" : json_is_integer(value) ? "number" : json_is_array(value) ? "list" : "text";
+    return json_is_boolean(value)   ? "switch"
+           : json_is_integer(value) ? "number"
+           : json_is_array(value)   ? "list"
+                                    : "text";
 }
 
 static const char *sample_of(const char *kind, const char *name)
@@ -69,7 +73,8 @@ static const json_t *only_value(json_t *root, char path[128])
     assert_non_null(at);
     value = json_object_iter_value(at);
     inner = json_is_object(value) ? json_object_iter(value) : NULL;
-    snprintf(path, 128, "%s%s%s", json_object_iter_key(at), inner != NULL ? "/" : "", inner != NULL ? json_object_iter_key(inner) : "");
+    snprintf(path, 128, "%s%s%s", json_object_iter_key(at), inner != NULL ? "/" : "",
+             inner != NULL ? json_object_iter_key(inner) : "");
     return inner != NULL ? json_object_iter_value(inner) : value;
 }
 
@@ -83,7 +88,9 @@ static void check_flag(const struct line *flag, const char *version)
     const json_t *value;
 
     for (size_t i = 0; flag->name[i] != '\0'; i++)
-        variable[5 + i] = flag->name[i] == '-' ? '_' : flag->name[i] >= 'a' ? (char)(flag->name[i] - 'a' + 'A') : flag->name[i];
+        variable[5 + i] = flag->name[i] == '-'   ? '_'
+                          : flag->name[i] >= 'a' ? (char)(flag->name[i] - 'a' + 'A')
+                                                 : flag->name[i];
     outcome = config_put(root, variable, sample_of(flag->kind, flag->name), version_parse(version), &err);
     if (outcome == CONFIG_WRITTEN) {
         value = only_value(root, path);
@@ -91,8 +98,9 @@ static void check_flag(const struct line *flag, const char *version)
         if (field == NULL || strcmp(field->kind, type_of(value)) != 0)
             fail_msg("etcd %s, %s: %s as %s", version, variable, path, type_of(value));
     } else if (outcome == CONFIG_REFUSED) {
-        if (strstr(err.text, variable) == NULL || (field_of(flag->name, version) != NULL && strncmp(flag->name, "discovery", 9) != 0 &&
-                                                   strcmp(flag->name, "force-new-cluster") != 0))
+        if (strstr(err.text, variable) == NULL ||
+            (field_of(flag->name, version) != NULL && strncmp(flag->name, "discovery", 9) != 0 &&
+             strcmp(flag->name, "force-new-cluster") != 0))
             fail_msg("etcd %s, %s is refused: %s", version, variable, err.text);
     }
     json_decref(root);
@@ -148,9 +156,11 @@ static void single_settings(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         json_t *root = json_object();
         struct usher_error err = {0};
-        enum config_field outcome = config_put(root, rows[i].variable, rows[i].value, version_parse(rows[i].etcd), &err);
+        enum config_field outcome =
+            config_put(root, rows[i].variable, rows[i].value, version_parse(rows[i].etcd), &err);
         char *dump = json_dumps(root, JSON_COMPACT);
-        if ((outcome == CONFIG_REFUSED) != (rows[i].json == NULL) || (rows[i].json != NULL && strcmp(dump, rows[i].json) != 0))
+        if ((outcome == CONFIG_REFUSED) != (rows[i].json == NULL) ||
+            (rows[i].json != NULL && strcmp(dump, rows[i].json) != 0))
             fail_msg("%s=%s for %s: %s %s", rows[i].variable, rows[i].value, rows[i].etcd, dump, err.text);
         free(dump);
         json_decref(root);

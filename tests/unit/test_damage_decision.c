@@ -53,7 +53,8 @@ static void each_case(void **state)
         enum reason reason;
     } rows[] = {
         {"damaged, two others have it all", nothing, DATA_DAMAGED, JOIN_ARCHIVE, REASON_ARCHIVE_DAMAGED},
-        {"sound, and the others came back from a backup", newest_of_all, DATA_SOUND, JOIN_REFUSE, REASON_CLUSTER_IS_OLDER},
+        {"sound, and the others came back from a backup", newest_of_all, DATA_SOUND, JOIN_REFUSE,
+         REASON_CLUSTER_IS_OLDER},
         {"an etcd runs on it", etcd_runs, DATA_DAMAGED, JOIN_UNKNOWN, REASON_UNKNOWN},
         {"whether one runs is not known", lock_unknown, DATA_DAMAGED, JOIN_UNKNOWN, REASON_UNKNOWN},
         {"the others are no quorum", others_gone, DATA_DAMAGED, JOIN_WAIT, REASON_DATA_DAMAGED_WAIT},

@@ -1,4 +1,5 @@
-/* What is done to the data directory: moved aside whole, never touched while an etcd holds it, thinned without losing what was to stay. */
+/* What is done to the data directory: moved aside whole, never touched while an etcd holds it, thinned without losing
+ * what was to stay. */
 #include <fcntl.h>
 #include <sched.h>
 #include <setjmp.h>
@@ -55,7 +56,8 @@ static void an_archive_is_one_rename(void **state)
 
 static void a_separate_wal_moves_inside_its_volume(void **state)
 {
-    const char *data_dir = scratch_path("%s/data", (const char *)*state), *wal_dir = scratch_path("%s/wal", (const char *)*state);
+    const char *data_dir = scratch_path("%s/data", (const char *)*state),
+               *wal_dir = scratch_path("%s/wal", (const char *)*state);
     struct usher_error err = {0};
     char path[512] = "";
     const char *moved;
@@ -65,7 +67,8 @@ static void a_separate_wal_moves_inside_its_volume(void **state)
     scratch_write(scratch_path("%s/1.wal", wal_dir), "wal", 3);
     assert_true(data_dir_archive(data_dir, wal_dir, "stale", id, path, sizeof path, &err));
     assert_true(scratch_exists(scratch_path("%s/member/snap/db", path)));
-    assert_false(scratch_exists(wal_dir)); /* etcd makes a new one by deleting it first: nothing of ours may lie there */
+    assert_false(
+        scratch_exists(wal_dir)); /* etcd makes a new one by deleting it first: nothing of ours may lie there */
     moved = scratch_only(*state, USHER_ARCHIVE_PREFIX);
     assert_string_equal(strrchr(moved, '/'), strrchr(path, '/')); /* the same name on both volumes */
     assert_int_equal(scratch_count(scratch_path("%s/wal", moved), ""), 2);
@@ -78,7 +81,8 @@ static void a_separate_wal_moves_inside_its_volume(void **state)
 /* The WAL went first: what is left names no member. The rest follows it into the same archive. */
 static void what_a_power_cut_left_half_done_is_gone_on_with(void **state)
 {
-    const char *data_dir = scratch_path("%s/data", (const char *)*state), *wal_dir = scratch_path("%s/wal", (const char *)*state);
+    const char *data_dir = scratch_path("%s/data", (const char *)*state),
+               *wal_dir = scratch_path("%s/wal", (const char *)*state);
     static const char name[] = USHER_ARCHIVE_PREFIX "20260101T000000Z-damaged-abc";
     struct usher_error err = {0};
     struct wal_facts wal;
@@ -148,7 +152,8 @@ static void an_archive_that_fails_leaves_nothing(void **state)
 
 static void deleting_needs_that_no_wal_lies_there(void **state)
 {
-    const char *data_dir = scratch_path("%s/data", (const char *)*state), *wal_dir = scratch_path("%s/wal", (const char *)*state);
+    const char *data_dir = scratch_path("%s/data", (const char *)*state),
+               *wal_dir = scratch_path("%s/wal", (const char *)*state);
     struct usher_error err = {0};
 
     lay_member(data_dir);
@@ -305,12 +310,14 @@ static void a_wrong_place_is_named(void **state)
     scratch_mkdir(data_dir);
     assert_int_equal(data_dir_place(data_dir, "", false, detail, sizeof detail), PLACE_GOOD);
     assert_string_equal(detail, "");
-    assert_int_equal(data_dir_place(data_dir, scratch_path("%s/absent/wal", root), false, detail, sizeof detail), PLACE_MISSING);
+    assert_int_equal(data_dir_place(data_dir, scratch_path("%s/absent/wal", root), false, detail, sizeof detail),
+                     PLACE_MISSING);
     assert_non_null(strstr(detail, "/absent, the parent of the WAL directory, is not a directory"));
     assert_int_equal(data_dir_place(data_dir, scratch_path("%s/wal", root), false, detail, sizeof detail), PLACE_GOOD);
     assert_int_equal(data_dir_place("/proc", "", true, detail, sizeof detail), PLACE_GOOD); /* a mount of its own */
     assert_int_equal(data_dir_place("/proc", "/proc/wal", true, detail, sizeof detail), PLACE_GOOD);
-    assert_int_equal(data_dir_place("/proc", "/wal-of-another-container", true, detail, sizeof detail), PLACE_NOT_MOUNTED);
+    assert_int_equal(data_dir_place("/proc", "/wal-of-another-container", true, detail, sizeof detail),
+                     PLACE_NOT_MOUNTED);
     assert_string_equal(detail, "/wal-of-another-container is in the container's file system, not on a volume");
     assert_true(data_dir_free_bytes(data_dir) > 0);
     assert_int_equal(data_dir_free_bytes(scratch_path("%s/absent", root)), -1);

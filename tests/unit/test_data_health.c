@@ -50,7 +50,8 @@ static size_t put_varint(uint8_t *at, uint64_t value)
 static void record(struct data *data, unsigned segment, unsigned type, size_t bytes)
 {
     unsigned *count = &data->count[segment];
-    uint8_t *begin = data->segments[segment] + (*count > 0 ? data->ends[segment][*count - 1] : 0), *at = begin + 8, body[3000];
+    uint8_t *begin = data->segments[segment] + (*count > 0 ? data->ends[segment][*count - 1] : 0), *at = begin + 8,
+            body[3000];
     size_t length, pad;
 
     memset(body, 'x', sizeof body);
@@ -88,7 +89,10 @@ static void second_meta_lost(struct data *data) { memset(data->pages + BOLT_PAGE
 static void both_metas_lost(struct data *data) { memset(data->pages, 0xa5, 2 * BOLT_PAGE); }
 static void leaf_garbled(struct data *data) { memset(data->pages + 5 * BOLT_PAGE, 0xa5, BOLT_PAGE); }
 static void leaf_zeroed(struct data *data) { memset(data->pages + 4 * BOLT_PAGE, 0, BOLT_PAGE); }
-static void page_of_another_place(struct data *data) { memcpy(data->pages + 4 * BOLT_PAGE, data->pages + 5 * BOLT_PAGE, BOLT_PAGE); }
+static void page_of_another_place(struct data *data)
+{
+    memcpy(data->pages + 4 * BOLT_PAGE, data->pages + 5 * BOLT_PAGE, BOLT_PAGE);
+}
 static void goes_round_in_circles(struct data *data) { bolt_put(data->pages + 3 * BOLT_PAGE + 16 + 8, 3, 8); }
 static void leads_beyond(struct data *data) { bolt_put(data->pages + 3 * BOLT_PAGE + 16 + 8, BOLT_PAGES, 8); }
 static void old_segment_garbled(struct data *data) { data->segments[0][data->ends[0][2] + 100] ^= 1; }
@@ -97,7 +101,10 @@ static void no_length(struct data *data) { memset(data->segments[1] + data->ends
 static void segment_from_elsewhere(struct data *data) { data->segments[1][12] ^= 1; }
 static void torn_by_a_power_cut(struct data *data) { memset(data->segments[1] + 2048, 0, SEGMENT - 2048); }
 static void torn_in_an_old_segment(struct data *data) { memset(data->segments[0] + 2048, 0, 1024); }
-static void last_record_not_there(struct data *data) { memset(data->segments[1] + data->ends[1][3], 0, SEGMENT - data->ends[1][3]); }
+static void last_record_not_there(struct data *data)
+{
+    memset(data->segments[1] + data->ends[1][3], 0, SEGMENT - data->ends[1][3]);
+}
 
 static void lay(const struct data *data, const char *folder)
 {
@@ -172,7 +179,8 @@ static void what_cannot_be_read_is_unknown(void **state)
     bolt_make(data->pages);
     lay(data, folder);
     assert_int_equal(data_health_read(folder, "", deadline_in_ms(0), &err), DATA_HEALTH_UNKNOWN);
-    assert_int_equal(data_health_read(folder, folder, deadline_in_ms(60 * 1000), &err), DATA_HEALTH_UNKNOWN); /* no WAL there */
+    assert_int_equal(data_health_read(folder, folder, deadline_in_ms(60 * 1000), &err),
+                     DATA_HEALTH_UNKNOWN); /* no WAL there */
     free(data);
 }
 
@@ -209,8 +217,9 @@ static void what_else_a_cluster_has(void **state)
         const char *bucket;
         unsigned elements;
         enum tri holds;
-    } rows[] = {{"authUsers", 1, TRI_YES}, {"authRoles", 1, TRI_YES}, {"lease", 1, TRI_YES},           {"alarm", 1, TRI_YES},
-                {"members", 1, TRI_NO},    {"members", 2, TRI_YES},   {"members_removed", 1, TRI_YES}, {"meta", 4, TRI_NO}};
+    } rows[] = {{"authUsers", 1, TRI_YES},       {"authRoles", 1, TRI_YES}, {"lease", 1, TRI_YES},
+                {"alarm", 1, TRI_YES},           {"members", 1, TRI_NO},    {"members", 2, TRI_YES},
+                {"members_removed", 1, TRI_YES}, {"meta", 4, TRI_NO}};
     const char *folder = *state;
     struct data *data = calloc(1, sizeof *data);
 
@@ -241,7 +250,8 @@ static void what_it_knows_of_the_past(void **state)
     bolt_give_bucket(data->pages, "members", "a0", 0);
     lay(data, folder);
     data_read_past(folder, &past);
-    assert_true(past.member_count == 1 && past.known_count == 1 && past.known[0].value == 0xa0 && past.applied_index == 0);
+    assert_true(past.member_count == 1 && past.known_count == 1 && past.known[0].value == 0xa0 &&
+                past.applied_index == 0);
     bolt_give_bucket(data->pages, "members_removed", "a0", 0);
     lay(data, folder);
     data_read_past(folder, &past);
@@ -295,7 +305,10 @@ static void revision_includes_compactions(void **state)
     static const struct {
         const char *bucket, *key;
         uint64_t revision;
-    } rows[] = {{"meta", "finishedCompactRev", 77}, {"meta", "scheduledCompactRev", 77}, {"meta", "consistent_index", 1}, {"key", "", 77}};
+    } rows[] = {{"meta", "finishedCompactRev", 77},
+                {"meta", "scheduledCompactRev", 77},
+                {"meta", "consistent_index", 1},
+                {"key", "", 77}};
     const char *path = scratch_path("%s/member/snap/db", (char *)*state);
     struct data *data = calloc(1, sizeof *data);
 

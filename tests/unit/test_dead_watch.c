@@ -1,4 +1,5 @@
-/* What a watch over a member that seems dead must not outlive: the janitor's and the ghost's, with members that live. */
+/* What a watch over a member that seems dead must not outlive: the janitor's and the ghost's, with members that live.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,8 +20,8 @@ static bool is_connected[LAST + 1]; /* with its peers, whoever else reaches it *
 static bool gauge_leaks;
 static uint64_t received_bytes[LAST + 1];
 
-static void gauges(void *self, const char *const *addresses, size_t count, struct member_id target, struct deadline deadline,
-                   struct gauge_reading *out)
+static void gauges(void *self, const char *const *addresses, size_t count, struct member_id target,
+                   struct deadline deadline, struct gauge_reading *out)
 {
     (void)self;
     (void)addresses;
@@ -111,8 +112,8 @@ static void while_our_own_sidecar_was_stopped(void **state)
     assert_int_equal(fake.removals, 0);
 }
 
-/* Its client URL is not for us (another network, other certificates), its peers are connected with it; it restarts in eight seconds. Round by
- * round there is a chance for that to happen when the time is over. */
+/* Its client URL is not for us (another network, other certificates), its peers are connected with it; it restarts in
+ * eight seconds. Round by round there is a chance for that to happen when the time is over. */
 static void whom_only_its_peers_reach(void **state)
 {
     (void)state;
@@ -145,8 +146,8 @@ static void whom_only_its_peers_reach_hides_nobody(void **state)
     assert_int_equal(fake.removed.value, LAST + 1);
 }
 
-/* From 3.6 on the gauge may show a dead member as connected for ever; or only the way between it and the leader is broken. Whose pod is gone is
- * dead; of another one nobody knows. */
+/* From 3.6 on the gauge may show a dead member as connected for ever; or only the way between it and the leader is
+ * broken. Whose pod is gone is dead; of another one nobody knows. */
 static void a_gauge_that_may_leak(void **state)
 {
     (void)state;
@@ -179,7 +180,8 @@ static void a_removal_whose_answer_was_lost(void **state)
     assert_int_equal(sidecar.usher.counters.removals, 1);
 }
 
-/* The gauges were read about the first one; right before its removal it is gone from the list, and the second is another story. */
+/* The gauges were read about the first one; right before its removal it is gone from the list, and the second is
+ * another story. */
 static void gauges_are_about_one_member(void **state)
 {
     (void)state;

@@ -21,7 +21,7 @@
 /* An etcd with authentication. Tokens are "t1", "t2" ...; only the newest is good. */
 struct fake_etcd {
     struct fake_server server;
-    bool has_auth, lists_to_all, is_learner;                    /* lists_to_all: as 3.4 tells the list and the status to everybody */
+    bool has_auth, lists_to_all, is_learner; /* lists_to_all: as 3.4 tells the list and the status to everybody */
     const char *refuses_token_with, *roles, *members, *metrics; /* NULL: itself alone; none */
     int login_takes_ms, denial_takes_ms;
     bool has_no_quorum, hangs_up;
@@ -59,7 +59,8 @@ static bool log_in(struct fake_etcd *etcd, struct fake_server *server, int conne
 static bool answer(struct fake_etcd *etcd, struct fake_server *server, int connection, const char *request)
 {
     int token = token_of(request);
-    bool is_list = strstr(request, "/v3/cluster/member/list") != NULL, is_status = strstr(request, "/v3/maintenance/status") != NULL;
+    bool is_list = strstr(request, "/v3/cluster/member/list") != NULL,
+         is_status = strstr(request, "/v3/maintenance/status") != NULL;
     char body[512];
 
     if (etcd->metrics != NULL && strstr(request, "/metrics") != NULL)
@@ -136,7 +137,8 @@ static int tear_down(void **state)
 
 static const struct endpoint_view *look(struct bench *bench, int limit_ms)
 {
-    struct look_request request = {.address_count = 1, .addresses = {{.text = bench->etcd.server.url}}, .includes_own = true};
+    struct look_request request = {
+        .address_count = 1, .addresses = {{.text = bench->etcd.server.url}}, .includes_own = true};
 
     assert_true(etcd_client_look(&bench->client, &request, deadline_in_ms(limit_ms), &bench->view, NULL));
     assert_int_equal(bench->view.endpoint_count, 1);
@@ -167,7 +169,8 @@ static void a_token_is_renewed_wherever_it_is_refused(void **state)
         assert_true(is_known);
         atomic_fetch_add(&bench->etcd.good_token, 1);
         use_up_the_pause(bench);
-        etcd_client_call(&bench->client, address, "/v3/cluster/member/remove", "{}", REPLY_HEADER, deadline_in_ms(LONG_MS), &removal);
+        etcd_client_call(&bench->client, address, "/v3/cluster/member/remove", "{}", REPLY_HEADER,
+                         deadline_in_ms(LONG_MS), &removal);
         assert_int_equal(removal.outcome, CALL_OK);
         assert_int_equal(atomic_load(&bench->etcd.writes), i + 1); /* what was refused was not done */
     }
@@ -187,7 +190,8 @@ static void a_learner_sends_us_to_a_voter(void **state)
 
     assert_non_null(learner);
     assert_int_equal(look(bench, LONG_MS)->state, ENDPOINT_SERVING);
-    *learner = (struct fake_etcd){.has_auth = true, .is_learner = true, .refuses_token_with = REFUSAL("invalid auth token")};
+    *learner =
+        (struct fake_etcd){.has_auth = true, .is_learner = true, .refuses_token_with = REFUSAL("invalid auth token")};
     atomic_store(&learner->good_token, 2); /* it gets to know the second one, through raft */
     fake_server_start(&learner->server, be_etcd, learner);
     address = learner->server.url;
@@ -207,7 +211,8 @@ static void each_is_shown_what_it_takes(void **state)
     struct look_request request = {.address_count = 2, .includes_own = true};
 
     assert_non_null(other);
-    *other = (struct fake_etcd){.has_auth = true, .refuses_token_with = REFUSAL("invalid auth token"), .roles = bench->etcd.roles};
+    *other = (struct fake_etcd){
+        .has_auth = true, .refuses_token_with = REFUSAL("invalid auth token"), .roles = bench->etcd.roles};
     atomic_store(&other->good_token, 100);
     fake_server_start(&other->server, be_etcd, other);
     request.addresses[0].text = bench->etcd.server.url;
@@ -215,7 +220,8 @@ static void each_is_shown_what_it_takes(void **state)
     for (int i = 0; i < 4; i++) {
         assert_true(etcd_client_look(&bench->client, &request, deadline_in_ms(LONG_MS), &bench->view, NULL));
         assert_int_equal(bench->view.endpoints[0].state, ENDPOINT_SERVING);
-        assert_int_equal(bench->view.endpoints[1].state, ENDPOINT_SERVING); /* at once: the second login need not wait for its turn */
+        assert_int_equal(bench->view.endpoints[1].state,
+                         ENDPOINT_SERVING); /* at once: the second login need not wait for its turn */
         use_up_the_pause(bench);
     }
     assert_int_equal(atomic_load(&bench->etcd.logins), 1);
@@ -227,9 +233,10 @@ static void each_is_shown_what_it_takes(void **state)
 /* A 3.5 learner beside 3.4 members takes no token at all, and logs nobody in. */
 static void a_learner_that_takes_no_token_is_heard(void **state)
 {
-    static const char metrics[] = "# TYPE etcd_server_has_leader gauge\netcd_server_has_leader 1\netcd_server_id{server_id=\"ab\"} 1\n"
-                                  "etcd_server_is_learner 0\netcd_server_proposals_applied_total 1.234567e+06\n"
-                                  "etcd_server_proposals_committed_total 1.234568e+06\netcd_server_version{server_version=\"3.5.33\"} 1\n";
+    static const char metrics[] =
+        "# TYPE etcd_server_has_leader gauge\netcd_server_has_leader 1\netcd_server_id{server_id=\"ab\"} 1\n"
+        "etcd_server_is_learner 0\netcd_server_proposals_applied_total 1.234567e+06\n"
+        "etcd_server_proposals_committed_total 1.234568e+06\netcd_server_version{server_version=\"3.5.33\"} 1\n";
     static const struct {
         const char *what, *members;
         bool is_heard;
@@ -244,8 +251,8 @@ static void a_learner_that_takes_no_token_is_heard(void **state)
     const char *address;
 
     assert_non_null(learner);
-    *learner =
-        (struct fake_etcd){.has_auth = true, .is_learner = true, .refuses_token_with = REFUSAL("invalid auth token"), .metrics = metrics};
+    *learner = (struct fake_etcd){
+        .has_auth = true, .is_learner = true, .refuses_token_with = REFUSAL("invalid auth token"), .metrics = metrics};
     atomic_store(&learner->good_token, 1000);
     fake_server_start(&learner->server, be_etcd, learner);
     address = learner->server.url;
@@ -258,11 +265,13 @@ static void a_learner_that_takes_no_token_is_heard(void **state)
         bench->etcd.members = rows[i].members;
         assert_true(etcd_client_look(&bench->client, &request, deadline_in_ms(LONG_MS), &bench->view, NULL));
         etcd_client_statuses(&bench->client, &address, 1, deadline_in_ms(LONG_MS), &status, &is_known);
-        if (is_known != rows[i].is_heard || member_id_is_known(seen->member) != rows[i].is_heard || seen->state != ENDPOINT_LEARNER)
+        if (is_known != rows[i].is_heard || member_id_is_known(seen->member) != rows[i].is_heard ||
+            seen->state != ENDPOINT_LEARNER)
             fail_msg("%s: %d, state %d, %s", rows[i].what, is_known, (int)seen->state, seen->problem);
         if (!is_known)
             continue;
-        assert_true(status.member.value == 0xab && status.is_learner && status.cluster.value == 9 && status.leader.value == 1);
+        assert_true(status.member.value == 0xab && status.is_learner && status.cluster.value == 9 &&
+                    status.leader.value == 1);
         assert_true(status.raft_applied_index == 1234567 && status.raft_index == 1234568);
         assert_true(seen->member.value == 0xab && seen->cluster.value == 9 && seen->leader.value == 1);
     }
@@ -322,8 +331,8 @@ static void what_keeps_us_out(void **state)
         endpoint = look(bench, LONG_MS);
         if (endpoint->state != rows[i].endpoint || bench->view.access != rows[i].access || !endpoint->has_quorum ||
             strstr(endpoint->problem, rows[i].says) == NULL)
-            fail_msg("%s: state %d, %s, %d, %s", rows[i].what, (int)endpoint->state, reason_name(bench->view.access), endpoint->has_quorum,
-                     endpoint->problem);
+            fail_msg("%s: state %d, %s, %d, %s", rows[i].what, (int)endpoint->state, reason_name(bench->view.access),
+                     endpoint->has_quorum, endpoint->problem);
     }
 }
 
@@ -381,7 +390,8 @@ static void a_dead_machine_does_not_lengthen_the_pause(void **state)
 
     bench->client.login.is_wanted = true;
     assert_true(etcd_client_authenticate(&bench->client, addresses, 2, LONG_MS));
-    assert_in_range(bench->client.login.again_at_ms, 1, monotonic_ms() + 9000); /* the first address alone took a second */
+    assert_in_range(bench->client.login.again_at_ms, 1,
+                    monotonic_ms() + 9000); /* the first address alone took a second */
     close(hole);
     for (int i = 0; i < BLACK_HOLE_FILLERS; i++)
         close(fillers[i]);
@@ -404,9 +414,11 @@ static void ports_that_speak_something_else(void **state)
         const char *what, *says;
         enum reason access;
     } rows[] = {
-        {"the gateway is off", "HTTP/1.1 404 Not Found\r\nContent-Length: 19\r\n\r\n404 page not found\n", REASON_ACCESS_NO_GATEWAY},
+        {"the gateway is off", "HTTP/1.1 404 Not Found\r\nContent-Length: 19\r\n\r\n404 page not found\n",
+         REASON_ACCESS_NO_GATEWAY},
         {"gRPC alone", "XXX", REASON_ACCESS_NO_GATEWAY},
-        {"a web server", "HTTP/1.1 404 Not Found\r\nContent-Length: 30\r\n\r\n<p>404 page not found here</p>", REASON_UNKNOWN},
+        {"a web server", "HTTP/1.1 404 Not Found\r\nContent-Length: 30\r\n\r\n<p>404 page not found here</p>",
+         REASON_UNKNOWN},
     };
 
     struct bench *bench = *state;
@@ -429,7 +441,8 @@ static void who_was_silent_is_not_waited_for_again(void **state)
     struct bench *bench = *state;
     char hole_url[64];
     int fillers[BLACK_HOLE_FILLERS], hole = fake_black_hole(hole_url, fillers);
-    struct look_request request = {.address_count = 2, .addresses = {{.text = bench->etcd.server.url}, {.text = hole_url}}};
+    struct look_request request = {.address_count = 2,
+                                   .addresses = {{.text = bench->etcd.server.url}, {.text = hole_url}}};
     int64_t began_ms;
 
     assert_true(etcd_client_look(&bench->client, &request, deadline_in_ms(SHORT_MS), &bench->view, NULL));
@@ -464,11 +477,11 @@ static void nothing_is_said_twice(void **state)
         struct fake_server server;
         struct etcd_answer answer;
         fake_server_start(&server, say_after_request, (void *)(uintptr_t)rows[i].says);
-        etcd_client_call(&bench->client, server.url, "/v3/cluster/member/remove", "{\"ID\":\"1\"}", REPLY_HEADER, deadline_in_ms(LONG_MS),
-                         &answer);
+        etcd_client_call(&bench->client, server.url, "/v3/cluster/member/remove", "{\"ID\":\"1\"}", REPLY_HEADER,
+                         deadline_in_ms(LONG_MS), &answer);
         if (atomic_load(&server.connections) != rows[i].connections || answer.outcome != CALL_UNKNOWN)
-            fail_msg("%s: %d connections, outcome %d: %s", rows[i].what, atomic_load(&server.connections), (int)answer.outcome,
-                     answer.message);
+            fail_msg("%s: %d connections, outcome %d: %s", rows[i].what, atomic_load(&server.connections),
+                     (int)answer.outcome, answer.message);
         fake_server_stop(&server);
     }
 }

@@ -100,8 +100,10 @@ static void variables_and_files(void **state)
         enum etcd_flag flag;
         const char *value;
     } rows[] = {
-        {"ETCD_HEARTBEAT_INTERVAL=150", FLAG_HEARTBEAT, "150"}, {"ETCD_PEER_CERT_FILE=/a_B=c", FLAG_PEER_CERTIFICATE, "/a_B=c"},
-        {"ETCD_HEARTBEAT_INTERVAL", FLAG_HEARTBEAT, ""},        {"XETCD_HEARTBEAT_INTERVAL=150", FLAG_HEARTBEAT, ""},
+        {"ETCD_HEARTBEAT_INTERVAL=150", FLAG_HEARTBEAT, "150"},
+        {"ETCD_PEER_CERT_FILE=/a_B=c", FLAG_PEER_CERTIFICATE, "/a_B=c"},
+        {"ETCD_HEARTBEAT_INTERVAL", FLAG_HEARTBEAT, ""},
+        {"XETCD_HEARTBEAT_INTERVAL=150", FLAG_HEARTBEAT, ""},
         {"etcd_heartbeat_interval=150", FLAG_HEARTBEAT, ""},
     };
     struct etcd_flags file = {.is_whole = true};
@@ -147,7 +149,8 @@ static void how_large_the_database_may_be(void **state)
     }
 }
 
-/* What makes etcd found or find another cluster than the plan's; as etcd reads it, so that what is empty or off means nothing. */
+/* What makes etcd found or find another cluster than the plan's; as etcd reads it, so that what is empty or off means
+ * nothing. */
 static void settings_that_mislead(void **state)
 {
     static const struct {
@@ -184,14 +187,16 @@ static void settings_that_mislead(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
-        if (rows[i].misleads !=
-            (strchr(rows[i].word, 'E') != NULL ? etcd_variable_misleads(rows[i].word) : etcd_flag_misleads(rows[i].word, rows[i].next)))
+        if (rows[i].misleads != (strchr(rows[i].word, 'E') != NULL ? etcd_variable_misleads(rows[i].word)
+                                                                   : etcd_flag_misleads(rows[i].word, rows[i].next)))
             fail_msg("%s", rows[i].word);
     memset(longest + strlen(longest), 'a', sizeof longest - strlen(longest) - 1);
     assert_true(etcd_variable_misleads(longest));
-    assert_true(etcd_config_is_planned("/run/x/etcd.json", "/run/x") && etcd_config_is_planned("/run/x//etcd.json", "/run/x/"));
-    assert_false(etcd_config_is_planned("/etc/etcd.json", "/run/x") || etcd_config_is_planned("/run/xetcd.json", "/run/x") ||
-                 etcd_config_is_planned("/run/x", "/run/x") || etcd_config_is_planned("", "/run/x"));
+    assert_true(etcd_config_is_planned("/run/x/etcd.json", "/run/x") &&
+                etcd_config_is_planned("/run/x//etcd.json", "/run/x/"));
+    assert_false(etcd_config_is_planned("/etc/etcd.json", "/run/x") ||
+                 etcd_config_is_planned("/run/xetcd.json", "/run/x") || etcd_config_is_planned("/run/x", "/run/x") ||
+                 etcd_config_is_planned("", "/run/x"));
 }
 
 static void write_certificate(const char *path, const char *names, long lasts_s)
@@ -205,7 +210,8 @@ static void write_certificate(const char *path, const char *names, long lasts_s)
     X509_set_version(certificate, 2);
     X509_gmtime_adj(X509_getm_notBefore(certificate), -7200);
     X509_gmtime_adj(X509_getm_notAfter(certificate), lasts_s);
-    X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), "CN", MBSTRING_ASC, (const unsigned char *)"common.test", -1, -1, 0);
+    X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), "CN", MBSTRING_ASC,
+                               (const unsigned char *)"common.test", -1, -1, 0);
     X509_set_pubkey(certificate, key);
     assert_int_equal(X509_add_ext(certificate, extension, -1), 1);
     assert_true(X509_sign(certificate, key, EVP_sha256()) > 0 && PEM_write_X509(file, certificate) == 1);

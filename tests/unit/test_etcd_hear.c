@@ -1,4 +1,5 @@
-/* What several members say of themselves and of one of them, in one way there and back: against servers that speak as etcd does. */
+/* What several members say of themselves and of one of them, in one way there and back: against servers that speak as
+ * etcd does. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,8 +14,8 @@
 enum { TARGET = 0xb0, LIMIT_MS = 20 * 1000, ROUND_MS = 300 };
 
 #define STATUS "{\"header\":{\"cluster_id\":\"10\",\"member_id\":\"1\"},\"version\":\"3.6.14\",\"leader\":\"1\"}"
-#define METRICS                                                                                                                            \
-    "etcd_network_active_peers{Local=\"1\",Remote=\"b0\"} 1\n"                                                                             \
+#define METRICS                                                                                                        \
+    "etcd_network_active_peers{Local=\"1\",Remote=\"b0\"} 1\n"                                                         \
     "etcd_network_peer_received_bytes_total{From=\"b0\"} 77\netcd_server_has_leader 1\n"
 
 /* Each answer takes its time: what is asked one after the other adds up. */
@@ -44,7 +45,8 @@ static void one_way_brings_both(void **state)
     }
     assert_true(etcd_client_init(&client, &settings, -1, NULL));
     took_ms = monotonic_ms();
-    etcd_client_hear(&client, addresses, 2, (struct member_id){TARGET}, deadline_in_ms(LIMIT_MS), statuses, known, gauges);
+    etcd_client_hear(&client, addresses, 2, (struct member_id){TARGET}, deadline_in_ms(LIMIT_MS), statuses, known,
+                     gauges);
     took_ms = monotonic_ms() - took_ms;
     assert_true(known[0] && known[1] && statuses[1].member.value == 1);
     assert_false(gauges[0].was_read); /* of itself it tells nothing */

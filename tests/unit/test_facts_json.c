@@ -19,7 +19,8 @@ static void read_back(const struct join_facts *facts)
 
     bounded_text_init(&text, 1 << 20);
     bounded_text_init(&again, 1 << 20);
-    if (!facts_json_write(facts, &text, &err) || !facts_json_read(bounded_text_c(&text), text.length_bytes, &storage, &back, &err))
+    if (!facts_json_write(facts, &text, &err) ||
+        !facts_json_read(bounded_text_c(&text), text.length_bytes, &storage, &back, &err))
         fail_msg("%s", err.text);
     assert_true(facts_json_write(&back, &again, &err)); /* nothing got lost on the way */
     assert_string_equal(bounded_text_c(&again), bounded_text_c(&text));
@@ -142,7 +143,8 @@ static void broken_files_name_their_first_bad_value(void **state)
         {"{\"version\": 1, \"settings\": 7}", "\"settings\" must be an object"},
         {"{\"version\": 1, \"view\": {\"members\": {\"a\": 1}}}", "\"members\" must be a list of at most"},
         {"{\"version\": 1, \"view\": {\"members\": [7]}}", "\"members\" must be a list of objects"},
-        {"{\"version\": 1, \"view\": {\"members\": [{\"peer-urls\": \"x\"}]}}", "\"peer-urls\" must be a list of at most 8 URLs"},
+        {"{\"version\": 1, \"view\": {\"members\": [{\"peer-urls\": \"x\"}]}}",
+         "\"peer-urls\" must be a list of at most 8 URLs"},
         {"{\"version\": 1, \"view\": {\"endpoints\": [{\"state\": \"dead\"}]}}", "\"state\" must be one of: "},
         {"{\"version\": 1, \"record\": {\"slots\": []}}", "\"slots\" must be an object"},
     };
@@ -150,7 +152,8 @@ static void broken_files_name_their_first_bad_value(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct usher_error err = {.text = ""};
-        if (facts_json_read(rows[i].text, strlen(rows[i].text), &storage, &back, &err) || strstr(err.text, rows[i].message) == NULL)
+        if (facts_json_read(rows[i].text, strlen(rows[i].text), &storage, &back, &err) ||
+            strstr(err.text, rows[i].message) == NULL)
             fail_msg("%s: \"%s\"", rows[i].text, err.text);
     }
 }

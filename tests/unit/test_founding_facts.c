@@ -1,4 +1,5 @@
-/* An empty volume and nobody who answers: whom init asks before it founds, and what it tells the set record while it waits. */
+/* An empty volume and nobody who answers: whom init asks before it founds, and what it tells the set record while it
+ * waits. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -87,7 +88,8 @@ static void a_record_that_cannot_be_written_holds_nobody_up(void **state)
 static struct neighbour words[2];
 static size_t asked;
 
-static void tell(void *self, const char *const *client_urls, size_t count, struct deadline deadline, struct neighbour *out)
+static void tell(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
+                 struct neighbour *out)
 {
     (void)self, (void)deadline;
     asked = count;
@@ -193,7 +195,8 @@ static void a_name_may_be_several_machines(void **state)
     assert_int_equal(decided(), REASON_FOUND);
 }
 
-/* All have the founder's name, and each machine's list begins with itself: both would found. Who has not looked yet may be one, too. */
+/* All have the founder's name, and each machine's list begins with itself: both would found. Who has not looked yet may
+ * be one, too. */
 static void two_founders_of_one_name_wait(void **state)
 {
     (void)state;
@@ -203,7 +206,8 @@ static void two_founders_of_one_name_wait(void **state)
     fake.settings.join.has_set_record = false;
     snprintf(fake.settings.join.bootstrap_once_name, NAME_BYTES, "default");
     snprintf(fake.settings.join.name, NAME_BYTES, "default");
-    words[1] = (struct neighbour){.word = NEIGHBOUR_EMPTY, .name = "default", .client_url = "http://b:2379", .stands_first = TRI_YES};
+    words[1] = (struct neighbour){
+        .word = NEIGHBOUR_EMPTY, .name = "default", .client_url = "http://b:2379", .stands_first = TRI_YES};
     assert_int_equal(decided(), REASON_FOUNDERS_DISAGREE);
     assert_string_equal(usher.facts.founding.rival, "http://b:2379");
     assert_int_equal(usher.stands_first, TRI_YES);
@@ -229,7 +233,8 @@ static void two_founders_of_one_name_wait(void **state)
 static char signed_there[READERS_BYTES];
 static bool lock_is_held;
 
-static bool sign(void *self, const char *ours, struct deadline deadline, char out_ids[READERS_BYTES], struct usher_error *err)
+static bool sign(void *self, const char *ours, struct deadline deadline, char out_ids[READERS_BYTES],
+                 struct usher_error *err)
 {
     (void)self, (void)deadline;
     if (lock_is_held)
@@ -300,16 +305,19 @@ static void the_others_may_remember_a_cluster(void **state)
 static struct elder_volumes elders;
 static bool api_tells_claims;
 
-static bool elder_volumes(void *self, const struct stateful_set_facts *set, struct deadline deadline, struct elder_volumes *out)
+static bool elder_volumes(void *self, const struct stateful_set_facts *set, struct deadline deadline,
+                          struct elder_volumes *out)
 {
     (void)self;
     assert_string_equal(set->name, "etcd");
-    assert_true(deadline_left_ms(deadline) > 9 * 500); /* nine pods, and an API server that takes half a second for each */
+    assert_true(deadline_left_ms(deadline) >
+                9 * 500); /* nine pods, and an API server that takes half a second for each */
     *out = elders;
     return api_tells_claims;
 }
 
-/* The set was deleted with its record, and applied again; the first pod has a new volume, and the others have theirs. */
+/* The set was deleted with its record, and applied again; the first pod has a new volume, and the others have theirs.
+ */
 static void an_older_volume_may_hold_a_cluster(void **state)
 {
     const struct world whole = fake.world;
@@ -338,7 +346,8 @@ static void an_older_volume_may_hold_a_cluster(void **state)
     assert_int_equal(decided(), REASON_FOUND);
 }
 
-static void hear_nothing(void *self, const char *const *client_urls, size_t count, struct deadline deadline, struct neighbour *out)
+static void hear_nothing(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
+                         struct neighbour *out)
 {
     (void)self, (void)client_urls, (void)count, (void)deadline, (void)out;
 }
@@ -354,7 +363,8 @@ static void whom_nobody_asked_may_remember_one(void **state)
     assert_int_equal(decided(), REASON_SILENT_ENDPOINTS);
 }
 
-/* The set gave its cluster up for a snapshot, and --restore-from is gone: the one that would found says so, the others wait for it. */
+/* The set gave its cluster up for a snapshot, and --restore-from is gone: the one that would found says so, the others
+ * wait for it. */
 static void who_would_restore_is_told_in_time(void **state)
 {
     (void)state;
@@ -366,7 +376,8 @@ static void who_would_restore_is_told_in_time(void **state)
     assert_int_equal(decided(), REASON_RESTORE_UNSAID);
 }
 
-/* Something takes the connections in the place of each etcd: a container's port mapping. Only "my volume is empty" says that none stands behind. */
+/* Something takes the connections in the place of each etcd: a container's port mapping. Only "my volume is empty" says
+ * that none stands behind. */
 static void a_port_that_takes_everything_is_no_etcd(void **state)
 {
     (void)state;

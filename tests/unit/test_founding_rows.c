@@ -14,9 +14,15 @@ static void set_says(struct bench *b, enum api_answer answer, int64_t ready)
 {
     alone_silent(b), b->facts.has_api = true, b->facts.set.answer = answer, b->facts.set.ready = ready;
 }
-static void set_has_nobody(struct bench *b) { set_says(b, API_FOUND, 0), bench_set(b->facts.set.name, NAME_BYTES, "pod"); }
+static void set_has_nobody(struct bench *b)
+{
+    set_says(b, API_FOUND, 0), bench_set(b->facts.set.name, NAME_BYTES, "pod");
+}
 static void not_the_first_pod(struct bench *b) { set_has_nobody(b), b->facts.set.start = 1; }
-static void not_the_first_pod_of_another_set(struct bench *b) { not_the_first_pod(b), bench_set(b->facts.set.name, NAME_BYTES, "other"); }
+static void not_the_first_pod_of_another_set(struct bench *b)
+{
+    not_the_first_pod(b), bench_set(b->facts.set.name, NAME_BYTES, "other");
+}
 static void set_has_one(struct bench *b) { set_says(b, API_FOUND, 1); }
 /* The only member restarts, say: for a second nobody is ready. */
 static void set_had_one(struct bench *b) { set_has_nobody(b), b->facts.set_was_ready = true; }
@@ -27,11 +33,15 @@ static void no_set(struct bench *b) { no_set_silent(b), b->view.endpoints[2].rea
 static void alone_never(struct bench *b) { alone(b), b->facts.settings.bootstrap = BOOTSTRAP_NEVER; }
 static void alone_planned(struct bench *b)
 {
-    alone_never(b), b->record.state = RECORD_NOT_CONFIGURED, b->facts.has_plan = true, bench_set(b->facts.volume.nonce, NONCE_BYTES, "n1");
+    alone_never(b), b->record.state = RECORD_NOT_CONFIGURED, b->facts.has_plan = true,
+                    bench_set(b->facts.volume.nonce, NONCE_BYTES, "n1");
 }
 static void alone_planned_trace(struct bench *b) { alone_planned(b), b->facts.volume.has_trace = true; }
 static void alone_planned_recorded(struct bench *b) { alone_planned(b), bench_recorded(b); }
-static void alone_planned_otherwise(struct bench *b) { alone_planned(b), b->facts.volume.nonce[0] = '\0'; } /* the plan is to join */
+static void alone_planned_otherwise(struct bench *b)
+{
+    alone_planned(b), b->facts.volume.nonce[0] = '\0';
+} /* the plan is to join */
 static void alone_trace(struct bench *b) { alone(b), b->facts.volume.has_trace = true; }
 static void alone_nonce_used(struct bench *b)
 {
@@ -41,7 +51,10 @@ static void alone_bad_notes(struct bench *b) { alone(b), b->facts.volume.is_read
 static void alone_record_unreadable(struct bench *b) { alone(b), b->record.state = RECORD_UNREADABLE; }
 static void alone_record_null(struct bench *b) { alone(b), b->facts.record = NULL; }
 static void alone_recorded(struct bench *b) { alone(b), bench_recorded(b); }
-static void alone_misspelt(struct bench *b) { alone_recorded(b), b->record.state = RECORD_EMPTY, b->record.cluster.value = 0; }
+static void alone_misspelt(struct bench *b)
+{
+    alone_recorded(b), b->record.state = RECORD_EMPTY, b->record.cluster.value = 0;
+}
 static void alone_misspelt_told_by_no_list(struct bench *b) { alone_misspelt(b), b->record.endpoint_count = 0; }
 static void alone_misspelt_with_urls_alone(struct bench *b) { alone_misspelt(b), b->record.slot_count = 0; }
 static void alone_with_an_empty_slot(struct bench *b)
@@ -55,7 +68,10 @@ static void claim(struct bench *b, const char *slot, const char *nonce)
     b->record.state = RECORD_CLAIMED;
     bench_set(b->record.claim.slot, NAME_BYTES, slot), bench_set(b->record.claim.nonce, NONCE_BYTES, nonce);
 }
-static void alone_claimed(struct bench *b) { alone(b), claim(b, "pod-0", "n1"), bench_set(b->facts.volume.nonce, NONCE_BYTES, "n1"); }
+static void alone_claimed(struct bench *b)
+{
+    alone(b), claim(b, "pod-0", "n1"), bench_set(b->facts.volume.nonce, NONCE_BYTES, "n1");
+}
 static void not_the_first_pod_and_claimed(struct bench *b) { alone_claimed(b), not_the_first_pod(b); }
 static void alone_claimed_misspelt(struct bench *b) { alone_misspelt(b), claim(b, "pod-0", "n1"); }
 static void alone_claimed_used(struct bench *b) { alone_claimed(b), b->facts.volume.nonce_was_used = true; }
@@ -63,8 +79,14 @@ static void alone_claimed_lost(struct bench *b) { alone(b), claim(b, "pod-0", "n
 static void alone_claimed_other(struct bench *b) { alone(b), claim(b, "pod-1", "n1"); }
 static void alone_claimed_other_same_nonce(struct bench *b) { alone_claimed(b), claim(b, "pod-1", "n1"); }
 static void alone_claimed_forget(struct bench *b) { alone_claimed_other(b), bench_permit(b, "forget=n1"); }
-static void not_the_first_machine(struct bench *b) { alone(b), bench_set(b->facts.founding.founder, URL_BYTES, "http://a:2379"); }
-static void a_neighbour_keeps_silent(struct bench *b) { alone(b), bench_set(b->facts.founding.silent, URL_BYTES, "http://a:2379"); }
+static void not_the_first_machine(struct bench *b)
+{
+    alone(b), bench_set(b->facts.founding.founder, URL_BYTES, "http://a:2379");
+}
+static void a_neighbour_keeps_silent(struct bench *b)
+{
+    alone(b), bench_set(b->facts.founding.silent, URL_BYTES, "http://a:2379");
+}
 static void a_neighbour_remembers(struct bench *b) { alone(b), b->facts.founding.remembered.value = BENCH_CLUSTER; }
 static void an_older_volume(struct bench *b) { alone(b), b->facts.founding.has_elder = true; }
 static void alone_expected(struct bench *b) { alone(b), b->facts.settings.expected_cluster.value = BENCH_CLUSTER; }
@@ -75,8 +97,14 @@ static void once(struct bench *b)
     alone(b), b->facts.settings.bootstrap = BOOTSTRAP_ONCE, b->facts.settings.has_set_record = false;
     b->record.state = RECORD_NOT_CONFIGURED, bench_set(b->facts.settings.bootstrap_once_name, NAME_BYTES, "pod-0");
 }
-static void once_namesake(struct bench *b) { once(b), bench_set(b->facts.founding.founder, URL_BYTES, "http://a:2379"); }
-static void once_other(struct bench *b) { once(b), bench_set(b->facts.settings.bootstrap_once_name, NAME_BYTES, "pod-1"); }
+static void once_namesake(struct bench *b)
+{
+    once(b), bench_set(b->facts.founding.founder, URL_BYTES, "http://a:2379");
+}
+static void once_other(struct bench *b)
+{
+    once(b), bench_set(b->facts.settings.bootstrap_once_name, NAME_BYTES, "pod-1");
+}
 static void once_recorded(struct bench *b) { once(b), b->facts.settings.has_set_record = true, bench_recorded(b); }
 static void once_record_unreadable(struct bench *b)
 {
@@ -169,7 +197,8 @@ int main(void)
     size_t count = 0;
 
     for (; count < sizeof rows / sizeof rows[0]; count++)
-        tests[count] = (struct CMUnitTest){rows[count].name, each_row_decides, NULL, NULL, (void *)(uintptr_t)&rows[count]};
+        tests[count] =
+            (struct CMUnitTest){rows[count].name, each_row_decides, NULL, NULL, (void *)(uintptr_t)&rows[count]};
     tests[count++] = (struct CMUnitTest)cmocka_unit_test(waits_name_their_permit);
     return cmocka_run_group_tests_name("founding_rows", tests, NULL, NULL);
 }

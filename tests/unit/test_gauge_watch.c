@@ -1,4 +1,5 @@
-/* Life and death by the voters' gauges, over two reads: rows of what each of three voters shows in the first and in the second. */
+/* Life and death by the voters' gauges, over two reads: rows of what each of three voters shows in the first and in the
+ * second. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,15 +14,16 @@
 
 enum { VOTERS = 3, TARGET = 0xa0 };
 
-/* u unread, 0 shows it down, 1 shows it connected. L and F show it down and have no byte counter for it; they are a leader's and a follower's metrics. */
+/* u unread, 0 shows it down, 1 shows it connected. L and F show it down and have no byte counter for it; they are a
+ * leader's and a follower's metrics. */
 struct fake {
     const char *shows;
     int64_t now_ms;
     uint64_t received_bytes;
 };
 
-static void fake_gauges(void *self, const char *const *addresses, size_t count, struct member_id target, struct deadline deadline,
-                        struct gauge_reading *out_readings)
+static void fake_gauges(void *self, const char *const *addresses, size_t count, struct member_id target,
+                        struct deadline deadline, struct gauge_reading *out_readings)
 {
     const struct fake *fake = self;
 
@@ -118,17 +120,19 @@ static void a_learner_s_death_needs_a_quorum_of_the_voters(void **state)
     free(view);
 }
 
-/* The gauge can leak on every version: a leader that received nothing outweighs it, and one that did outweighs gauges that show nobody. */
+/* The gauge can leak on every version: a leader that received nothing outweighs it, and one that did outweighs gauges
+ * that show nobody. */
 static void the_leader_s_ear_outweighs_the_gauges(void **state)
 {
     static const struct {
         struct row row;
         uint64_t received;
     } cases[] = {
-        {{"111", "111", 2000, GAUGE_DOWN}, 0},      {{"111", "111", 2000, GAUGE_CONNECTED}, 1}, {{"000", "000", 2000, GAUGE_CONNECTED}, 1},
-        {{"000", "001", 2000, GAUGE_DOWN}, 0},      {{"L01", "L01", 2000, GAUGE_DOWN}, 0}, /* elected after the member died */
-        {{"L01", "101", 2000, GAUGE_CONNECTED}, 0},                                        /* its first message arrives */
-        {{"F01", "F01", 2000, GAUGE_CONNECTED}, 0},                                        /* a load balancer led to a follower */
+        {{"111", "111", 2000, GAUGE_DOWN}, 0},      {{"111", "111", 2000, GAUGE_CONNECTED}, 1},
+        {{"000", "000", 2000, GAUGE_CONNECTED}, 1}, {{"000", "001", 2000, GAUGE_DOWN}, 0},
+        {{"L01", "L01", 2000, GAUGE_DOWN}, 0},      /* elected after the member died */
+        {{"L01", "101", 2000, GAUGE_CONNECTED}, 0}, /* its first message arrives */
+        {{"F01", "F01", 2000, GAUGE_CONNECTED}, 0}, /* a load balancer led to a follower */
     };
 
     (void)state;
@@ -139,7 +143,8 @@ static void the_leader_s_ear_outweighs_the_gauges(void **state)
     }
 }
 
-/* A copy is heard again and again; the last words of an etcd that ended a moment ago are heard once, and a gauge alone is never heard. */
+/* A copy is heard again and again; the last words of an etcd that ended a moment ago are heard once, and a gauge alone
+ * is never heard. */
 static void an_etcd_that_runs_is_heard_twice(void **state)
 {
     static const struct {
@@ -199,7 +204,8 @@ static void silence_counts_within_one_term(void **state)
     gauge_watch_reset(&watch);
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
         let_lead(view, steps[i].leader, steps[i].raft_term);
-        assert_int_equal(gauge_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000)), steps[i].verdict);
+        assert_int_equal(gauge_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000)),
+                         steps[i].verdict);
         fake.now_ms += GAUGE_APART_MS;
     }
     free(view);
@@ -244,7 +250,8 @@ static void one_etcd_s_word_counts_once(void **state)
 
 static uint64_t answers_at_1; /* which voter does: it is its second URL */
 
-static void tell(void *self, const char *const *addresses, size_t count, struct deadline deadline, struct etcd_status *out, bool *known)
+static void tell(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                 struct etcd_status *out, bool *known)
 {
     (void)self, (void)deadline;
     for (size_t i = 0; i < count; i++) {
@@ -270,9 +277,11 @@ static void a_voter_is_found_by_its_other_url(void **state)
         snprintf(voter->client_urls.url[0], URL_BYTES, "http://3");
         snprintf(voter->client_urls.url[1], URL_BYTES, "http://1");
         gauge_watch_reset(&watch);
-        assert_int_equal(gauge_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000)), GAUGE_UNKNOWN);
+        assert_int_equal(gauge_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000)),
+                         GAUGE_UNKNOWN);
         fake.now_ms += GAUGE_APART_MS;
-        assert_int_equal(gauge_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000)), GAUGE_DOWN);
+        assert_int_equal(gauge_watch_read(&watch, &world, view, (struct member_id){TARGET}, deadline_in_ms(1000)),
+                         GAUGE_DOWN);
         free(view);
     }
 }

@@ -1,4 +1,5 @@
-/* Which dead member's seat was given up, and when it is taken out (docs/design.md, Dead members): a row is what differs from a ghost that is due. */
+/* Which dead member's seat was given up, and when it is taken out (docs/design.md, Dead members): a row is what differs
+ * from a ghost that is due. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,7 +18,8 @@ static struct set_record record;
 static struct ghost_facts facts;
 static struct url_list urls;
 
-/* Members 1 to 4 in slots etcd-0 to etcd-3; we are the first; replicas is 2; the third is down and its pod is gone, the fourth lives yet. */
+/* Members 1 to 4 in slots etcd-0 to etcd-3; we are the first; replicas is 2; the third is down and its pod is gone, the
+ * fourth lives yet. */
 static void begin(void)
 {
     memset(&view, 0, sizeof view);
@@ -70,7 +72,10 @@ static void not_of_our_record(void) { record.slots[2].id.value = 9; }
 static void slot_of_another_set(void) { snprintf(record.slots[2].name, NAME_BYTES, "old-2"); }
 static void slot_with_no_number(void) { snprintf(record.slots[2].name, NAME_BYTES, "etcd-2x"); }
 static void two_slots_one_wanted(void) { record.slots[1].id.value = GHOST; }
-static void two_slots_one_elsewhere(void) { record.slots[3].id.value = GHOST, snprintf(record.slots[3].name, NAME_BYTES, "old-3"); }
+static void two_slots_one_elsewhere(void)
+{
+    record.slots[3].id.value = GHOST, snprintf(record.slots[3].name, NAME_BYTES, "old-3");
+}
 static void no_barrier_read(void) { view.live = LIVE_NO_QUORUM; }
 static void we_are_no_voter(void) { view.list.members[0].is_learner = true; }
 static void we_are_not_listed(void) { facts.ours.value = 9; }
@@ -91,7 +96,10 @@ static void came_and_went(const char *domain, uint64_t recorded) /* while the AP
 static void came_and_went_by_service(void) { came_and_went("etcd.space.svc.cluster.local", 0); }
 static void came_and_went_by_short_name(void) { came_and_went("etcd", 0); }
 static void came_and_went_in_a_shared_zone(void) { came_and_went("etcd.example.com", 9); }
-static void start_moved_up(void) { facts.set.start = 3, facts.set.replicas = 1, facts.own_pod.ordinal = 3, facts.ours.value = 4; }
+static void start_moved_up(void)
+{
+    facts.set.start = 3, facts.set.replicas = 1, facts.own_pod.ordinal = 3, facts.ours.value = 4;
+}
 static void pod_exists(void) { facts.pod = API_FOUND; }
 static void pod_unknown(void) { facts.pod = API_UNKNOWN; }
 static void connected(void) { facts.dead.gauge = GAUGE_CONNECTED; }
@@ -105,9 +113,9 @@ static const struct row {
     uint64_t chosen;
     enum dead_action action;
 } rows[] = {
-#define ROW(bend, chosen, action)                                                                                                          \
-    {                                                                                                                                      \
-#bend, bend, chosen, action                                                                                                        \
+#define ROW(bend, chosen, action)                                                                                      \
+    {                                                                                                                  \
+#bend, bend, chosen, action                                                                                    \
     }
     ROW(plain, GHOST, DEAD_REMOVE),
     ROW(answers, 0, DEAD_UNKNOWN),

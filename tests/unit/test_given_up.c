@@ -77,7 +77,8 @@ static void somebody_lives(void)
 {
     fake.view.live = LIVE_NO_QUORUM;
     fake.view.endpoint_count = 1;
-    fake.view.endpoints[0] = (struct endpoint_view){.state = ENDPOINT_NO_QUORUM, .cluster.value = OLD, .member.value = 7};
+    fake.view.endpoints[0] =
+        (struct endpoint_view){.state = ENDPOINT_NO_QUORUM, .cluster.value = OLD, .member.value = 7};
 }
 static void no_snapshot(void) { remove(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir)); }
 static void no_setting(void) { fake.settings.join.restores = false; }
@@ -103,8 +104,9 @@ static void nothing_is_given_up_too_early(void **state)
     static const struct {
         void (*bend)(void);
         enum reason reason;
-    } rows[] = {{somebody_lives, REASON_RESTORE_HELD_UP}, {no_snapshot, REASON_SNAPSHOT_COMES},   {no_setting, REASON_START_UNSEEN},
-                {another_founds, REASON_RESTORE_AWAITED}, {another_cluster, REASON_START_UNSEEN}, {in_a_file, REASON_START_UNSEEN}};
+    } rows[] = {{somebody_lives, REASON_RESTORE_HELD_UP}, {no_snapshot, REASON_SNAPSHOT_COMES},
+                {no_setting, REASON_START_UNSEEN},        {another_founds, REASON_RESTORE_AWAITED},
+                {another_cluster, REASON_START_UNSEEN},   {in_a_file, REASON_START_UNSEEN}};
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         enum reason reason;
@@ -117,7 +119,8 @@ static void nothing_is_given_up_too_early(void **state)
     }
 }
 
-/* Whoever comes when it is over, and whoever was never told from what: data makes way for a cluster that stands, and no empty one is founded. */
+/* Whoever comes when it is over, and whoever was never told from what: data makes way for a cluster that stands, and no
+ * empty one is founded. */
 static void who_comes_later(void **state)
 {
     (void)state;
@@ -156,7 +159,8 @@ static void the_record_keeps_it(void **state)
     assert_true(set_record_replace(&fake.record) && !set_record_replace(&fake.record));
     bounded_text_init(&text, 8192);
     assert_true(record_json_write(&fake.record, "", 0, &text, &err));
-    assert_non_null(strstr(bounded_text_c(&text), "\"claim\"")); /* programs that know nothing of a restore found upon an empty record */
+    assert_non_null(strstr(bounded_text_c(&text),
+                           "\"claim\"")); /* programs that know nothing of a restore found upon an empty record */
     assert_true(record_json_read(bounded_text_c(&text), text.length_bytes, &back, &err));
     bounded_text_done(&text);
     assert_true(set_record_replaced(&back, (struct cluster_id){OLD}) && set_record_awaits_restore(&back));
@@ -168,12 +172,14 @@ static void the_record_keeps_it(void **state)
     assert_false(set_record_awaits_restore(&back));
     assert_false(record_json_read("{\"replaced\": \"x\"}", 17, &back, &err));
     config_map = json_pack("{s:s, s:{s:s}}", "kind", "ConfigMap", "metadata", "resourceVersion", "7");
-    assert_true(kube_record_onto_json(&fake.record, config_map, &err) && kube_record_from_json(config_map, &back, &err));
+    assert_true(kube_record_onto_json(&fake.record, config_map, &err) &&
+                kube_record_from_json(config_map, &back, &err));
     json_decref(config_map);
     assert_true(set_record_replaced(&back, (struct cluster_id){OLD}) && set_record_awaits_restore(&back));
 }
 
-/* Who regrets the restore puts the old data back and names its cluster in the record: it is not moved aside again, and a person says the rest. */
+/* Who regrets the restore puts the old data back and names its cluster in the record: it is not moved aside again, and
+ * a person says the rest. */
 static void the_record_names_it_again(void **state)
 {
     (void)state;
@@ -202,14 +208,16 @@ static void data_that_cannot_be_read(void **state)
     free(bench);
 }
 
-/* Its former data was another slot's, and went aside by a permit. It may not found, so the old cluster is not given up for nobody. */
+/* Its former data was another slot's, and went aside by a permit. It may not found, so the old cluster is not given up
+ * for nobody. */
 static void a_founder_with_another_past(void **state)
 {
     struct usher_error err = {0};
     char moved[PATH_BYTES + 128];
 
     (void)state;
-    assert_true(data_dir_archive(fake.settings.data_dir, "", "by-permit", (struct member_id){1}, moved, sizeof moved, &err));
+    assert_true(
+        data_dir_archive(fake.settings.data_dir, "", "by-permit", (struct member_id){1}, moved, sizeof moved, &err));
     assert_int_equal(turn(), REASON_VOLUME_HAS_TRACE);
     assert_int_equal(fake.record.cluster.value, OLD);
 }

@@ -22,9 +22,9 @@ struct bytes {
     const char *data;
     size_t count;
 };
-#define ROW_BYTES(text)                                                                                                                    \
-    {                                                                                                                                      \
-        text, sizeof(text) - 1                                                                                                             \
+#define ROW_BYTES(text)                                                                                                \
+    {                                                                                                                  \
+        text, sizeof(text) - 1                                                                                         \
     }
 #define BYTES(text) ((struct bytes)ROW_BYTES(text))
 
@@ -62,14 +62,16 @@ static void questions_become_messages(void **state)
     }
 }
 
-/* The specification has "a positive integer as ASCII string of at most 8 digits", and etcd refuses the call for one more. */
+/* The specification has "a positive integer as ASCII string of at most 8 digits", and etcd refuses the call for one
+ * more. */
 static void no_time_has_nine_digits(void **state)
 {
     static const struct {
         int64_t left_ms;
         const char *text;
-    } rows[] = {{1950, "1950m"},         {0, "1m"}, {99999999, "99999999m"}, {100000000, "100000S"}, {INT32_MAX, "2147483S"},
-                {INT64_MAX, "99999999S"}};
+    } rows[] = {{1950, "1950m"},         {0, "1m"},
+                {99999999, "99999999m"}, {100000000, "100000S"},
+                {INT32_MAX, "2147483S"}, {INT64_MAX, "99999999S"}};
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -134,14 +136,19 @@ static void replies_read_as_the_gateways(void **state)
 {
     (void)state;
     assert_reads("/v3/kv/range", BYTES(FRAME("\0")), "{}");
-    assert_reads("/v3/kv/range", BYTES(FRAME("\6") "\x0a\4\x08\5\x10\7"), "{\"header\":{\"cluster_id\":\"5\",\"member_id\":\"7\"}}");
-    assert_reads("/v3/kv/txn", BYTES(FRAME("\x0f") "\x10\1\x1a\x0b\x0a\x09\x12\7\x0a\2ab\x18\5\x40"), NULL); /* torn, three parts deep */
+    assert_reads("/v3/kv/range", BYTES(FRAME("\6") "\x0a\4\x08\5\x10\7"),
+                 "{\"header\":{\"cluster_id\":\"5\",\"member_id\":\"7\"}}");
+    assert_reads("/v3/kv/txn", BYTES(FRAME("\x0f") "\x10\1\x1a\x0b\x0a\x09\x12\7\x0a\2ab\x18\5\x40"),
+                 NULL); /* torn, three parts deep */
     assert_reads("/v3/kv/txn", BYTES(FRAME("\x0e") "\x10\1\x1a\x0a\x0a\x08\x12\6\x0a\2ab\x18\5"),
-                 "{\"succeeded\":true,\"responses\":[{\"response_range\":{\"kvs\":[{\"key\":\"YWI=\",\"mod_revision\":\"5\"}]}}]}");
+                 "{\"succeeded\":true,\"responses\":[{\"response_range\":{\"kvs\":[{\"key\":\"YWI=\",\"mod_revision\":"
+                 "\"5\"}]}}]}");
     assert_reads("/v3/maintenance/hashkv", BYTES(FRAME("\x0d") "\x10\5\x18\xff\xff\xff\xff\xff\xff\xff\xff\xff\1"),
                  "{\"hash\":5,\"compact_revision\":\"-1\"}");
-    assert_reads(LIST, BYTES(FRAME("\x11") "\x12\x0f\x08\1\x12\1a\x1a\1b\x1a\1c\x28\1\x38\1"), /* the last field is of a later etcd */
-                 "{\"members\":[{\"ID\":\"1\",\"name\":\"a\",\"peerURLs\":[\"b\",\"c\"],\"isLearner\":true}]}");
+    assert_reads(
+        LIST,
+        BYTES(FRAME("\x11") "\x12\x0f\x08\1\x12\1a\x1a\1b\x1a\1c\x28\1\x38\1"), /* the last field is of a later etcd */
+        "{\"members\":[{\"ID\":\"1\",\"name\":\"a\",\"peerURLs\":[\"b\",\"c\"],\"isLearner\":true}]}");
     assert_reads(SNAPSHOT, BYTES(FRAME("\6") "\x10\3\x1a\2ab" FRAME("\3") "\x1a\1c"),
                  "{\"result\":{\"remaining_bytes\":\"3\",\"blob\":\"YWI=\"}}\n{\"result\":{\"blob\":\"Yw==\"}}\n");
 }
@@ -202,7 +209,8 @@ static void refusals_are_the_gateways(void **state)
     (void)bounded_text_add_c(&text, "what came before");
     grpc_write_refusal(5, "etcdserver: member not found", &text);
     assert_string_equal(bounded_text_c(&text), "{\"code\":5,\"message\":\"etcdserver: member not found\"}");
-    assert_int_equal(etcd_wire_read_refusal(text.data, text.length_bytes, words, sizeof words), REFUSAL_MEMBER_NOT_FOUND);
+    assert_int_equal(etcd_wire_read_refusal(text.data, text.length_bytes, words, sizeof words),
+                     REFUSAL_MEMBER_NOT_FOUND);
     grpc_write_refusal(2, "100%25 \"%C3%A4\"%0A", &text);
     (void)etcd_wire_read_refusal(text.data, text.length_bytes, words, sizeof words);
     assert_string_equal(words, "100% \"\xc3\xa4\" ");
@@ -217,7 +225,8 @@ static void refusals_are_the_gateways(void **state)
 static void a_gateway_that_its_own_etcd_refuses_is_passed_by(void **state)
 {
     static const char body[] = "{\"code\":14,\"message\":\"connection closed before server preface received\"}";
-    const struct http_reply reply = {.outcome = HTTP_ANSWERED, .status = 503, .body = body, .body_bytes = sizeof body - 1};
+    const struct http_reply reply = {
+        .outcome = HTTP_ANSWERED, .status = 503, .body = body, .body_bytes = sizeof body - 1};
 
     (void)state;
     assert_true(etcd_grpc(LIST)->is_wanted(&reply, false));
@@ -227,10 +236,14 @@ static void a_gateway_that_its_own_etcd_refuses_is_passed_by(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(questions_become_messages),           cmocka_unit_test(no_time_has_nine_digits),
-        cmocka_unit_test(what_a_call_does_not_ask_is_refused), cmocka_unit_test(replies_read_as_the_gateways),
-        cmocka_unit_test(what_is_no_reply_is_refused),         cmocka_unit_test(deep_and_many),
-        cmocka_unit_test(refusals_are_the_gateways),           cmocka_unit_test(a_gateway_that_its_own_etcd_refuses_is_passed_by),
+        cmocka_unit_test(questions_become_messages),
+        cmocka_unit_test(no_time_has_nine_digits),
+        cmocka_unit_test(what_a_call_does_not_ask_is_refused),
+        cmocka_unit_test(replies_read_as_the_gateways),
+        cmocka_unit_test(what_is_no_reply_is_refused),
+        cmocka_unit_test(deep_and_many),
+        cmocka_unit_test(refusals_are_the_gateways),
+        cmocka_unit_test(a_gateway_that_its_own_etcd_refuses_is_passed_by),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -42,20 +42,30 @@ static void port_never(struct health_facts *f) { f->port_accepted_at_ms = -1; }
 
 static void peers_missing(struct health_facts *f)
 {
-    quorum_never(f), f->is_voter = false, f->was_voter = f->peers_are_not_created = true, f->peers_seen_missing_at_ms = NOW - 5000;
+    quorum_never(f), f->is_voter = false, f->was_voter = f->peers_are_not_created = true,
+                     f->peers_seen_missing_at_ms = NOW - 5000;
 }
 static void peers_missing_never_a_voter(struct health_facts *f) { peers_missing(f), f->was_voter = false; }
 static void peers_missing_learner(struct health_facts *f) { peers_missing(f), f->is_learner = true; }
-static void peers_missing_old_news(struct health_facts *f) { peers_missing(f), f->peers_seen_missing_at_ms = NOW - HEALTH_PEERS_MS - 1; }
-static void peers_missing_port_closed(struct health_facts *f) { peers_missing(f), f->port_accepted_at_ms = NOW - HEALTH_PEERS_MS - 1; }
+static void peers_missing_old_news(struct health_facts *f)
+{
+    peers_missing(f), f->peers_seen_missing_at_ms = NOW - HEALTH_PEERS_MS - 1;
+}
+static void peers_missing_port_closed(struct health_facts *f)
+{
+    peers_missing(f), f->port_accepted_at_ms = NOW - HEALTH_PEERS_MS - 1;
+}
 /* A turn in which each address keeps silent takes longer than a quorum read may be old. */
-static void peers_missing_slow_turn(struct health_facts *f) { peers_missing(f), f->port_accepted_at_ms = NOW - 2 * HEALTH_QUORUM_READ_MS; }
+static void peers_missing_slow_turn(struct health_facts *f)
+{
+    peers_missing(f), f->port_accepted_at_ms = NOW - 2 * HEALTH_QUORUM_READ_MS;
+}
 static void peers_missing_removed(struct health_facts *f) { peers_missing(f), f->was_removed = true; }
 static void peers_all_created(struct health_facts *f) { peers_missing(f), f->peers_are_not_created = false; }
 
-#define ROW(bend, live, etcd_live, reason)                                                                                                 \
-    {                                                                                                                                      \
-#bend, bend, live, etcd_live, REASON_##reason                                                                                      \
+#define ROW(bend, live, etcd_live, reason)                                                                             \
+    {                                                                                                                  \
+#bend, bend, live, etcd_live, REASON_##reason                                                                  \
     }
 static const struct row rows[] = {
     ROW(healthy, true, true, READY),
@@ -109,8 +119,10 @@ static void each_row_is_judged(void **state)
         verdict = health_judge(&facts);
         if (verdict.is_live != rows[i].is_live || verdict.is_etcd_live != rows[i].is_etcd_live ||
             verdict.ready_reason != rows[i].ready_reason)
-            fail_msg("%s: live %d, etcd %d, %s", rows[i].name, verdict.is_live, verdict.is_etcd_live, reason_name(verdict.ready_reason));
-        assert_int_equal(verdict.is_ready, rows[i].ready_reason == REASON_READY || rows[i].ready_reason == REASON_PEERS_NOT_CREATED);
+            fail_msg("%s: live %d, etcd %d, %s", rows[i].name, verdict.is_live, verdict.is_etcd_live,
+                     reason_name(verdict.ready_reason));
+        assert_int_equal(verdict.is_ready,
+                         rows[i].ready_reason == REASON_READY || rows[i].ready_reason == REASON_PEERS_NOT_CREATED);
         assert_int_equal(verdict.is_started, facts.plan_was_written);
     }
 }
@@ -128,11 +140,13 @@ static void when_peers_are_not_created(void **state)
     assert_false(health_peers_are_not_created(&set, "", 3, 0));
     bent = set, bent.created = 2; /* a quorum could be had: a rollout, or a slow start */
     assert_false(health_peers_are_not_created(&bent, "s", 3, 0));
-    assert_true(health_peers_are_not_created(&bent, "s", 2, 1)); /* the second one is no voter yet, and the voter's pod is not there */
+    assert_true(health_peers_are_not_created(&bent, "s", 2,
+                                             1)); /* the second one is no voter yet, and the voter's pod is not there */
     assert_true(health_peers_are_not_created(&bent, "s", 3, 2));
     assert_false(health_peers_are_not_created(&bent, "s", 3, 1));
     bent.created = 3;
-    assert_false(health_peers_are_not_created(&bent, "s", 2, 1)); /* all that it wants: nothing comes of waiting for the controller */
+    assert_false(health_peers_are_not_created(&bent, "s", 2,
+                                              1)); /* all that it wants: nothing comes of waiting for the controller */
     bent = set, bent.created = -1;
     assert_false(health_peers_are_not_created(&bent, "s", 3, 0));
     bent = set, bent.replicas = 1;
@@ -145,6 +159,7 @@ static void when_peers_are_not_created(void **state)
 
 int main(void)
 {
-    static const struct CMUnitTest tests[] = {cmocka_unit_test(each_row_is_judged), cmocka_unit_test(when_peers_are_not_created)};
+    static const struct CMUnitTest tests[] = {cmocka_unit_test(each_row_is_judged),
+                                              cmocka_unit_test(when_peers_are_not_created)};
     return cmocka_run_group_tests_name("health_verdict", tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* What silence between two reads of etcd's metrics means: for a learner that is to be promoted, and for a member that answers nobody. */
+/* What silence between two reads of etcd's metrics means: for a learner that is to be promoted, and for a member that
+ * answers nobody. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +14,8 @@ enum { LEARNER = 3, LEADER = 1, TERM = 7 };
 
 static struct gauge_reading bytes(uint64_t received)
 {
-    return (struct gauge_reading){.was_read = true, .shows_connected = true, .received_bytes = received, .has_received_bytes = true};
+    return (struct gauge_reading){
+        .was_read = true, .shows_connected = true, .received_bytes = received, .has_received_bytes = true};
 }
 
 static enum tri read_at(struct hear_watch *watch, uint64_t leader, struct gauge_reading reading, int64_t now_ms)
@@ -31,10 +33,13 @@ static void only_bytes_that_grow_are_heard(void **state)
     assert_int_equal(read_at(&watch, LEADER, bytes(11), 200), TRI_YES);
     assert_int_equal(read_at(&watch, LEADER, bytes(11), 200 + HEARD_FRESH_MS), TRI_YES);
     assert_int_equal(read_at(&watch, LEADER, bytes(11), 201 + HEARD_FRESH_MS), TRI_NO);
-    assert_int_equal(read_at(&watch, LEADER, bytes(12), 202 + HEARD_FRESH_MS + HEARD_GAP_MS), TRI_NO); /* more than then: when? */
+    assert_int_equal(read_at(&watch, LEADER, bytes(12), 202 + HEARD_FRESH_MS + HEARD_GAP_MS),
+                     TRI_NO); /* more than then: when? */
     assert_int_equal(read_at(&watch, LEADER, bytes(13), 203 + HEARD_FRESH_MS + HEARD_GAP_MS), TRI_YES);
-    assert_int_equal(read_at(&watch, LEADER + 1, bytes(14), 204 + HEARD_FRESH_MS + HEARD_GAP_MS), TRI_NO); /* another one counts */
-    assert_int_equal(read_at(&watch, LEADER + 1, bytes(5), 205 + HEARD_FRESH_MS + HEARD_GAP_MS), TRI_NO);  /* it began anew */
+    assert_int_equal(read_at(&watch, LEADER + 1, bytes(14), 204 + HEARD_FRESH_MS + HEARD_GAP_MS),
+                     TRI_NO); /* another one counts */
+    assert_int_equal(read_at(&watch, LEADER + 1, bytes(5), 205 + HEARD_FRESH_MS + HEARD_GAP_MS),
+                     TRI_NO); /* it began anew */
 }
 
 static void what_metrics_do_not_tell(void **state)
@@ -43,7 +48,8 @@ static void what_metrics_do_not_tell(void **state)
 
     (void)state;
     assert_int_equal(read_at(&watch, LEADER, (struct gauge_reading){0}, 0), TRI_UNKNOWN);
-    assert_int_equal(read_at(&watch, LEADER, (struct gauge_reading){.was_read = true, .shows_connected = true}, 1), TRI_UNKNOWN);
+    assert_int_equal(read_at(&watch, LEADER, (struct gauge_reading){.was_read = true, .shows_connected = true}, 1),
+                     TRI_UNKNOWN);
     assert_int_equal(read_at(&watch, LEADER, (struct gauge_reading){.was_read = true}, 2), TRI_NO);
 }
 

@@ -1,4 +1,5 @@
-/* --help fits 100 columns, lists exactly the flags that a command accepts, and has examples that parse. Nothing is run. */
+/* --help fits 100 columns, lists exactly the flags that a command accepts, and has examples that parse. Nothing is run.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -41,7 +42,8 @@ static void no_line_exceeds_100_columns(void **state)
 {
     (void)state;
     for (size_t i = 0; i <= command_count; i++)
-        for (const char *line = help_of(i < command_count ? &command_table[i] : NULL); *line != '\0'; line += strcspn(line, "\n") + 1)
+        for (const char *line = help_of(i < command_count ? &command_table[i] : NULL); *line != '\0';
+             line += strcspn(line, "\n") + 1)
             if (strcspn(line, "\n") > 100)
                 fail_msg("too long: %.*s", (int)strcspn(line, "\n"), line);
 }
@@ -72,7 +74,8 @@ static void own_flags_come_first(void **state)
 {
     (void)state;
     assert_non_null(strstr(help_of(command_find("defrag")), "\n\nflags:\n  --keep N "));
-    assert_true(strstr(help_of(command_find("defrag")), "\nflags:") < strstr(help_of(command_find("defrag")), "\nconnection flags:"));
+    assert_true(strstr(help_of(command_find("defrag")), "\nflags:") <
+                strstr(help_of(command_find("defrag")), "\nconnection flags:"));
 }
 
 /* With the variables that the agent's container has. */
@@ -92,7 +95,8 @@ static void assert_parses(const struct command *command, char *example)
     assert_string_equal(argv[0], "etcd-usher");
     assert_string_equal(argv[1], command->name);
     memset(&settings, 0, sizeof settings);
-    if (command->settings != SETTINGS_FOR_UNKNOWN && !settings_read(command->settings, argc - 1, argv + 1, environment, &settings, &err))
+    if (command->settings != SETTINGS_FOR_UNKNOWN &&
+        !settings_read(command->settings, argc - 1, argv + 1, environment, &settings, &err))
         fail_msg("an example of %s: %s", command->name, err.text);
 }
 

@@ -44,7 +44,9 @@ static void who_is_shut_in_learns_how_to_open_a_directory(void **state)
     assert_string_equal(err.text, "cannot write /a: Read-only file system");
     setenv("INVOCATION_ID", "0123", 1); /* as systemd does */
     usher_error_errno(&err, EROFS, "cannot write /a");
-    assert_non_null(strstr(err.text, "cannot write /a: Read-only file system (in this systemd unit; add the directory to ReadWritePaths="));
+    assert_non_null(
+        strstr(err.text,
+               "cannot write /a: Read-only file system (in this systemd unit; add the directory to ReadWritePaths="));
     usher_error_errno(&err, EIO, "cannot write /a");
     assert_null(strstr(err.text, "unit"));
     unsetenv("INVOCATION_ID");
@@ -107,7 +109,8 @@ static void a_text_stays_within_its_maximum(void **state)
     assert_true(bounded_text_add(&text, "", 0));
     assert_false(bounded_text_add_c(&text, "x"));
     assert_true(text.overflowed);
-    assert_false(bounded_text_add(&text, "", 0)); /* once short, always short: a reader must not take half a text for a whole one */
+    assert_false(bounded_text_add(
+        &text, "", 0)); /* once short, always short: a reader must not take half a text for a whole one */
     assert_string_equal(bounded_text_c(&text), "1234567890");
     bounded_text_reset(&text);
     assert_string_equal(bounded_text_c(&text), "");
@@ -156,9 +159,12 @@ static void what_others_sent_becomes_json(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(errors_gain_context_on_the_way_up), cmocka_unit_test(who_is_shut_in_learns_how_to_open_a_directory),
-        cmocka_unit_test(errors_are_cut_never_overrun),      cmocka_unit_test(deadlines_do_not_wrap),
-        cmocka_unit_test(a_text_stays_within_its_maximum),   cmocka_unit_test(a_text_holds_any_bytes),
+        cmocka_unit_test(errors_gain_context_on_the_way_up),
+        cmocka_unit_test(who_is_shut_in_learns_how_to_open_a_directory),
+        cmocka_unit_test(errors_are_cut_never_overrun),
+        cmocka_unit_test(deadlines_do_not_wrap),
+        cmocka_unit_test(a_text_stays_within_its_maximum),
+        cmocka_unit_test(a_text_holds_any_bytes),
         cmocka_unit_test(what_others_sent_becomes_json),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -112,7 +112,8 @@ static void silence_of_many(void **state)
 
 static bool has_a_dot(const char *body, size_t bytes) { return memchr(body, '.', bytes) != NULL; }
 
-/* The rest of a body that nobody needs is not waited for; until then the cap holds, and an end that comes too early is no answer. */
+/* The rest of a body that nobody needs is not waited for; until then the cap holds, and an end that comes too early is
+ * no answer. */
 static void enough_is_an_answer(void **state)
 {
     static const struct {
@@ -123,7 +124,8 @@ static void enough_is_an_answer(void **state)
         {"HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\nword.", HTTP_ANSWERED, "word."},
         {"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nword", HTTP_ANSWERED, "word"},
         {"HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\nword", HTTP_UNKNOWN, ""},
-        {"HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\n0123456789012345678901234567890123456789012345678901234567890123456789.",
+        {"HTTP/1.1 200 OK\r\nContent-Length: "
+         "1000\r\n\r\n0123456789012345678901234567890123456789012345678901234567890123456789.",
          HTTP_UNKNOWN, ""},
     };
 
@@ -134,7 +136,8 @@ static void enough_is_an_answer(void **state)
         struct http_batch *batch = begin_batch(client, take_answer, NULL, SHORT_MS);
         struct answer answer = {0};
         fake_server_start(&server, say_and_stay, (void *)(uintptr_t)rows[i].says);
-        http_batch_add(batch, &(struct http_request){.url = server.url, .max_body_bytes = 64, .is_enough = has_a_dot, .tag = &answer});
+        http_batch_add(batch, &(struct http_request){
+                                  .url = server.url, .max_body_bytes = 64, .is_enough = has_a_dot, .tag = &answer});
         assert_true(http_batch_run(batch, true));
         assert_int_equal(answer.outcome, rows[i].outcome);
         assert_string_equal(answer.body, rows[i].body);
@@ -196,7 +199,8 @@ static void a_slow_one_goes_on_beside_others(void **state)
     struct fake_server slow, good, silent;
     struct answer late = {0}, quick, never = {0};
     struct http_client *client = new_client(-1);
-    struct http_batch *batch = begin_batch(client, take_answer, NULL, LONG_MS), *hopeless = begin_batch(client, take_answer, NULL, LONG_MS);
+    struct http_batch *batch = begin_batch(client, take_answer, NULL, LONG_MS),
+                      *hopeless = begin_batch(client, take_answer, NULL, LONG_MS);
     int64_t began_ms = monotonic_ms();
 
     (void)state;

@@ -1,4 +1,5 @@
-/* The HTTP client against servers that behave badly: what was not sent, what may have been, and that no deadline is outlasted. */
+/* The HTTP client against servers that behave badly: what was not sent, what may have been, and that no deadline is
+ * outlasted. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -36,8 +37,9 @@ static void connections_are_kept(void **state)
 
 static void say_compressed(struct fake_server *server, int connection)
 {
-    static const char body[] = "\x1f\x8b\x08\x00\x00\x00\x00\x00\x02\x03\xab\xac\x1c\x05\xa3\x60\x14\x8c\x82\x51\x30\x0a\x46\xc1"
-                               "\x50\x07\x00\xb5\xed\xb3\x7b\xd0\x07\x00\x00"; /* 2000 times "y" */
+    static const char body[] =
+        "\x1f\x8b\x08\x00\x00\x00\x00\x00\x02\x03\xab\xac\x1c\x05\xa3\x60\x14\x8c\x82\x51\x30\x0a\x46\xc1"
+        "\x50\x07\x00\xb5\xed\xb3\x7b\xd0\x07\x00\x00"; /* 2000 times "y" */
     char request[FAKE_REQUEST_BYTES];
 
     while (fake_read(server, connection, request))
@@ -57,7 +59,8 @@ static void a_body_may_come_compressed(void **state)
     for (size_t cap = 1999; cap <= 2000; cap++) {
         struct answer answer = {0};
         struct http_batch *batch = begin_batch(client, take_answer, NULL, LONG_MS);
-        http_batch_add(batch, &(struct http_request){.url = server.url, .max_body_bytes = cap, .takes_gzip = true, .tag = &answer});
+        http_batch_add(batch, &(struct http_request){
+                                  .url = server.url, .max_body_bytes = cap, .takes_gzip = true, .tag = &answer});
         assert_true(http_batch_run(batch, false));
         assert_int_equal(answer.outcome, cap == 2000 ? HTTP_ANSWERED : HTTP_UNKNOWN);
         assert_int_equal(strspn(answer.body, "y"), cap == 2000 ? 255 : 0);
@@ -77,8 +80,10 @@ static void what_a_post_carries(void **state)
 
     (void)state;
     fake_server_start(&server, answer_each, NULL);
-    http_batch_add(batch, &(struct http_request){
-                              .url = server.url, .body = "{\"a\":1}", .authorization = "token.7", .max_body_bytes = 64, .tag = &answer});
+    http_batch_add(
+        batch,
+        &(struct http_request){
+            .url = server.url, .body = "{\"a\":1}", .authorization = "token.7", .max_body_bytes = 64, .tag = &answer});
     assert_true(http_batch_run(batch, false));
     assert_int_equal(answer.outcome, HTTP_ANSWERED);
     http_client_free(client);
@@ -108,7 +113,8 @@ static void say_what_runs(struct fake_server *server, int connection)
     assert_non_null(table);
     snprintf(wanted, sizeof wanted, ":%04lX", strtoul(port, NULL, 10));
     while (fgets(line, sizeof line, table) != NULL)
-        if (sscanf(line, "%*s %*s %63s 01 %*s %63s", remote, timer) == 2 && strstr(remote, wanted) != NULL && strncmp(timer, "02:", 3) == 0)
+        if (sscanf(line, "%*s %*s %63s 01 %*s %63s", remote, timer) == 2 && strstr(remote, wanted) != NULL &&
+            strncmp(timer, "02:", 3) == 0)
             answer = "keepalive";
     fclose(table);
     fake_reply(connection, 200, answer);
@@ -160,7 +166,8 @@ static void nobody_accepts(void **state)
 
 static void never_sent_at_all(void **state)
 {
-    static const char *const urls[] = {"file:///etc/passwd", "ftp://127.0.0.1/", "unix:///x", "", "http://127.0.0.1:99999"};
+    static const char *const urls[] = {"file:///etc/passwd", "ftp://127.0.0.1/", "unix:///x", "",
+                                       "http://127.0.0.1:99999"};
     struct http_client *client = new_client(-1);
 
     (void)state;
@@ -200,7 +207,8 @@ static const struct bad {
     {"resets in the body", say_and_reset, "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{}", LONG_MS},
     {"ends early", say_after_request, "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{}", LONG_MS},
     {"ends in a chunk", say_after_request, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n9\r\n{}", LONG_MS},
-    {"ends before the last chunk", say_after_request, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n", LONG_MS},
+    {"ends before the last chunk", say_after_request,
+     "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n", LONG_MS},
     {"is no HTTP server", say_after_request, "SSH-2.0-OpenSSH_9.2\r\n", LONG_MS},
     {"promises too much", say_and_stay,
      "HTTP/1.1 200 OK\r\nContent-Length: 104857600\r\n\r\n"
@@ -214,7 +222,8 @@ static const struct bad {
     {"drips its body", drip, "HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n", SHORT_MS},
 };
 
-/* One request to a server that does this bad thing. False: the time was over before the server had read it, as on a machine with much to do. */
+/* One request to a server that does this bad thing. False: the time was over before the server had read it, as on a
+ * machine with much to do. */
 static bool was_heard(const struct bad *one, int limit_ms)
 {
     struct fake_server server;
@@ -260,7 +269,8 @@ static void answer_then_die(struct fake_server *server, int connection)
     }
 }
 
-/* A kept connection that dies under a request: a write was sent, and is not sent again behind our back, whichever connection it takes. */
+/* A kept connection that dies under a request: a write was sent, and is not sent again behind our back, whichever
+ * connection it takes. */
 static void a_connection_dies_under_a_write(void **state)
 {
     (void)state;
@@ -273,9 +283,12 @@ static void a_connection_dies_under_a_write(void **state)
         fake_server_start(&server, answer_then_die, listens_on ? NULL : &server);
         assert_int_equal(ask_one(client, server.url, "{}", LONG_MS).outcome, HTTP_ANSWERED);
         batch = begin_batch(client, take_answer, NULL, LONG_MS);
-        http_batch_add(
-            batch, &(struct http_request){
-                       .url = server.url, .body = "{}", .is_write = true, .takes_kept = takes_kept, .max_body_bytes = 64, .tag = &answer});
+        http_batch_add(batch, &(struct http_request){.url = server.url,
+                                                     .body = "{}",
+                                                     .is_write = true,
+                                                     .takes_kept = takes_kept,
+                                                     .max_body_bytes = 64,
+                                                     .tag = &answer});
         assert_true(http_batch_run(batch, true));
         if (answer.outcome != HTTP_UNKNOWN || atomic_load(&server.requests) != 2)
             fail_msg("outcome %d ('%s%s') after %d requests", (int)answer.outcome, answer.problem, answer.body,
@@ -391,7 +404,8 @@ static void retry_after(void **state)
         {"HTTP/1.1 429 x\r\nRetry-After: -5\r\nContent-Length: 0\r\n\r\n", 0, 0},
         {"HTTP/1.1 429 x\r\nRetry-After: soon\r\nContent-Length: 0\r\n\r\n", 0, 0},
         {"HTTP/1.1 503 x\r\nRetry-After: 99999999999999999999\r\nContent-Length: 0\r\n\r\n", 0, 3600 * 1000},
-        {"HTTP/1.1 503 x\r\nRetry-After: Fri, 31 Dec 2100 23:59:59 GMT\r\nContent-Length: 0\r\n\r\n", 3600 * 1000, 3600 * 1000},
+        {"HTTP/1.1 503 x\r\nRetry-After: Fri, 31 Dec 2100 23:59:59 GMT\r\nContent-Length: 0\r\n\r\n", 3600 * 1000,
+         3600 * 1000},
         {"HTTP/1.1 503 x\r\nRetry-After: Wed, 21 Oct 2015 07:28:00 GMT\r\nContent-Length: 0\r\n\r\n", 0, 0},
     };
 
@@ -402,7 +416,8 @@ static void retry_after(void **state)
         struct answer answer;
         fake_server_start(&server, say_and_stay, (void *)(uintptr_t)rows[i].says);
         answer = ask_one(client, server.url, NULL, LONG_MS);
-        if (answer.outcome != HTTP_ANSWERED || answer.retry_after_ms < rows[i].least_ms || answer.retry_after_ms > rows[i].most_ms)
+        if (answer.outcome != HTTP_ANSWERED || answer.retry_after_ms < rows[i].least_ms ||
+            answer.retry_after_ms > rows[i].most_ms)
             fail_msg("%s: %lld ms", rows[i].says, (long long)answer.retry_after_ms);
         http_client_free(client);
         fake_server_stop(&server);
@@ -448,7 +463,8 @@ static void each_set_of_certificates_keeps_its_connections(void **state)
         for (int i = 0; i < 2; i++) {
             int which = (turn + i) % 2;
             struct http_tls tls = {.ca_file = ca_files[which]};
-            http_batch_add(batch, &(struct http_request){.url = urls[which], .tls = &tls, .max_body_bytes = 64, .tag = &answers[which]});
+            http_batch_add(batch, &(struct http_request){
+                                      .url = urls[which], .tls = &tls, .max_body_bytes = 64, .tag = &answers[which]});
         }
         assert_true(http_batch_run(batch, true));
         for (int i = 0; i < 2; i++) {

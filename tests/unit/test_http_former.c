@@ -1,4 +1,5 @@
-/* Certificates that are exchanged in place: who takes the former ones alone is still reached, and who takes neither is told from silence. */
+/* Certificates that are exchanged in place: who takes the former ones alone is still reached, and who takes neither is
+ * told from silence. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -37,12 +38,14 @@ static struct told ask_with(struct http_client *client, const struct fake_tls *s
 
     snprintf(url, sizeof url, "https://127.0.0.1:%u", fake_tls_port(server));
     http_batch_add(batch,
-                   &(struct http_request){.url = url, .body = "{}", .is_write = true, .tls = tls, .max_body_bytes = 64, .tag = &told});
+                   &(struct http_request){
+                       .url = url, .body = "{}", .is_write = true, .tls = tls, .max_body_bytes = 64, .tag = &told});
     assert_true(http_batch_run(batch, false));
     return told;
 }
 
-static struct told ask(struct http_client *client, const struct fake_tls *server, const char *ca_file, bool keeps_former)
+static struct told ask(struct http_client *client, const struct fake_tls *server, const char *ca_file,
+                       bool keeps_former)
 {
     return ask_with(client, server, &(struct http_tls){.ca_file = ca_file, .keeps_former = keeps_former});
 }
@@ -57,8 +60,8 @@ static void exchange(const char *from, const char *to)
 
 static void the_former_authority_is_tried_too(void **state)
 {
-    const char *folder = *state, *ca_file = scratch_path("%s/ca.crt", folder), *first = scratch_path("%s/1.crt", folder),
-               *second = scratch_path("%s/2.crt", folder);
+    const char *folder = *state, *ca_file = scratch_path("%s/ca.crt", folder),
+               *first = scratch_path("%s/1.crt", folder), *second = scratch_path("%s/2.crt", folder);
     struct fake_tls old, new;
 
     fake_tls_start(&old, first, "127.0.0.1", &yes, 1);
@@ -74,7 +77,8 @@ static void the_former_authority_is_tried_too(void **state)
         exchange(second, ca_file);
         for (int turn = 0; turn < 2; turn++) {
             assert_int_equal(ask(client, &new, ca_file, keeps_former).answer.outcome, HTTP_ANSWERED);
-            assert_int_equal(ask(client, &old, ca_file, keeps_former).answer.outcome, keeps_former ? HTTP_ANSWERED : HTTP_NOT_SENT);
+            assert_int_equal(ask(client, &old, ca_file, keeps_former).answer.outcome,
+                             keeps_former ? HTTP_ANSWERED : HTTP_NOT_SENT);
             assert_int_equal(http_client_former_hosts(client), keeps_former);
         }
         http_client_free(client);
@@ -86,8 +90,9 @@ static void the_former_authority_is_tried_too(void **state)
 /* Somebody has written the key, and not yet the certificate: no server is to blame, and nobody is kept out. */
 static void between_a_key_and_its_certificate(void **state)
 {
-    const char *folder = *state, *ca_file = scratch_path("%s/ca.crt", folder), *certificate = scratch_path("%s/client.crt", folder),
-               *key = scratch_path("%s/client.key", folder), *next = scratch_path("%s/next.crt", folder);
+    const char *folder = *state, *ca_file = scratch_path("%s/ca.crt", folder),
+               *certificate = scratch_path("%s/client.crt", folder), *key = scratch_path("%s/client.key", folder),
+               *next = scratch_path("%s/next.crt", folder);
     const struct http_tls tls = {.ca_file = ca_file, .cert_file = certificate, .key_file = key, .keeps_former = true};
     struct http_client *client = new_client(-1);
     struct fake_tls server;

@@ -1,4 +1,5 @@
-/* A permit that a person gave and that does nothing: told where it is about this pod, and where no later step may need it. */
+/* A permit that a person gave and that does nothing: told where it is about this pod, and where no later step may need
+ * it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,7 +15,8 @@ static const char *idle(const char *in_file, const char *in_record, enum join_ac
 {
     static char name[PERMIT_NAME_BYTES];
     struct bench *bench = bench_new();
-    struct join_decision decision = {.action = action, .reason = reason, .target = {BENCH_OURS + 1}, .cluster = {BENCH_CLUSTER}};
+    struct join_decision decision = {
+        .action = action, .reason = reason, .target = {BENCH_OURS + 1}, .cluster = {BENCH_CLUSTER}};
     const struct permit *permit;
 
     bench_with_data(bench);

@@ -9,8 +9,9 @@
 
 #include "usher/core/import/import_decision.h"
 
-/* v2: "-" gone, "v" there. Note: "-" none, "n" of this very value, "o" of an older one, "a" the same, and v3 had that one by itself. v3: "-" not there, "k" as it was with the note, "c" changed since, or never ours;
- * then "=" the same value, "!" another one, "?" not compared. */
+/* v2: "-" gone, "v" there. Note: "-" none, "n" of this very value, "o" of an older one, "a" the same, and v3 had that
+ * one by itself. v3: "-" not there, "k" as it was with the note, "c" changed since, or never ours; then "=" the same
+ * value, "!" another one, "?" not compared. */
 static const struct row {
     const char *seen;
     enum import_action action;
@@ -88,8 +89,12 @@ static struct order_decision await(uint64_t a, uint64_t b, uint64_t c, uint64_t 
     for (size_t i = 0; i < 3; i++) {
         view.list.members[i].id.value = i + 1;
         if (indexes[i] > 0)
-            view.endpoints[i] = (struct endpoint_view){
-                .state = ENDPOINT_SERVING, .cluster = {7}, .member = {i + 1}, .leader = {1}, .raft_term = 2, .raft_index = indexes[i]};
+            view.endpoints[i] = (struct endpoint_view){.state = ENDPOINT_SERVING,
+                                                       .cluster = {7},
+                                                       .member = {i + 1},
+                                                       .leader = {1},
+                                                       .raft_term = 2,
+                                                       .raft_index = indexes[i]};
     }
     return import_awaits(&view, seen);
 }
@@ -106,7 +111,8 @@ static void it_begins_when_all_agree(void **state)
     assert_int_equal(seen, 100);
     assert_int_equal(await(1, 100, 100, &seen).reason, REASON_VERIFY_BEHIND);
     assert_int_equal(await(1, 100, 100, &seen).target.value, 1);
-    assert_int_equal(await(300, 99, 200, &seen).action, ORDER_UNKNOWN); /* clients write: it has what all had when the waiting began */
+    assert_int_equal(await(300, 99, 200, &seen).action,
+                     ORDER_UNKNOWN); /* clients write: it has what all had when the waiting began */
     seen = 0;
     assert_int_equal(await(100, 100, 0, &seen).reason, REASON_VERIFY_SILENT);
     assert_int_equal(await(100, 100, 0, &seen).target.value, 3);

@@ -1,4 +1,5 @@
-/* `etcd-usher import-v2` as a whole, beside a small etcd of this file's own: it is killed at each call, and the answer of each call is lost. */
+/* `etcd-usher import-v2` as a whole, beside a small etcd of this file's own: it is killed at each call, and the answer
+ * of each call is lost. */
 #include <inttypes.h>
 #include <jansson.h>
 #include <setjmp.h>
@@ -40,7 +41,9 @@ static unsigned waits;
 static struct usher_error err;
 static char said[8192];
 
-/* --- the stores ---------------------------------------------------------------------------------------------------------------------------- */
+/* --- the stores
+ * ----------------------------------------------------------------------------------------------------------------------------
+ */
 static struct pair *find(struct store *store, const char *key)
 {
     for (size_t i = 0; i < store->count; i++)
@@ -49,7 +52,10 @@ static struct pair *find(struct store *store, const char *key)
     return NULL;
 }
 
-static int compare(const void *a, const void *b) { return strcmp(((const struct pair *)a)->key, ((const struct pair *)b)->key); }
+static int compare(const void *a, const void *b)
+{
+    return strcmp(((const struct pair *)a)->key, ((const struct pair *)b)->key);
+}
 
 static void put(struct store *store, const char *key, const char *value)
 {
@@ -90,11 +96,15 @@ static void write_v3(const char *key, const char *value)
     put(&v3, key, value);
 }
 
-/* --- etcd's words -------------------------------------------------------------------------------------------------------------------------- */
+/* --- etcd's words
+ * --------------------------------------------------------------------------------------------------------------------------
+ */
 static const char *decoded(const json_t *object, const char *name, char out[TEXT_BYTES])
 {
     const json_t *value = json_object_get(object, name);
-    int count = json_is_string(value) ? base64_read(json_string_value(value), json_string_length(value), (unsigned char *)out) : 0;
+    int count = json_is_string(value)
+                    ? base64_read(json_string_value(value), json_string_length(value), (unsigned char *)out)
+                    : 0;
 
     assert_true(count >= 0 && count < TEXT_BYTES);
     out[count] = '\0';
@@ -130,7 +140,8 @@ static json_t *range(const json_t *question)
     (void)decoded(question, "range_end", end);
     for (size_t i = 0; i < v3.count; i++) {
         const char *at = v3.pairs[i].key;
-        if ((end[0] == '\0' ? strcmp(at, key) == 0 : strcmp(at, key) >= 0 && strcmp(at, end) < 0) && json_array_size(found) < most)
+        if ((end[0] == '\0' ? strcmp(at, key) == 0 : strcmp(at, key) >= 0 && strcmp(at, end) < 0) &&
+            json_array_size(found) < most)
             json_array_append_new(found, pair_to_json(&v3.pairs[i]));
     }
     return json_pack("{s:o}", "kvs", found);
@@ -173,8 +184,8 @@ static json_t *transaction(const json_t *question)
     v3.revision += is_done && json_array_size(steps) > 0 ? 1 : 0;
     if (is_done)
         json_array_foreach(steps, i, part) json_array_append_new(responses, take_step(part));
-    return json_pack("{s:{s:o}, s:b, s:o}", "header", "revision", json_sprintf("%" PRIu64, v3.revision), "succeeded", is_done, "responses",
-                     responses);
+    return json_pack("{s:{s:o}, s:b, s:o}", "header", "revision", json_sprintf("%" PRIu64, v3.revision), "succeeded",
+                     is_done, "responses", responses);
 }
 
 static json_t *tree(void)
@@ -182,8 +193,8 @@ static json_t *tree(void)
     json_t *nodes = json_array();
 
     for (size_t i = 0; i < v2.count; i++)
-        json_array_append_new(nodes, json_pack("{s:s, s:s, s:I}", "key", v2.pairs[i].key, "value", v2.pairs[i].value, "modifiedIndex",
-                                               (json_int_t)v2.pairs[i].revision));
+        json_array_append_new(nodes, json_pack("{s:s, s:s, s:I}", "key", v2.pairs[i].key, "value", v2.pairs[i].value,
+                                               "modifiedIndex", (json_int_t)v2.pairs[i].revision));
     return json_pack("{s:{s:b, s:o}}", "node", "dir", true, "nodes", nodes);
 }
 
@@ -194,7 +205,8 @@ static json_t *answer_to(const char *path, const char *body, long *status)
     *status = 200;
     if (strncmp(path, "/v2/keys/_", 10) == 0) {
         *status = 404;
-        answer = json_pack("{s:i, s:s, s:I}", "errorCode", 100, "message", "Key not found", "index", (json_int_t)v2.revision);
+        answer = json_pack("{s:i, s:s, s:I}", "errorCode", 100, "message", "Key not found", "index",
+                           (json_int_t)v2.revision);
     } else if (strncmp(path, "/v2/keys/?", 10) == 0) {
         answer = tree();
     } else if (strcmp(path, "/v3/kv/range") == 0) {
@@ -207,7 +219,8 @@ static json_t *answer_to(const char *path, const char *body, long *status)
     return answer;
 }
 
-static void ask(void *self, const char *address, const char *path, const char *body, struct deadline deadline, struct plain_answer *out)
+static void ask(void *self, const char *address, const char *path, const char *body, struct deadline deadline,
+                struct plain_answer *out)
 {
     bool is_lost = ++calls == fails_at;
     json_t *answer;
@@ -240,7 +253,9 @@ static void ask(void *self, const char *address, const char *path, const char *b
     json_decref(answer);
 }
 
-/* --- a run --------------------------------------------------------------------------------------------------------------------------------- */
+/* --- a run
+ * ---------------------------------------------------------------------------------------------------------------------------------
+ */
 static void say(void *self, const char *line)
 {
     size_t length = strlen(said);
@@ -323,7 +338,8 @@ static void assert_brought(const char *when)
     for (size_t i = 0; i < v2.count; i++) {
         const struct pair *pair = find(&v3, v2.pairs[i].key);
         if (pair == NULL || strcmp(pair->value, v2.pairs[i].value) != 0)
-            fail_msg("%s: %s is %s: %s%s", when, v2.pairs[i].key, pair == NULL ? "missing" : pair->value, said, err.text);
+            fail_msg("%s: %s is %s: %s%s", when, v2.pairs[i].key, pair == NULL ? "missing" : pair->value, said,
+                     err.text);
     }
 }
 

@@ -66,7 +66,8 @@ static void nothing_rather_than_half(void **state)
     char text[256];
 
     (void)state;
-    assert_false(initial_cluster_render(list, (struct member_id){0xee}, "me", text, sizeof text)); /* we are not in it */
+    assert_false(
+        initial_cluster_render(list, (struct member_id){0xee}, "me", text, sizeof text)); /* we are not in it */
     assert_string_equal(text, "");
     assert_false(initial_cluster_render(list, (struct member_id){0}, "me", text, sizeof text));
     assert_false(initial_cluster_render(list, (struct member_id){0xcd}, "", text, sizeof text));

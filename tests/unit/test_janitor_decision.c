@@ -1,4 +1,5 @@
-/* Whom the janitor takes out, and when (docs/design.md, Dead members): a row is what differs from a dead member that is due. */
+/* Whom the janitor takes out, and when (docs/design.md, Dead members): a row is what differs from a dead member that is
+ * due. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -64,9 +65,9 @@ static const struct row {
     uint64_t chosen;
     enum dead_action action;
 } rows[] = {
-#define ROW(bend, chosen, action)                                                                                                          \
-    {                                                                                                                                      \
-#bend, bend, chosen, action                                                                                                        \
+#define ROW(bend, chosen, action)                                                                                      \
+    {                                                                                                                  \
+#bend, bend, chosen, action                                                                                    \
     }
     ROW(plain, DEAD, DEAD_REMOVE),
     ROW(answers, 0, DEAD_UNKNOWN),
@@ -133,7 +134,8 @@ static void it_takes_an_unbroken_row(void **state)
         assert_int_equal(janitor_decide(&watch, dead, &facts, AFTER_MS).action, DEAD_WAIT);
     }
     facts.dead.now_ms = AFTER_MS + 60000 - 30000 + DEAD_GAP_MS + 1;
-    assert_int_equal(janitor_decide(&watch, dead, &facts, AFTER_MS).action, DEAD_WAIT); /* nobody knows what was in between */
+    assert_int_equal(janitor_decide(&watch, dead, &facts, AFTER_MS).action,
+                     DEAD_WAIT); /* nobody knows what was in between */
     assert_int_equal(watch.since_ms, facts.dead.now_ms);
     assert_int_equal(janitor_decide(&watch, (struct member_id){0}, &facts, AFTER_MS).action, DEAD_UNKNOWN);
     assert_false(watch.was_seen);

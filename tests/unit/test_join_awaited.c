@@ -35,7 +35,10 @@ static void ours_has_run(struct bench *b) { b->view.list.members[1].client_urls.
 static void ours_is_a_learner(struct bench *b) { b->view.list.members[1].is_learner = true; }
 static void the_other_never_ran(struct bench *b) { b->view.list.members[0].client_urls.count = 0; }
 static void the_list_is_our_own(struct bench *b) { b->view.list_from.value = BENCH_OURS; }
-static void the_entry_is_anothers(struct bench *b) { bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://other:2380"); }
+static void the_entry_is_anothers(struct bench *b)
+{
+    bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://other:2380");
+}
 static void somebody_runs_as_ours(struct bench *b) { bench_endpoint(b, BENCH_OURS, BENCH_CLUSTER, ENDPOINT_NO_QUORUM); }
 static void it_calls_here(struct bench *b) { b->facts.is_called = TRI_YES; }
 static void it_calls_elsewhere(struct bench *b) { b->facts.is_called = TRI_NO; }

@@ -1,4 +1,5 @@
-/* What speaks against an ADD, one row a case: how the facts differ from a fresh pod beside a healthy cluster that reaches everybody. */
+/* What speaks against an ADD, one row a case: how the facts differ from a fresh pod beside a healthy cluster that
+ * reaches everybody. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -158,11 +159,13 @@ static void a_row_decides(void **state)
                                       : row->reason == REASON_SINGLE_MEMBER_TOO_OLD                        ? JOIN_REFUSE
                                                                                                            : JOIN_WAIT);
     assert_int_equal(decision.target.value, row->target);
-    assert_int_equal(decision.again_in_ms, decision.action == JOIN_WAIT ? bench_again_ms(&bench->facts, decision.reason) : 0);
+    assert_int_equal(decision.again_in_ms,
+                     decision.action == JOIN_WAIT ? bench_again_ms(&bench->facts, decision.reason) : 0);
     free(bench);
 }
 
-/* Added for this very volume, then the peer URL changed: nobody else would take that learner out (it would be waited for without end). */
+/* Added for this very volume, then the peer URL changed: nobody else would take that learner out (it would be waited
+ * for without end). */
 static void our_own_learner_under_an_old_url_is_taken_out(void **state)
 {
     struct bench *bench = bench_new();
@@ -204,7 +207,8 @@ static void who_cannot_start_changes_nothing(void **state)
     free(bench);
 }
 
-/* Of our own set, never started, and for long nothing has listened where it should be: the roll-out that would mend its pod may wait for us. */
+/* Of our own set, never started, and for long nothing has listened where it should be: the roll-out that would mend its
+ * pod may wait for us. */
 static void a_learner_that_was_left_behind_gives_way(void **state)
 {
     struct bench *bench = bench_new();
@@ -227,7 +231,8 @@ static void a_learner_that_was_left_behind_gives_way(void **state)
     assert_int_equal(join_decide(&bench->facts).action, JOIN_WAIT);
     bench->facts.learner_gone_ms = JOIN_LEARNER_GONE_MS;
     decision = join_decide(&bench->facts);
-    assert_true(decision.action == JOIN_REMOVE && decision.target.value == 0xe1 && decision.reason == REASON_LEARNER_LEFT_BEHIND);
+    assert_true(decision.action == JOIN_REMOVE && decision.target.value == 0xe1 &&
+                decision.reason == REASON_LEARNER_LEFT_BEHIND);
     learner->client_urls.count = 1; /* it ran */
     assert_int_equal(join_decide(&bench->facts).action, JOIN_WAIT);
     bench->view.list_from = bench->view.list.members[0].id;
@@ -256,7 +261,8 @@ static void an_entry_whose_url_leads_to_a_member_is_taken_back(void **state)
     assert_int_equal(join_decide(&bench->facts).action, JOIN_START_JOINING);
     a_member_holds_our_url(bench);
     decision = join_decide(&bench->facts);
-    assert_true(decision.action == JOIN_REMOVE && decision.target.value == BENCH_OURS && decision.reason == REASON_OWN_URL_HELD);
+    assert_true(decision.action == JOIN_REMOVE && decision.target.value == BENCH_OURS &&
+                decision.reason == REASON_OWN_URL_HELD);
     free(bench);
 }
 
@@ -266,7 +272,8 @@ int main(void)
     size_t count = 0;
 
     for (; count < sizeof rows / sizeof rows[0]; count++)
-        tests[count] = (struct CMUnitTest){rows[count].name, a_row_decides, NULL, NULL, (void *)(uintptr_t)&rows[count]};
+        tests[count] =
+            (struct CMUnitTest){rows[count].name, a_row_decides, NULL, NULL, (void *)(uintptr_t)&rows[count]};
     tests[count++] = (struct CMUnitTest)cmocka_unit_test(our_own_learner_under_an_old_url_is_taken_out);
     tests[count++] = (struct CMUnitTest)cmocka_unit_test(who_cannot_start_changes_nothing);
     tests[count++] = (struct CMUnitTest)cmocka_unit_test(a_learner_that_was_left_behind_gives_way);

@@ -1,5 +1,5 @@
-/* Every row of the join table, and what may not happen beside it. One row a case: how the facts differ from a fresh pod beside a healthy
- * cluster, and the one action with its reason. */
+/* Every row of the join table, and what may not happen beside it. One row a case: how the facts differ from a fresh pod
+ * beside a healthy cluster, and the one action with its reason. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -23,14 +23,20 @@ static void place_unknown(struct bench *b) { b->facts.data_place = PLACE_UNKNOWN
 static void wal_unknown(struct bench *b) { b->facts.wal.state = WAL_UNKNOWN; }
 static void not_looked(struct bench *b) { b->facts.view = NULL; }
 static void data(struct bench *b) { bench_with_data(b), bench_listed(b); }
-static void foreign_by_record(struct bench *b) { data(b), bench_recorded(b), b->record.cluster.value = BENCH_OTHER_CLUSTER; }
+static void foreign_by_record(struct bench *b)
+{
+    data(b), bench_recorded(b), b->record.cluster.value = BENCH_OTHER_CLUSTER;
+}
 static void foreign_unreachable(struct bench *b) { foreign_by_record(b), bench_unreachable(b); }
 static void foreign_elsewhere(struct bench *b)
 {
     foreign_by_record(b), bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://new:2380");
 }
 static void foreign_removed(struct bench *b) { foreign_by_record(b), b->view.list.count--; }
-static void foreign_by_expected(struct bench *b) { data(b), b->facts.settings.expected_cluster.value = BENCH_OTHER_CLUSTER; }
+static void foreign_by_expected(struct bench *b)
+{
+    data(b), b->facts.settings.expected_cluster.value = BENCH_OTHER_CLUSTER;
+}
 static void foreign_slot(struct bench *b) { data(b), b->facts.volume.is_another_slots = TRI_YES; }
 static void foreign_slot_empty(struct bench *b) { b->facts.volume.is_another_slots = TRI_YES; }
 static void foreign_archive_permit(struct bench *b) { foreign_slot(b), bench_permit(b, "archive=a0"); }
@@ -41,13 +47,22 @@ static void forgotten_by_a_quorum_s_member(struct bench *b)
     data(b), b->record.forgotten_count = 1, b->record.forgotten[0].value = BENCH_CLUSTER;
 }
 static void forgotten(struct bench *b) { forgotten_by_a_quorum_s_member(b), bench_unreachable(b); }
-static void unreadable_record_is_no_ground(struct bench *b) { foreign_by_record(b), b->record.state = RECORD_UNREADABLE; }
+static void unreadable_record_is_no_ground(struct bench *b)
+{
+    foreign_by_record(b), b->record.state = RECORD_UNREADABLE;
+}
 static void two_clusters(struct bench *b) { b->view.endpoints[1].cluster.value = BENCH_OTHER_CLUSTER; }
-static void last_of_another_cluster(struct bench *b) { b->view.endpoints[b->view.endpoint_count - 1].cluster.value = BENCH_OTHER_CLUSTER; }
+static void last_of_another_cluster(struct bench *b)
+{
+    b->view.endpoints[b->view.endpoint_count - 1].cluster.value = BENCH_OTHER_CLUSTER;
+}
 static void last_is_not_the_recorded(struct bench *b) { bench_recorded(b), last_of_another_cluster(b); }
 static void another_remembered(struct bench *b) { two_clusters(b), b->view.endpoints[1].is_remembered = true; }
 static void other_than_recorded(struct bench *b) { bench_recorded(b), b->record.cluster.value = BENCH_OTHER_CLUSTER; }
-static void other_than_recorded_and_each_other(struct bench *b) { other_than_recorded(b), b->view.endpoints[1].cluster.value = 0xc3; }
+static void other_than_recorded_and_each_other(struct bench *b)
+{
+    other_than_recorded(b), b->view.endpoints[1].cluster.value = 0xc3;
+}
 static void other_than_expected(struct bench *b) { b->facts.settings.expected_cluster.value = BENCH_OTHER_CLUSTER; }
 static void other_than_recorded_forget(struct bench *b) { other_than_recorded(b), bench_permit(b, "forget=c2"); }
 static void stray_seed_with_data(struct bench *b) { data(b), two_clusters(b); }
@@ -59,7 +74,8 @@ static void stray_seed_permit(struct bench *b) { stray_seed_in_an_outage(b), ben
 static void stray_seed_permit_for_another(struct bench *b) { stray_seed_in_an_outage(b), bench_permit(b, "start=a1"); }
 static void stray_seed_and_our_notes(struct bench *b)
 {
-    bench_set(b->facts.volume.owner_slot, NAME_BYTES, "pod-0"), stray_seed_in_an_outage(b), b->facts.volume.cluster.value = BENCH_CLUSTER;
+    bench_set(b->facts.volume.owner_slot, NAME_BYTES, "pod-0"), stray_seed_in_an_outage(b),
+        b->facts.volume.cluster.value = BENCH_CLUSTER;
 }
 static void stray_seed_and_others_notes(struct bench *b)
 {
@@ -73,7 +89,10 @@ static void stray_forgotten(struct bench *b)
     stray_seed_with_record(b);
     b->record.forgotten_count = 1, b->record.forgotten[0].value = BENCH_OTHER_CLUSTER;
 }
-static void stray_forgotten_remembered(struct bench *b) { stray_forgotten(b), b->view.endpoints[1].is_remembered = true; }
+static void stray_forgotten_remembered(struct bench *b)
+{
+    stray_forgotten(b), b->view.endpoints[1].is_remembered = true;
+}
 
 /* -- data with ids -- */
 static void data_unreachable(struct bench *b) { data(b), bench_unreachable(b); }
@@ -83,11 +102,15 @@ static void data_no_quorum_copy(struct bench *b)
     data_no_quorum(b);
     b->view.endpoints[0].member.value = BENCH_OURS, b->view.endpoints[0].cluster.value = BENCH_CLUSTER;
 }
-static void mark(struct bench *b) { b->facts.volume.left.cluster.value = BENCH_CLUSTER, b->facts.volume.left.member.value = BENCH_OURS; }
+static void mark(struct bench *b)
+{
+    b->facts.volume.left.cluster.value = BENCH_CLUSTER, b->facts.volume.left.member.value = BENCH_OURS;
+}
 static void dead_unreachable(struct bench *b) { data_unreachable(b), mark(b); }
 static void alone_in_the_past(struct bench *b)
 {
-    b->facts.database = (struct database_facts){.applied_index = 100, .member_count = 1, .known_count = 1, .known = {{BENCH_OURS}}};
+    b->facts.database =
+        (struct database_facts){.applied_index = 100, .member_count = 1, .known_count = 1, .known = {{BENCH_OURS}}};
 }
 static void older_copy(struct bench *b)
 {
@@ -110,11 +133,21 @@ static void copy_connected(struct bench *b) { data(b), b->facts.our_gauge = GAUG
 static void copy_connected_long(struct bench *b) { copy_connected(b), b->facts.looked_for_ms = JOIN_LOOK_MS; }
 static void copy_heard(struct bench *b) { copy_connected(b), b->facts.our_id_is_heard = true; }
 static void copy_heard_permit(struct bench *b) { copy_heard(b), bench_permit(b, "start=a0"); }
-static void url_changed(struct bench *b) { data(b), bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://new:2380"); }
-static void entry_elsewhere(struct bench *b) { url_changed(b), b->facts.volume.is_another_slots = TRI_YES, bench_permit(b, "start=a0"); }
+static void url_changed(struct bench *b)
+{
+    data(b), bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://new:2380");
+}
+static void entry_elsewhere(struct bench *b)
+{
+    url_changed(b), b->facts.volume.is_another_slots = TRI_YES, bench_permit(b, "start=a0");
+}
 static void url_changed_learner(struct bench *b) { url_changed(b), b->view.list.members[3].is_learner = true; }
-static void url_of_another(struct bench *b) { data(b), bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://pod-1:2380"); }
-/* Two volumes changed places, and the other one's member runs already: under our URL in the list, and at another address. */
+static void url_of_another(struct bench *b)
+{
+    data(b), bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://pod-1:2380");
+}
+/* Two volumes changed places, and the other one's member runs already: under our URL in the list, and at another
+ * address. */
 static void volumes_swapped(struct bench *b)
 {
     url_of_another(b), b->facts.volume.is_another_slots = TRI_YES, bench_permit(b, "start=a0");
@@ -138,18 +171,25 @@ static void removed_by_the_past(struct bench *b)
     removed(b), b->facts.database.applied_index = 101, b->view.endpoints[0].raft_index = 100;
 }
 static void removed_by_the_past_permit(struct bench *b) { removed_by_the_past(b), bench_permit(b, "archive=a0"); }
-static void newer_than_all(struct bench *b) { data(b), b->facts.database.applied_index = 101, b->view.endpoints[0].raft_index = 100; }
+static void newer_than_all(struct bench *b)
+{
+    data(b), b->facts.database.applied_index = 101, b->view.endpoints[0].raft_index = 100;
+}
 static void newer_than_all_permit(struct bench *b) { newer_than_all(b), bench_permit(b, "archive=a0"); }
 static void removed_later(struct bench *b) { removed_by_the_past(b), b->view.endpoints[1].raft_index = 101; }
 static void removed_marked(struct bench *b) { removed(b), mark(b); }
 static void removed_never(struct bench *b) { removed_marked(b), b->facts.settings.rejoin = REJOIN_NEVER; }
 static void removed_refuse(struct bench *b) { removed_marked(b), b->facts.settings.stale_data = DATA_POLICY_REFUSE; }
 static void removed_refuse_permit(struct bench *b) { removed_refuse(b), bench_permit(b, "archive=a0"); }
-static void removed_no_space(struct bench *b) { removed_marked(b), b->facts.free_bytes = 10, b->view.endpoints[0].db_size_bytes = 11; }
+static void removed_no_space(struct bench *b)
+{
+    removed_marked(b), b->facts.free_bytes = 10, b->view.endpoints[0].db_size_bytes = 11;
+}
 /* The leader's database is what comes, wherever it stands among the endpoints; others may hold more that is free. */
 static void removed_space_for_the_leaders(struct bench *b)
 {
-    removed_no_space(b), b->view.endpoints[1].db_size_bytes = 9, b->view.endpoints[1].leader = b->view.endpoints[1].member;
+    removed_no_space(b), b->view.endpoints[1].db_size_bytes = 9,
+                         b->view.endpoints[1].leader = b->view.endpoints[1].member;
 }
 static void removed_drop(struct bench *b) { removed_no_space(b), bench_permit(b, "drop=a0"); }
 
@@ -171,11 +211,15 @@ static void own_record(struct bench *b)
     b->facts.volume.has_trace = true;
 }
 static void remains_own_join(struct bench *b) { remains(b), unstarted(b), own_record(b); }
-static void remains_of_another_join(struct bench *b) { remains_own_join(b), b->facts.volume.join_record.member.value = 0xdead; }
+static void remains_of_another_join(struct bench *b)
+{
+    remains_own_join(b), b->facts.volume.join_record.member.value = 0xdead;
+}
 static void remains_started(struct bench *b) { remains(b), bench_listed(b), own_record(b); }
 static void remains_nonce(struct bench *b)
 {
-    remains(b), bench_unreachable(b), bench_set(b->facts.volume.nonce, NONCE_BYTES, "n1"), b->facts.remains_hold_keys = TRI_NO;
+    remains(b), bench_unreachable(b), bench_set(b->facts.volume.nonce, NONCE_BYTES, "n1"),
+        b->facts.remains_hold_keys = TRI_NO;
 }
 static void remains_without_nonce(struct bench *b) { remains_nonce(b), b->facts.volume.nonce[0] = '\0'; }
 static void remains_with_keys(struct bench *b) { remains_nonce(b), b->facts.remains_hold_keys = TRI_YES; }
@@ -187,19 +231,34 @@ static void remains_no_quorum(struct bench *b) { remains(b), bench_no_quorum(b);
 static void fresh(struct bench *b) { (void)b; }
 static void fresh_bad_notes(struct bench *b) { b->facts.volume.is_readable = TRI_NO; }
 static void fresh_after_removal(struct bench *b) { b->facts.since_our_removal_ms = JOIN_AFTER_REMOVAL_MS - 1; }
-static void fresh_blocked(struct bench *b) { bench_member(b, 0xe0, 9)->is_learner = true, b->facts.learners_refused = 1; }
-static void fresh_blocker_gone(struct bench *b) { fresh_blocked(b), b->view.list.members[b->view.list.count - 1].is_learner = false; }
+static void fresh_blocked(struct bench *b)
+{
+    bench_member(b, 0xe0, 9)->is_learner = true, b->facts.learners_refused = 1;
+}
+static void fresh_blocker_gone(struct bench *b)
+{
+    fresh_blocked(b), b->view.list.members[b->view.list.count - 1].is_learner = false;
+}
 static void fresh_second_learner(struct bench *b) { fresh_blocked(b), b->facts.learners_refused = 2; }
 static void fresh_record_unreadable(struct bench *b) { b->record.state = RECORD_UNREADABLE; }
-static void fresh_record_long_unreadable(struct bench *b) { fresh_record_unreadable(b), b->facts.record_unread_ms = JOIN_LOOK_MS; }
-static void told_to_join_record_unreadable(struct bench *b) { fresh_record_unreadable(b), b->facts.settings.bootstrap = BOOTSTRAP_NEVER; }
+static void fresh_record_long_unreadable(struct bench *b)
+{
+    fresh_record_unreadable(b), b->facts.record_unread_ms = JOIN_LOOK_MS;
+}
+static void told_to_join_record_unreadable(struct bench *b)
+{
+    fresh_record_unreadable(b), b->facts.settings.bootstrap = BOOTSTRAP_NEVER;
+}
 static void own_unstarted(struct bench *b) { unstarted(b), own_record(b); }
 static void own_unstarted_url_moved(struct bench *b)
 {
     own_unstarted(b), bench_recorded(b);
     bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://moved:2380");
 }
-static void own_unstarted_answers(struct bench *b) { own_unstarted(b), bench_endpoint(b, BENCH_OURS, BENCH_CLUSTER, ENDPOINT_LEARNER); }
+static void own_unstarted_answers(struct bench *b)
+{
+    own_unstarted(b), bench_endpoint(b, BENCH_OURS, BENCH_CLUSTER, ENDPOINT_LEARNER);
+}
 static void others_unstarted(struct bench *b) { unstarted(b); }
 static void twin(struct bench *b) { bench_listed(b), bench_endpoint(b, BENCH_OURS, BENCH_CLUSTER, ENDPOINT_SERVING); }
 static void twin_permit(struct bench *b) { twin(b), bench_permit(b, "replace=a0"); }
@@ -214,17 +273,24 @@ static void lost_by_anothers_record(struct bench *b)
 {
     lost(b), led_by_the_record(b), bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://staging:2380");
 }
-static void lost_elsewhere(struct bench *b) { lost(b), bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://new:2380"); }
+static void lost_elsewhere(struct bench *b)
+{
+    lost(b), bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://new:2380");
+}
 static void lost_elsewhere_long(struct bench *b) { lost_elsewhere(b), b->facts.looked_for_ms = JOIN_MACHINE_GONE_MS; }
 static void lost_elsewhere_unclear(struct bench *b) { lost_elsewhere_long(b), b->facts.our_gauge = GAUGE_UNKNOWN; }
 static void lost_elsewhere_pod(struct bench *b) { lost_elsewhere(b), b->facts.has_api = true; }
 static void lost_elsewhere_permit(struct bench *b) { lost_elsewhere(b), bench_permit(b, "replace=a0"); }
 static void lost_and_only_remembered(struct bench *b) { lost(b), led_by_the_record(b); }
 /* Its volume notes the cluster before the lost member is taken out. */
-static void removed_a_moment_ago(struct bench *b) { led_by_the_record(b), bench_recorded(b), b->facts.volume.has_trace = true; }
+static void removed_a_moment_ago(struct bench *b)
+{
+    led_by_the_record(b), bench_recorded(b), b->facts.volume.has_trace = true;
+}
 static void given_and_down(struct bench *b)
 {
-    led_by_the_record(b), bench_set(b->view.endpoints[b->view.endpoint_count - 1].address, URL_BYTES, "http://pod-3:2379");
+    led_by_the_record(b),
+        bench_set(b->view.endpoints[b->view.endpoint_count - 1].address, URL_BYTES, "http://pod-3:2379");
 }
 static void led_in_kubernetes(struct bench *b) { led_by_the_record(b), b->facts.has_api = true; }
 static void led_by_another_sets_record(struct bench *b)
@@ -233,7 +299,8 @@ static void led_by_another_sets_record(struct bench *b)
 }
 static void led_by_our_sets_record(struct bench *b)
 {
-    led_by_another_sets_record(b), b->record.slot_count = 2, b->record.slots[1] = (struct record_slot){.name = "pod-7", .id = {0xa1}};
+    led_by_another_sets_record(b), b->record.slot_count = 2,
+                                   b->record.slots[1] = (struct record_slot){.name = "pod-7", .id = {0xa1}};
 }
 static void lost_no_record(struct bench *b) { lost(b), b->record.slot_count = 0; }
 static void lost_no_gauge(struct bench *b) { lost(b), b->facts.our_gauge = GAUGE_UNKNOWN; }
@@ -248,8 +315,14 @@ static void two_by_url(struct bench *b)
     bench_listed(b), b->facts.settings.peer_urls.count = 2;
     bench_set(b->facts.settings.peer_urls.url[1], URL_BYTES, "http://pod-1:2380");
 }
-static void url_and_name_of_who_lives(struct bench *b) { bench_listed(b), bench_recorded(b), b->record.slots[0].id.value = BENCH_OURS + 1; }
-static void url_and_record_differ(struct bench *b) { url_and_name_of_who_lives(b), b->view.endpoints[0].member.value = 0; }
+static void url_and_name_of_who_lives(struct bench *b)
+{
+    bench_listed(b), bench_recorded(b), b->record.slots[0].id.value = BENCH_OURS + 1;
+}
+static void url_and_record_differ(struct bench *b)
+{
+    url_and_name_of_who_lives(b), b->view.endpoints[0].member.value = 0;
+}
 static void no_quorum(struct bench *b) { bench_no_quorum(b); }
 /* Ours is empty, and so was another's of three. */
 static void no_quorum_lost(struct bench *b)
@@ -261,24 +334,35 @@ static void no_quorum_lost(struct bench *b)
 static void no_quorum_record_names_some(struct bench *b) { no_quorum_lost(b), b->record.endpoint_count = 0; }
 static void no_quorum_one_is_empty(struct bench *b) { no_quorum_lost(b), b->record.slots[1].is_empty = false; }
 
-/* By the list of one that answers: of two voters ours is lost, and the third member may be one, too, whatever that list calls it. */
+/* By the list of one that answers: of two voters ours is lost, and the third member may be one, too, whatever that list
+ * calls it. */
 static void no_quorum_by_a_list(struct bench *b)
 {
     no_quorum_one_is_empty(b), b->facts.has_own_list = true, b->view.cluster.value = BENCH_CLUSTER;
-    bench_member(b, BENCH_OURS, 0), bench_member(b, BENCH_OURS + 1, 1), bench_member(b, BENCH_OURS + 2, 2)->is_learner = true;
+    bench_member(b, BENCH_OURS, 0), bench_member(b, BENCH_OURS + 1, 1),
+        bench_member(b, BENCH_OURS + 2, 2)->is_learner = true;
 }
 static void no_quorum_beside_a_learner(struct bench *b)
 {
     no_quorum_by_a_list(b), bench_endpoint(b, BENCH_OURS + 2, BENCH_CLUSTER, ENDPOINT_LEARNER)->is_learner = true;
 }
 
-static void no_quorum_refused(struct bench *b) { no_quorum(b), b->view.endpoint_count = 1, b->view.endpoints[0].state = ENDPOINT_REFUSES; }
-static void no_quorum_unknown(struct bench *b) { no_quorum(b), b->view.endpoint_count = 1, b->view.endpoints[0].state = ENDPOINT_UNKNOWN; }
+static void no_quorum_refused(struct bench *b)
+{
+    no_quorum(b), b->view.endpoint_count = 1, b->view.endpoints[0].state = ENDPOINT_REFUSES;
+}
+static void no_quorum_unknown(struct bench *b)
+{
+    no_quorum(b), b->view.endpoint_count = 1, b->view.endpoints[0].state = ENDPOINT_UNKNOWN;
+}
 
 /* -- a set that moved away -- */
 static void moved(struct bench *b) { bench_recorded(b), b->record.has_moved_away = true; }
 static void moved_forget(struct bench *b) { moved(b), bench_permit(b, "forget=c1"); }
-static void forgotten_lives(struct bench *b) { b->record.forgotten_count = 1, b->record.forgotten[0].value = BENCH_CLUSTER; }
+static void forgotten_lives(struct bench *b)
+{
+    b->record.forgotten_count = 1, b->record.forgotten[0].value = BENCH_CLUSTER;
+}
 /* Nobody could write that down: the API of a cluster that was being shut down took no more writes. */
 static void moved_untold(struct bench *b) { bench_recorded(b), led_by_the_record(b); }
 static void moved_untold_told_to_join(struct bench *b) { moved_untold(b), b->view.endpoints[0].is_remembered = false; }
@@ -286,7 +370,10 @@ static void moved_untold_but_for_one(struct bench *b)
 {
     moved_untold(b), b->record.slots[b->record.slot_count++].id.value = BENCH_OURS + 1;
 }
-static void moved_untold_names_nobody(struct bench *b) { moved_untold(b), b->record.slots[0].id.value = 0, b->facts.has_api = true; }
+static void moved_untold_names_nobody(struct bench *b)
+{
+    moved_untold(b), b->record.slots[0].id.value = 0, b->facts.has_api = true;
+}
 static void moved_alone(struct bench *b) { moved(b), bench_unreachable(b); }
 static void moved_back_by_setting(struct bench *b) { moved(b), b->facts.settings.bootstrap = BOOTSTRAP_NEVER; }
 static void moved_back_with_its_volume(struct bench *b) { moved(b), b->facts.volume.has_trace = true; }
@@ -553,9 +640,10 @@ static void our_entry_is_the_wals(void **state)
 /* Each action has a name of its own, and those that change nothing are these. */
 static void actions_are_told_apart(void **state)
 {
-    static const char *const names[] = {"unknown",       "wait",      "refuse",  "keep",         "hold-removed",     "start",
-                                        "start-joining", "mark-left", "archive", "drop",         "delete-remains",   "add",
-                                        "remove",        "found",     "forget",  "confirm-stop", "withdraw-restore", "begin-restore"};
+    static const char *const names[] = {
+        "unknown",       "wait",      "refuse",  "keep",         "hold-removed",     "start",
+        "start-joining", "mark-left", "archive", "drop",         "delete-remains",   "add",
+        "remove",        "found",     "forget",  "confirm-stop", "withdraw-restore", "begin-restore"};
 
     (void)state;
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
@@ -574,7 +662,8 @@ int main(void)
     size_t count = 0;
 
     for (; count < sizeof rows / sizeof rows[0]; count++)
-        tests[count] = (struct CMUnitTest){rows[count].name, each_row_decides, NULL, NULL, (void *)(uintptr_t)&rows[count]};
+        tests[count] =
+            (struct CMUnitTest){rows[count].name, each_row_decides, NULL, NULL, (void *)(uintptr_t)&rows[count]};
     tests[count++] = (struct CMUnitTest)cmocka_unit_test(removals_name_a_member);
     tests[count++] = (struct CMUnitTest)cmocka_unit_test(refusals_name_their_permit);
     tests[count++] = (struct CMUnitTest)cmocka_unit_test(used_permits_are_named);

@@ -1,4 +1,5 @@
-/* Which entry of the member list is that of an empty volume: by its peer URL, by the set record, or by what was added for it. A wrong one would be taken out. */
+/* Which entry of the member list is that of an empty volume: by its peer URL, by the set record, or by what was added
+ * for it. A wrong one would be taken out. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +11,10 @@
 
 static void nobodys(struct bench *b) { (void)b; }
 static void by_url(struct bench *b) { bench_listed(b); }
-static void at_another_url(struct bench *b) { by_url(b), bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://other:2380"); }
+static void at_another_url(struct bench *b)
+{
+    by_url(b), bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://other:2380");
+}
 
 /* Added for this very volume; its URL is another one since. */
 static void outgrown(struct bench *b)
@@ -18,11 +22,17 @@ static void outgrown(struct bench *b)
     at_another_url(b), b->view.list.members[3].client_urls.count = 0;
     b->facts.volume.join_record.cluster.value = BENCH_CLUSTER, b->facts.volume.join_record.member.value = BENCH_OURS;
 }
-static void outgrown_elsewhere(struct bench *b) { outgrown(b), b->facts.volume.join_record.cluster.value = BENCH_OTHER_CLUSTER; }
+static void outgrown_elsewhere(struct bench *b)
+{
+    outgrown(b), b->facts.volume.join_record.cluster.value = BENCH_OTHER_CLUSTER;
+}
 static void outgrown_and_started(struct bench *b) { outgrown(b), b->view.list.members[3].client_urls.count = 1; }
 
 /* The name in the list leads here, too. */
-static void by_another_name(struct bench *b) { at_another_url(b), b->facts.here.count = 1, b->facts.here.ids[0].value = BENCH_OURS; }
+static void by_another_name(struct bench *b)
+{
+    at_another_url(b), b->facts.here.count = 1, b->facts.here.ids[0].value = BENCH_OURS;
+}
 static void by_another_name_of_who_lives(struct bench *b)
 {
     by_another_name(b), bench_endpoint(b, BENCH_OURS, BENCH_CLUSTER, ENDPOINT_SERVING);
@@ -31,10 +41,16 @@ static void by_another_name_of_a_slot(struct bench *b)
 {
     by_another_name(b), bench_recorded(b), bench_set(b->record.slots[0].name, NAME_BYTES, "pod-9");
 }
-static void by_another_name_beside_slots(struct bench *b) { by_another_name_of_a_slot(b), b->record.slots[0].id.value = BENCH_OURS + 1; }
+static void by_another_name_beside_slots(struct bench *b)
+{
+    by_another_name_of_a_slot(b), b->record.slots[0].id.value = BENCH_OURS + 1;
+}
 
 static void by_record(struct bench *b) { at_another_url(b), bench_recorded(b); }
-static void by_a_record_of_many(struct bench *b) { by_record(b), bench_set(b->view.list.members[0].name, NAME_BYTES, "pod-0"); }
+static void by_a_record_of_many(struct bench *b)
+{
+    by_record(b), bench_set(b->view.list.members[0].name, NAME_BYTES, "pod-0");
+}
 static void by_another_clusters_record(struct bench *b) { by_record(b), b->record.cluster.value = BENCH_OTHER_CLUSTER; }
 static void by_both(struct bench *b) { by_url(b), bench_recorded(b); }
 

@@ -1,4 +1,5 @@
-/* What a refusal offers is what would let it pass: no permit against a sign of life, and a name for data that has no ID. */
+/* What a refusal offers is what would let it pass: no permit against a sign of life, and a name for data that has no
+ * ID. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -127,7 +128,8 @@ static void nobody_is_replaced_by_an_etcd_that_cannot_start(void **state)
 /* Given for another day, or for what needs none by now: data starts, and nothing has to be taken out first. */
 static void a_permit_that_nobody_asks_for_is_not_used(void **state)
 {
-    static const char *const permits[] = {"start=a0", "archive=a0", "drop=a0", "replace=a0", "forget=c1", "archive=pod-0", "drop=pod-0"};
+    static const char *const permits[] = {"start=a0",  "archive=a0",    "drop=a0",   "replace=a0",
+                                          "forget=c1", "archive=pod-0", "drop=pod-0"};
 
     (void)state;
     for (size_t i = 0; i < sizeof permits / sizeof permits[0]; i++) {
@@ -197,7 +199,8 @@ static void one_permit_leads_to_the_next_question(void **state)
     free(bench);
 }
 
-/* Who joins anew needs room for the cluster's data beside its own. What is not ours, or cannot be read, goes aside at any price: its volume is of no use before. */
+/* Who joins anew needs room for the cluster's data beside its own. What is not ours, or cannot be read, goes aside at
+ * any price: its volume is of no use before. */
 static void what_a_permit_moves_aside_needs_room(void **state)
 {
     static const struct {
@@ -259,7 +262,8 @@ static void each_question_has_its_permits(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct bench *bench = bench_new();
-        const struct join_decision question = {.action = JOIN_REFUSE, .reason = rows[i].question, .target = {BENCH_OURS + 1}};
+        const struct join_decision question = {
+            .action = JOIN_REFUSE, .reason = rows[i].question, .target = {BENCH_OURS + 1}};
         struct join_decision decision;
         bench_with_data(bench), bench_listed(bench), bench_recorded(bench);
         bench_set(bench->record.claim.nonce, NONCE_BYTES, "n1");
@@ -268,8 +272,8 @@ static void each_question_has_its_permits(void **state)
         decision = join_ask_permits(&bench->facts, question);
         if (decision.action != rows[i].action || decision.reason != rows[i].then ||
             decision.used_permit.kind != bench->facts.file_permits.permits[0].kind)
-            fail_msg("%s with %s: %s, %s", reason_name(rows[i].question), rows[i].permit, join_action_name(decision.action),
-                     reason_name(decision.reason));
+            fail_msg("%s with %s: %s, %s", reason_name(rows[i].question), rows[i].permit,
+                     join_action_name(decision.action), reason_name(decision.reason));
         free(bench);
     }
 }
@@ -277,8 +281,8 @@ static void each_question_has_its_permits(void **state)
 /* A cluster that nobody can bring back is given up where the question is about it. */
 static void a_lost_cluster_is_forgotten(void **state)
 {
-    static const enum reason questions[] = {REASON_CLUSTERS_DISAGREE, REASON_FORGOTTEN_ANSWERS, REASON_RECORD_OF_ANOTHER,
-                                            REASON_RECORD_HAS_CLUSTER};
+    static const enum reason questions[] = {REASON_CLUSTERS_DISAGREE, REASON_FORGOTTEN_ANSWERS,
+                                            REASON_RECORD_OF_ANOTHER, REASON_RECORD_HAS_CLUSTER};
 
     (void)state;
     for (size_t i = 0; i < sizeof questions / sizeof questions[0]; i++) {
@@ -293,7 +297,8 @@ static void a_lost_cluster_is_forgotten(void **state)
     }
 }
 
-/* Another cluster answers than the recorded one. To forget that is offered only when no volume is left that could bring it back. */
+/* Another cluster answers than the recorded one. To forget that is offered only when no volume is left that could bring
+ * it back. */
 static void a_recorded_cluster_is_given_up_when_nobody_has_it(void **state)
 {
     struct bench *bench = bench_new();

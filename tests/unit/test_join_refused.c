@@ -1,5 +1,5 @@
-/* etcd refuses a member add because a voter is away: who is asked next, and what is told of whom. And the ways of the peer URLs, asked right before
- * an add alone. */
+/* etcd refuses a member add because a voter is away: who is asked next, and what is told of whom. And the ways of the
+ * peer URLs, asked right before an add alone. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -30,7 +30,8 @@ static int set_up(void **state)
     usher_init(&usher, &fake.settings, &fake.world, &fake.store);
     usher.view = fake.view;
     usher.record = fake.record;
-    fake.answer = (struct etcd_answer){.outcome = CALL_REFUSED, .refusal = REFUSAL_UNHEALTHY_CLUSTER, .cluster = {FAKE_CLUSTER}};
+    fake.answer =
+        (struct etcd_answer){.outcome = CALL_REFUSED, .refusal = REFUSAL_UNHEALTHY_CLUSTER, .cluster = {FAKE_CLUSTER}};
     snprintf(fake.answer.message, sizeof fake.answer.message, "etcdserver: unhealthy cluster");
     return 0;
 }
@@ -85,7 +86,8 @@ static void who_does_not_reach_whom_is_named(void **state)
 
     (void)state;
     whom_describe_away(&usher, "http://1", text, sizeof text);
-    assert_non_null(strstr(text, "member 2 (etcd-1, http://etcd-1.peers:2380) has no peer connection to member 1 (etcd-0"));
+    assert_non_null(
+        strstr(text, "member 2 (etcd-1, http://etcd-1.peers:2380) has no peer connection to member 1 (etcd-0"));
     assert_null(strstr(text, "remove"));
     fake.shows_connected = true;
     whom_describe_away(&usher, "http://1", text, sizeof text);

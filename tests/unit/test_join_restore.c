@@ -19,7 +19,10 @@ static void begun(void) { scene_begin(bench, "pod-0"); }
 static void begun_by_another(void) { scene_begin(bench, "pod-1"); }
 static void we_stopped(void) { (void)set_record_note_stopped(&bench->record, "pod-0", SCENE_REVISION); }
 static void all_stopped(void) { scene_stop_all(bench); }
-static void others_lost(void) { (void)(set_record_note_lost(&bench->record, "pod-1") && set_record_note_lost(&bench->record, "pod-2")); }
+static void others_lost(void)
+{
+    (void)(set_record_note_lost(&bench->record, "pod-1") && set_record_note_lost(&bench->record, "pod-2"));
+}
 static void one_has_newer_data(void) { (void)set_record_note_stopped(&bench->record, "pod-2", SCENE_REVISION + 1); }
 static void newer_data_is_given_up(void) { bench->record.restore.accepts_newer_data = true; }
 static void withdrawn(void) { (void)set_record_withdraw_restore(&bench->record, "cancelled"); }
@@ -37,7 +40,8 @@ static void backup_recorded(void) { bench->record.snapshot.at_s = 1; }
 static void others_empty(void) { bench->record.slots[1].is_empty = bench->record.slots[2].is_empty = true; }
 static void recorded(void)
 {
-    (void)set_record_adopt(&bench->record, (struct cluster_id){BENCH_OTHER_CLUSTER}, "pod-1", (struct member_id){7}, NULL);
+    (void)set_record_adopt(&bench->record, (struct cluster_id){BENCH_OTHER_CLUSTER}, "pod-1", (struct member_id){7},
+                           NULL);
 }
 
 static void earlier_nonce(void) { bench_set(bench->facts.volume.nonce, NONCE_BYTES, "ee"); }
@@ -82,7 +86,10 @@ static const struct row {
     enum join_action action;
     enum reason reason;
 } rows[] = {
-    {"R0 a stopped member stays down without the record", {noted_stop, unreadable_record}, JOIN_WAIT, REASON_RECORD_NOT_READABLE},
+    {"R0 a stopped member stays down without the record",
+     {noted_stop, unreadable_record},
+     JOIN_WAIT,
+     REASON_RECORD_NOT_READABLE},
     {"R0 so does one whose cluster another agent has replaced",
      {other_site_serves, unreadable_record},
      JOIN_WAIT,
@@ -91,13 +98,19 @@ static const struct row {
      {empty_volume, unreadable_record, restored_cluster_answers},
      JOIN_WAIT,
      REASON_RECORD_NOT_READABLE},
-    {"it joins any other cluster", {empty_volume, unreadable_record, original_cluster_answers}, JOIN_ADD, REASON_ADD_LEARNER},
+    {"it joins any other cluster",
+     {empty_volume, unreadable_record, original_cluster_answers},
+     JOIN_ADD,
+     REASON_ADD_LEARNER},
     {"it joins if the record is forbidden",
      {empty_volume, unreadable_record, restored_cluster_answers, record_is_denied},
      JOIN_ADD,
      REASON_ADD_LEARNER},
     {"data of a superseded restore", {begun, third_cluster, earlier_nonce}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
-    {"the same, later", {begun_by_another, recorded, third_cluster, earlier_nonce}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
+    {"the same, later",
+     {begun_by_another, recorded, third_cluster, earlier_nonce},
+     JOIN_ARCHIVE,
+     REASON_ARCHIVE_REPLACED},
     {"foreign data", {begun_by_another, recorded, third_cluster}, JOIN_REFUSE, REASON_FOREIGN_CLUSTER},
     {"any other member starts without it", {unreadable_record}, JOIN_START, REASON_START_UNSEEN},
     {"a withdrawn request starts the old data", {requested, noted_stop, withdrawn}, JOIN_START, REASON_START_UNSEEN},
@@ -110,25 +123,40 @@ static const struct row {
     {"R1", {requested_by_another}, JOIN_CONFIRM_STOP, REASON_RESTORE_STOPPING},
     {"R1 beside a live quorum", {requested_by_another, old_quorum_answers}, JOIN_CONFIRM_STOP, REASON_RESTORE_STOPPING},
     {"R2 our own site first", {requested_to_join, we_stopped, other_site_serves}, JOIN_WAIT, REASON_RESTORE_STOPPING},
-    {"R2 nothing is given up before the new cluster serves", {requested_to_join, all_stopped}, JOIN_WAIT, REASON_RESTORE_AWAITS_SITE},
+    {"R2 nothing is given up before the new cluster serves",
+     {requested_to_join, all_stopped},
+     JOIN_WAIT,
+     REASON_RESTORE_AWAITS_SITE},
     {"R2", {requested_to_join, all_stopped, other_site_serves}, JOIN_BEGIN_RESTORE, REASON_RESTORE_BEGINS},
     {"R3 stopping", {requested_by_another, all_stopped}, JOIN_WAIT, REASON_RESTORE_AWAITED},
-    {"R3 the first pod does not bootstrap", {begun_by_another, empty_volume, stale_setting}, JOIN_WAIT, REASON_RESTORE_AWAITED},
+    {"R3 the first pod does not bootstrap",
+     {begun_by_another, empty_volume, stale_setting},
+     JOIN_WAIT,
+     REASON_RESTORE_AWAITED},
     {"R4 the snapshot is gone", {requested, we_stopped, no_snapshot}, JOIN_WITHDRAW_RESTORE, REASON_RESTORE_UNUSABLE},
     {"R4 newer data", {requested, all_stopped, one_has_newer_data}, JOIN_WITHDRAW_RESTORE, REASON_RESTORE_OLDER},
     {"R5", {requested, we_stopped}, JOIN_WAIT, REASON_RESTORE_STOPPING},
     {"R6 a quorum", {requested, all_stopped, old_quorum_answers}, JOIN_WITHDRAW_RESTORE, REASON_RESTORE_SITE_RUNS},
     {"R6 one member", {requested, all_stopped, old_member_answers}, JOIN_WAIT, REASON_RESTORE_STOPPING},
-    {"R7 whatever the bootstrap policy", {requested, all_stopped, never_bootstraps}, JOIN_BEGIN_RESTORE, REASON_RESTORE_BEGINS},
+    {"R7 whatever the bootstrap policy",
+     {requested, all_stopped, never_bootstraps},
+     JOIN_BEGIN_RESTORE,
+     REASON_RESTORE_BEGINS},
     {"R7 without lost members", {requested, we_stopped, others_lost}, JOIN_BEGIN_RESTORE, REASON_RESTORE_BEGINS},
-    {"R7 with consent", {requested, all_stopped, one_has_newer_data, newer_data_is_given_up}, JOIN_BEGIN_RESTORE, REASON_RESTORE_BEGINS},
+    {"R7 with consent",
+     {requested, all_stopped, one_has_newer_data, newer_data_is_given_up},
+     JOIN_BEGIN_RESTORE,
+     REASON_RESTORE_BEGINS},
     {"R8 archive", {begun}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
     {"R8 archive damaged data", {begun, torn_wal}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
     {"R8 bootstrap", {begun, empty_volume, never_bootstraps}, JOIN_FOUND, REASON_FOUND_FROM_SNAPSHOT},
     {"R8 never an empty cluster", {begun, empty_volume, no_snapshot}, JOIN_WAIT, REASON_RESTORE_UNUSABLE},
     {"restored data starts", {begun, restored_data}, JOIN_START, REASON_START_UNSEEN},
     {"the others archive once it is recorded", {begun_by_another, recorded}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
-    {"also beside a returning site", {begun_by_another, recorded, old_quorum_answers}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
+    {"also beside a returning site",
+     {begun_by_another, recorded, old_quorum_answers},
+     JOIN_ARCHIVE,
+     REASON_ARCHIVE_REPLACED},
 };
 
 /* `etcd-usher explain facts.json` has to come to the same decision. */
@@ -181,12 +209,12 @@ static void a_recorded_backup_is_not_passed_over(void **state)
 }
 
 /* Changes one fact of a fresh scene, and expects that objection. */
-#define OBJECTS(change, expected)                                                                                                          \
-    do {                                                                                                                                   \
-        struct join_facts *facts = &(bench = scene_new())->facts;                                                                          \
-        change;                                                                                                                            \
-        assert_int_equal(restore_object(facts), expected);                                                                                 \
-        free(bench);                                                                                                                       \
+#define OBJECTS(change, expected)                                                                                      \
+    do {                                                                                                               \
+        struct join_facts *facts = &(bench = scene_new())->facts;                                                      \
+        change;                                                                                                        \
+        assert_int_equal(restore_object(facts), expected);                                                             \
+        free(bench);                                                                                                   \
     } while (0)
 
 static void objections_to_the_snapshot(void **state)
@@ -209,7 +237,8 @@ static void objections_to_the_pod(void **state)
     OBJECTS((facts->free_bytes = SCENE_BYTES, facts->has_wal_dir = true), OBJECTION_NONE);
     OBJECTS(facts->restore_tool = RESTORE_TOOL_NONE, OBJECTION_NO_TOOL);
     OBJECTS(facts->restore_tool = RESTORE_TOOL_ETCDCTL, OBJECTION_NO_TOOL);
-    OBJECTS((facts->restore_tool = RESTORE_TOOL_ETCDCTL, facts->snapshot.version[2] = facts->etcd_version[2] = '5'), OBJECTION_NONE);
+    OBJECTS((facts->restore_tool = RESTORE_TOOL_ETCDCTL, facts->snapshot.version[2] = facts->etcd_version[2] = '5'),
+            OBJECTION_NONE);
     OBJECTS(facts->wal.is_denied = true, OBJECTION_VOLUME);
     OBJECTS(facts->volume.is_readable = TRI_NO, OBJECTION_VOLUME);
     OBJECTS(facts->volume.is_another_slots = TRI_YES, OBJECTION_VOLUME);
@@ -218,7 +247,8 @@ static void objections_to_the_pod(void **state)
 
 static void the_bump_reaches_the_minimum(void **state)
 {
-    const struct snapshot_file plain = {.revision = 50, .key_revision = 50}, compacted = {.revision = 50, .key_revision = 20};
+    const struct snapshot_file plain = {.revision = 50, .key_revision = 50},
+                               compacted = {.revision = 50, .key_revision = 20};
 
     (void)state;
     assert_int_equal(restore_revision_bump(&plain, 0, 1000), 1000);
@@ -238,6 +268,7 @@ int main(void)
     };
 
     for (size_t i = 0; i < ROWS; i++)
-        tests[OTHERS + i] = (struct CMUnitTest){.name = rows[i].name, .test_func = row_holds, .initial_state = (void *)(uintptr_t)&rows[i]};
+        tests[OTHERS + i] = (struct CMUnitTest){
+            .name = rows[i].name, .test_func = row_holds, .initial_state = (void *)(uintptr_t)&rows[i]};
     return cmocka_run_group_tests_name("join_restore", tests, NULL, NULL);
 }

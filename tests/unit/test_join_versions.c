@@ -57,7 +57,11 @@ static void an_entry_stays_though_others_fall_silent(void **state)
 {
     static const struct row rows[] = {
         {"the older ones are silent", "3.5.36", {"3.6.17", "", ""}, JOIN_START_JOINING, REASON_START_JOINING},
-        {"all say that they are newer", "3.5.36", {"3.6.17", "3.6.17", "3.6.17"}, JOIN_REMOVE, REASON_VERSION_TAKEN_BACK},
+        {"all say that they are newer",
+         "3.5.36",
+         {"3.6.17", "3.6.17", "3.6.17"},
+         JOIN_REMOVE,
+         REASON_VERSION_TAKEN_BACK},
         {"it would end an older one", "3.6.17", {"3.5.36", "", "3.4.23"}, JOIN_REMOVE, REASON_VERSION_TAKEN_BACK},
         {"not asked yet", "3.6.17", {"3.5.36", "3.5.36", NULL}, JOIN_WAIT, REASON_FACTS_INCOMPLETE},
     };
@@ -144,15 +148,17 @@ static void lowest_and_highest_are_told(void **state)
     free(bench);
 }
 
-/* An upgrade from 3.4 to 3.5 is nearly done, and the member that is left of 3.4 keeps silent: it would panic at the first entry of a 3.6. */
+/* An upgrade from 3.4 to 3.5 is nearly done, and the member that is left of 3.4 keeps silent: it would panic at the
+ * first entry of a 3.6. */
 static void the_cluster_speaks_for_who_keeps_silent(void **state)
 {
     static const struct {
         const char *cluster, *ours;
         enum reason reason;
     } rows[] = {
-        {"3.4", "3.6.17", REASON_VERSION_TOO_NEW}, {"3.4", "3.5.36", REASON_ADD_LEARNER},     {"3.4", "3.4.23", REASON_ADD_LEARNER},
-        {"3.5", "3.6.17", REASON_ADD_LEARNER},     {"3.5", "3.4.23", REASON_VERSION_TOO_OLD}, {"", "3.6.17", REASON_ADD_LEARNER},
+        {"3.4", "3.6.17", REASON_VERSION_TOO_NEW}, {"3.4", "3.5.36", REASON_ADD_LEARNER},
+        {"3.4", "3.4.23", REASON_ADD_LEARNER},     {"3.5", "3.6.17", REASON_ADD_LEARNER},
+        {"3.5", "3.4.23", REASON_VERSION_TOO_OLD}, {"", "3.6.17", REASON_ADD_LEARNER},
     };
     struct bench *bench = bench_new();
 
@@ -162,7 +168,8 @@ static void the_cluster_speaks_for_who_keeps_silent(void **state)
         bench_set(bench->view.version, VERSION_BYTES, rows[i].cluster);
         bench_set(bench->facts.etcd_version, VERSION_BYTES, rows[i].ours);
         if (join_decide(&bench->facts).reason != rows[i].reason)
-            fail_msg("%s beside \"%s\": %s", rows[i].ours, rows[i].cluster, reason_name(join_decide(&bench->facts).reason));
+            fail_msg("%s beside \"%s\": %s", rows[i].ours, rows[i].cluster,
+                     reason_name(join_decide(&bench->facts).reason));
     }
     free(bench);
 }

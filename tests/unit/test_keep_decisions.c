@@ -25,7 +25,8 @@ static int set_up(void **state)
     view = calloc(1, sizeof *view);
     facts = (struct leave_facts){.view = view, .cluster = {CLUSTER}, .leader = {FIRST}};
     verify = (struct verify_facts){.view = view, .revision = 70};
-    *view = (struct cluster_view){.live = LIVE_REACHABLE, .cluster = {CLUSTER}, .endpoint_count = MEMBERS, .list.count = MEMBERS};
+    *view = (struct cluster_view){
+        .live = LIVE_REACHABLE, .cluster = {CLUSTER}, .endpoint_count = MEMBERS, .list.count = MEMBERS};
     for (size_t i = 0; i < MEMBERS; i++) {
         bool is_learner = i == 3;
         view->list.members[i] = (struct member){.id = {FIRST + i}, .is_learner = is_learner, .peer_urls.count = 1};
@@ -40,7 +41,8 @@ static int set_up(void **state)
                                                     .revision = 70};
         facts.health.is_healthy[i] = true;
         verify.has_same_list[i] = is_learner ? TRI_UNKNOWN : TRI_YES;
-        verify.keys[i] = (struct key_hash){.answer = is_learner ? KEYS_UNKNOWN : KEYS_HASHED, .hash = 0x77, .compacted = 5};
+        verify.keys[i] =
+            (struct key_hash){.answer = is_learner ? KEYS_UNKNOWN : KEYS_HASHED, .hash = 0x77, .compacted = 5};
     }
     return 0;
 }
@@ -55,13 +57,18 @@ static int tear_down(void **state)
 static void check(struct order_decision decision, enum order_action action, enum reason reason, uint64_t target)
 {
     if (decision.action != action || decision.reason != reason || decision.target.value != target)
-        fail_msg("%d, %s, %llx", (int)decision.action, reason_name(decision.reason), (unsigned long long)decision.target.value);
+        fail_msg("%d, %s, %llx", (int)decision.action, reason_name(decision.reason),
+                 (unsigned long long)decision.target.value);
 }
 
 static const struct member_id anybody = {0}, second = {FIRST + 1}, third = {FIRST + 2}, learner = {FIRST + 3};
 
-/* --- whom a snapshot is read from -------------------------------------------------------------------------------------------------------- */
-static struct order_decision read_from(struct member_id from) { return snapshot_decide(&facts, &(struct snapshot_request){.from = from}); }
+/* --- whom a snapshot is read from
+ * -------------------------------------------------------------------------------------------------------- */
+static struct order_decision read_from(struct member_id from)
+{
+    return snapshot_decide(&facts, &(struct snapshot_request){.from = from});
+}
 
 static void the_one_that_has_most_and_does_not_lead(void **state)
 {
@@ -130,7 +137,8 @@ static void without_a_quorum_only_who_is_named(void **state)
     check(read_from(second), ORDER_REFUSE, REASON_ACCESS_NOT_ROOT, 0);
 }
 
-/* --- do all hold the same? --------------------------------------------------------------------------------------------------------------- */
+/* --- do all hold the same?
+ * --------------------------------------------------------------------------------------------------------------- */
 static void all_that_was_asked_agrees(void **state)
 {
     (void)state;

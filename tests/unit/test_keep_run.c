@@ -48,16 +48,18 @@ static bool wait_for(void *self, struct deadline deadline)
     return false;
 }
 
-static bool snapshot(void *self, const char *address, const struct snapshot_taker *taker, struct deadline deadline, struct usher_error *why)
+static bool snapshot(void *self, const char *address, const struct snapshot_taker *taker, struct deadline deadline,
+                     struct usher_error *why)
 {
     (void)self;
     (void)deadline;
     note(address);
-    return taker->take(taker->self, database, sizeof database, 0, why) && (!breaks_off || usher_error_set(why, "it broke off")) &&
-           taker->take(taker->self, SUM, SUM_BYTES, 0, why);
+    return taker->take(taker->self, database, sizeof database, 0, why) &&
+           (!breaks_off || usher_error_set(why, "it broke off")) && taker->take(taker->self, SUM, SUM_BYTES, 0, why);
 }
 
-static void hash_keys(void *self, const char *address, uint64_t revision, struct deadline deadline, struct key_hash *out)
+static void hash_keys(void *self, const char *address, uint64_t revision, struct deadline deadline,
+                      struct key_hash *out)
 {
     size_t at = note(address);
 
@@ -133,7 +135,9 @@ static void check_snapshot(void)
     assert_memory_equal(bytes + sizeof database, SUM, SUM_BYTES);
 }
 
-/* --- snapshot ---------------------------------------------------------------------------------------------------------------------------- */
+/* --- snapshot
+ * ----------------------------------------------------------------------------------------------------------------------------
+ */
 static void a_follower_is_read(void **state)
 {
     (void)state;
@@ -222,7 +226,9 @@ static void one_line_of_json(void **state)
     run(&order_snapshot, USHER_EXIT_USAGE, "", "must be followed by two slashes");
 }
 
-/* --- verify ------------------------------------------------------------------------------------------------------------------------------ */
+/* --- verify
+ * ------------------------------------------------------------------------------------------------------------------------------
+ */
 /* A forgotten --endpoints looks like a lost quorum: who was asked tells them apart. */
 static void who_was_asked_is_named(void **state)
 {

@@ -5,8 +5,8 @@
 #include "kube_bench.h"
 #include "usher/kube/kube_claims.h"
 
-#define CLAIM(created, phase)                                                                                                              \
-    SAY(200, "{\"kind\":\"PersistentVolumeClaim\",\"metadata\":{\"creationTimestamp\":\"2026-11-25T" created                               \
+#define CLAIM(created, phase)                                                                                          \
+    SAY(200, "{\"kind\":\"PersistentVolumeClaim\",\"metadata\":{\"creationTimestamp\":\"2026-11-25T" created           \
              "Z\"},\"status\":{\"phase\":\"" phase "\"}}")
 #define MISSING(name) SAY(404, STATUS_OF("NotFound", "persistentvolumeclaims", name))
 

@@ -82,7 +82,8 @@ static void refusals_are_told_apart(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof statuses / sizeof statuses[0]; i++) {
-        const struct fake_tls_reply reply = SAY_AND(statuses[i], STATUS_OF("Some", "pods", "etcd-0"), .header = "Retry-After: 1\r\n");
+        const struct fake_tls_reply reply =
+            SAY_AND(statuses[i], STATUS_OF("Some", "pods", "etcd-0"), .header = "Retry-After: 1\r\n");
         struct asked asked;
         begin_as("127.0.0.1", &reply, 1);
         asked = get();
@@ -106,7 +107,8 @@ static void only_a_404_about_the_object_means_missing(void **state)
         {STATUS_OF("NotFound", "pods", "d-0"), false},
         {STATUS_OF("NotFound", "namespaces", "ns"), false},
         {STATUS_OF("Gone", "pods", "etcd-0"), false},
-        {"{\"kind\":\"Status\",\"reason\":\"NotFound\",\"details\":{},\"message\":\"the server could not find the requested resource\"}",
+        {"{\"kind\":\"Status\",\"reason\":\"NotFound\",\"details\":{},\"message\":\"the server could not find the "
+         "requested resource\"}",
          false},
         {"{\"kind\":\"Status\",\"reason\":\"NotFound\"}", false},
         {"404 page not found", false},
@@ -422,7 +424,8 @@ static void names_are_names(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
-        if (kube_path(path, "/api/v1", "ns", "pods", bad[i], &err) || kube_path(path, "/api/v1", bad[i], "pods", "a", &err))
+        if (kube_path(path, "/api/v1", "ns", "pods", bad[i], &err) ||
+            kube_path(path, "/api/v1", bad[i], "pods", "a", &err))
             fail_msg("%s", bad[i]);
     assert_true(kube_path(path, "/api/v1", "ns", "pods", "etcd-0.x", &err));
     assert_string_equal(path, "/api/v1/namespaces/ns/pods/etcd-0.x");

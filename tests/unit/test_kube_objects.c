@@ -21,15 +21,18 @@ static json_t *parse(const char *text)
     return object;
 }
 
-#define POD_HEAD                                                                                                                           \
-    "{\"kind\":\"Pod\",\"apiVersion\":\"v1\",\"metadata\":{\"name\":\"etcd-2\",\"uid\":\"u2\",\"labels\":{\"apps.kubernetes.io/"           \
-    "pod-index\":\"2\"},"                                                                                                                  \
-    "\"ownerReferences\":[{\"apiVersion\":\"apps/v1\",\"kind\":\"StatefulSet\",\"name\":\"etcd\",\"uid\":\"s1\",\"controller\":true}]"
+#define POD_HEAD                                                                                                       \
+    "{\"kind\":\"Pod\",\"apiVersion\":\"v1\",\"metadata\":{\"name\":\"etcd-2\",\"uid\":\"u2\",\"labels\":{\"apps."     \
+    "kubernetes.io/"                                                                                                   \
+    "pod-index\":\"2\"},"                                                                                              \
+    "\"ownerReferences\":[{\"apiVersion\":\"apps/"                                                                     \
+    "v1\",\"kind\":\"StatefulSet\",\"name\":\"etcd\",\"uid\":\"s1\",\"controller\":true}]"
 #define DELETED ",\"deletionTimestamp\":\"2026-11-25T10:00:30Z\",\"deletionGracePeriodSeconds\":60"
-#define SPEC(volume)                                                                                                                       \
-    "},\"spec\":{\"terminationGracePeriodSeconds\":45,"                                                                                    \
-    "\"containers\":[{\"name\":\"etcd\",\"volumeMounts\":[{\"name\":\"plan\",\"mountPath\":\"/run/etcd-usher\"},"                          \
-    "{\"name\":\"data\",\"mountPath\":\"/var/lib/etcd/\"}]},{\"name\":\"usher\",\"volumeMounts\":[{\"name\":\"data\",\"mountPath\":"       \
+#define SPEC(volume)                                                                                                   \
+    "},\"spec\":{\"terminationGracePeriodSeconds\":45,"                                                                \
+    "\"containers\":[{\"name\":\"etcd\",\"volumeMounts\":[{\"name\":\"plan\",\"mountPath\":\"/run/etcd-usher\"},"      \
+    "{\"name\":\"data\",\"mountPath\":\"/var/lib/etcd/"                                                                \
+    "\"}]},{\"name\":\"usher\",\"volumeMounts\":[{\"name\":\"data\",\"mountPath\":"                                    \
     "\"/var/lib/etcd\"}]}],\"volumes\":[{\"name\":\"plan\",\"emptyDir\":{}},{\"name\":\"data\"," volume "}]}}"
 #define CLAIM "\"persistentVolumeClaim\":{\"claimName\":\"data-etcd-2\"}"
 
@@ -75,19 +78,22 @@ static void a_pod_that_ends(void **state)
 static void volumes(void **state)
 {
     (void)state;
-    assert_int_equal(pod(POD_HEAD SPEC("\"emptyDir\":{\"medium\":\"Memory\"}"), "/var/lib/etcd", "").data_volume, VOLUME_GOES_WITH_POD);
+    assert_int_equal(pod(POD_HEAD SPEC("\"emptyDir\":{\"medium\":\"Memory\"}"), "/var/lib/etcd", "").data_volume,
+                     VOLUME_GOES_WITH_POD);
     assert_int_equal(pod(POD_HEAD SPEC("\"ephemeral\":{}"), "/var/lib/etcd", "").data_volume, VOLUME_GOES_WITH_POD);
-    assert_int_equal(pod(POD_HEAD SPEC("\"hostPath\":{\"path\":\"/x\"}"), "/var/lib/etcd", "").data_volume, VOLUME_LASTS);
+    assert_int_equal(pod(POD_HEAD SPEC("\"hostPath\":{\"path\":\"/x\"}"), "/var/lib/etcd", "").data_volume,
+                     VOLUME_LASTS);
     assert_int_equal(pod(POD_HEAD SPEC(CLAIM), "/elsewhere", "").data_volume, VOLUME_UNKNOWN);
     assert_int_equal(pod(POD_HEAD SPEC(CLAIM), "/var/lib/etcd2", "").data_volume, VOLUME_UNKNOWN);
-    assert_int_equal(pod(POD_HEAD SPEC(CLAIM), "/var/lib/etcd", "/run/etcd-usher/wal").wal_volume, VOLUME_GOES_WITH_POD);
+    assert_int_equal(pod(POD_HEAD SPEC(CLAIM), "/var/lib/etcd", "/run/etcd-usher/wal").wal_volume,
+                     VOLUME_GOES_WITH_POD);
     assert_int_equal(pod(POD_HEAD SPEC(CLAIM), "/var/lib/etcd", "/wal").wal_volume, VOLUME_UNKNOWN);
 }
 
 #define MOUNT(volume, path) "{\"volumeMounts\":[{\"name\":\"" volume "\",\"mountPath\":\"" path "\"}]}"
-#define TWO(one, other)                                                                                                                    \
-    POD_HEAD "},\"spec\":{\"containers\":[" one "],\"initContainers\":[" other "],\"volumes\":[{\"name\":\"data\"," CLAIM                  \
-             "},{\"name\":\"tmp\",\"emptyDir\":{}}]}}"
+#define TWO(one, other)                                                                                                \
+    POD_HEAD "},\"spec\":{\"containers\":[" one "],\"initContainers\":[" other                                         \
+             "],\"volumes\":[{\"name\":\"data\"," CLAIM "},{\"name\":\"tmp\",\"emptyDir\":{}}]}}"
 
 /* One container's scratch folder is no word about another's claim. */
 static void containers_that_disagree(void **state)
@@ -101,8 +107,9 @@ static void containers_that_disagree(void **state)
     assert_int_equal(pod(TWO(MOUNT("nowhere", "/d"), MOUNT("tmp", "/x")), "/d", "").data_volume, VOLUME_UNKNOWN);
 }
 
-#define NAMED(name, label)                                                                                                                 \
-    "{\"kind\":\"Pod\",\"metadata\":{\"name\":\"" name "\",\"uid\":\"u2\"," label "\"ownerReferences\":[{\"apiVersion\":\"apps/v1\","      \
+#define NAMED(name, label)                                                                                             \
+    "{\"kind\":\"Pod\",\"metadata\":{\"name\":\"" name "\",\"uid\":\"u2\"," label                                      \
+    "\"ownerReferences\":[{\"apiVersion\":\"apps/v1\","                                                                \
     "\"kind\":\"StatefulSet\",\"name\":\"etcd\",\"uid\":\"s1\",\"controller\":true}]},\"spec\":{}}"
 #define LABEL(index) "\"labels\":{\"apps.kubernetes.io/pod-index\":\"" index "\"},"
 
@@ -125,12 +132,19 @@ static void deletions(void **state)
     (void)state;
     assert_true(facts.answer == API_FOUND && !facts.is_deleted);
     assert_false(pod(POD_HEAD ",\"deletionTimestamp\":\"\"" SPEC(CLAIM), "/var/lib/etcd", "").is_deleted);
-    facts = pod(POD_HEAD ",\"deletionTimestamp\":\"2026-11-25T09:00:00Z\",\"deletionGracePeriodSeconds\":60" SPEC(CLAIM), "/d", "");
+    facts =
+        pod(POD_HEAD ",\"deletionTimestamp\":\"2026-11-25T09:00:00Z\",\"deletionGracePeriodSeconds\":60" SPEC(CLAIM),
+            "/d", "");
     assert_true(facts.is_deleted && facts.grace_left_ms == 60000);
-    facts = pod(POD_HEAD ",\"deletionTimestamp\":\"2027-11-25T10:00:00Z\",\"deletionGracePeriodSeconds\":60" SPEC(CLAIM), "/d", "");
+    facts =
+        pod(POD_HEAD ",\"deletionTimestamp\":\"2027-11-25T10:00:00Z\",\"deletionGracePeriodSeconds\":60" SPEC(CLAIM),
+            "/d", "");
     assert_true(facts.is_deleted && facts.grace_left_ms == 60000);
-    facts = pod(POD_HEAD ",\"deletionTimestamp\":\"2026-11-25T09:00:00Z\",\"deletionGracePeriodSeconds\":9223372036854775807" SPEC(CLAIM),
-                "/d", "");
+    facts =
+        pod(POD_HEAD
+            ",\"deletionTimestamp\":\"2026-11-25T09:00:00Z\",\"deletionGracePeriodSeconds\":9223372036854775807" SPEC(
+                CLAIM),
+            "/d", "");
     assert_true(facts.is_deleted && facts.grace_left_ms == -1);
 }
 
@@ -138,7 +152,8 @@ static void what_is_no_pod(void **state)
 {
     (void)state;
     assert_int_equal(pod("{}", "/d", "").answer, API_UNKNOWN);
-    assert_int_equal(pod("{\"kind\":\"Status\",\"metadata\":{\"uid\":\"u\"},\"spec\":{}}", "/d", "").answer, API_UNKNOWN);
+    assert_int_equal(pod("{\"kind\":\"Status\",\"metadata\":{\"uid\":\"u\"},\"spec\":{}}", "/d", "").answer,
+                     API_UNKNOWN);
     assert_int_equal(pod("{\"kind\":\"Pod\",\"metadata\":{},\"spec\":{}}", "/d", "").answer, API_UNKNOWN);
     assert_int_equal(pod("{\"kind\":\"Pod\",\"metadata\":{\"uid\":\"u\"}}", "/d", "").answer, API_UNKNOWN);
     assert_int_equal(pod("{\"kind\":\"Pod\",\"metadata\":{\"uid\":\"u\"},\"spec\":{}}", "/d", "").ordinal, -1);
@@ -167,17 +182,23 @@ static void stateful_sets(void **state)
     assert_true(facts.is_ordered);
     assert_int_equal(facts.created, 5);
     assert_false(facts.is_deleted);
-    facts = set(
-        "{\"kind\":\"StatefulSet\",\"metadata\":{\"name\":\"etcd\",\"uid\":\"s1\",\"deletionTimestamp\":\"x\"},\"spec\":{\"replicas\":0}}");
+    facts = set("{\"kind\":\"StatefulSet\",\"metadata\":{\"name\":\"etcd\",\"uid\":\"s1\",\"deletionTimestamp\":\"x\"},"
+                "\"spec\":{\"replicas\":0}}");
     assert_true(facts.is_deleted && facts.answer == API_FOUND && facts.start == 0 && facts.created == -1);
-    assert_int_equal(set("{\"kind\":\"StatefulSet\",\"metadata\":{\"name\":\"e\",\"uid\":\"s\"},\"spec\":{}}").answer, API_UNKNOWN);
-    assert_int_equal(set("{\"kind\":\"StatefulSet\",\"metadata\":{\"name\":\"e\",\"uid\":\"s\"},\"spec\":{\"replicas\":\"3\"}}").answer,
+    assert_int_equal(set("{\"kind\":\"StatefulSet\",\"metadata\":{\"name\":\"e\",\"uid\":\"s\"},\"spec\":{}}").answer,
                      API_UNKNOWN);
-    assert_int_equal(set("{\"kind\":\"StatefulSet\",\"metadata\":{\"name\":\"e\",\"uid\":\"s\"},\"spec\":{\"replicas\":-1}}").answer,
+    assert_int_equal(
+        set("{\"kind\":\"StatefulSet\",\"metadata\":{\"name\":\"e\",\"uid\":\"s\"},\"spec\":{\"replicas\":\"3\"}}")
+            .answer,
+        API_UNKNOWN);
+    assert_int_equal(
+        set("{\"kind\":\"StatefulSet\",\"metadata\":{\"name\":\"e\",\"uid\":\"s\"},\"spec\":{\"replicas\":-1}}").answer,
+        API_UNKNOWN);
+    assert_int_equal(set("{\"kind\":\"StatefulSet\",\"metadata\":{\"name\":\"e\"},\"spec\":{\"replicas\":1}}").answer,
                      API_UNKNOWN);
-    assert_int_equal(set("{\"kind\":\"StatefulSet\",\"metadata\":{\"name\":\"e\"},\"spec\":{\"replicas\":1}}").answer, API_UNKNOWN);
-    assert_int_equal(set("{\"kind\":\"Deployment\",\"metadata\":{\"name\":\"e\",\"uid\":\"s\"},\"spec\":{\"replicas\":1}}").answer,
-                     API_UNKNOWN);
+    assert_int_equal(
+        set("{\"kind\":\"Deployment\",\"metadata\":{\"name\":\"e\",\"uid\":\"s\"},\"spec\":{\"replicas\":1}}").answer,
+        API_UNKNOWN);
 }
 
 static bool record(const char *text, struct set_record *out)
@@ -191,7 +212,8 @@ static bool record(const char *text, struct set_record *out)
     return is_read;
 }
 
-#define MAP(annotations, data) "{\"kind\":\"ConfigMap\",\"metadata\":{\"name\":\"r\",\"resourceVersion\":\"7\"" annotations "}" data "}"
+#define MAP(annotations, data)                                                                                         \
+    "{\"kind\":\"ConfigMap\",\"metadata\":{\"name\":\"r\",\"resourceVersion\":\"7\"" annotations "}" data "}"
 #define ANNOTATED ",\"annotations\":{\"etcd-usher.io/cluster-id\":\"c1\"}"
 
 static void records(void **state)
@@ -205,9 +227,12 @@ static void records(void **state)
     assert_true(record(MAP("", ",\"data\":{\"cluster-id\":\"\",\"permit\":\"\"}"), &out) && out.state == RECORD_EMPTY);
     assert_true(record(MAP(ANNOTATED, ""), &out) && out.state == RECORD_CLUSTER && out.cluster.value == 0xc1);
     assert_true(record(
-        MAP(ANNOTATED, ",\"data\":{\"cluster-id\":\"c1\",\"slots\":\"{\\\"etcd-0\\\":\\\"a0\\\"}\",\"permit\":\"replace=a0\"}"), &out));
+        MAP(ANNOTATED,
+            ",\"data\":{\"cluster-id\":\"c1\",\"slots\":\"{\\\"etcd-0\\\":\\\"a0\\\"}\",\"permit\":\"replace=a0\"}"),
+        &out));
     assert_true(out.state == RECORD_CLUSTER && out.slot_count == 1 && out.permits.count == 1);
-    assert_true(record(MAP("", ",\"data\":{\"claim\":\"{\\\"slot\\\":\\\"etcd-0\\\",\\\"nonce\\\":\\\"n\\\"}\"}"), &out));
+    assert_true(
+        record(MAP("", ",\"data\":{\"claim\":\"{\\\"slot\\\":\\\"etcd-0\\\",\\\"nonce\\\":\\\"n\\\"}\"}"), &out));
     assert_int_equal(out.state, RECORD_CLAIMED);
     assert_false(record(MAP(ANNOTATED, ",\"data\":{\"cluster-id\":\"c2\"}"), &out));
     assert_false(record(MAP("", ",\"data\":{\"cluster-id\":\"not hex\"}"), &out));
@@ -235,7 +260,8 @@ static void a_record_goes_there_and_back(void **state)
     assert_true(kube_record_onto_json(&back, map, &err) && kube_record_from_json(map, &out, &err));
     assert_true(out.state == RECORD_CLUSTER && set_record_slot(&out, "etcd-0").value == 0xa0);
     assert_string_equal(
-        json_string_value(json_object_get(json_object_get(json_object_get(map, "metadata"), "annotations"), "etcd-usher.io/cluster-id")),
+        json_string_value(json_object_get(json_object_get(json_object_get(map, "metadata"), "annotations"),
+                                          "etcd-usher.io/cluster-id")),
         "c1");
     assert_string_equal(json_string_value(json_object_get(json_object_get(map, "data"), "note")), "of a person");
     json_object_clear(json_object_get(map, "data")); /* somebody emptied it */
@@ -252,7 +278,8 @@ static struct etcd_flags flags_of(const char *containers)
     struct etcd_flags flags = {0};
     json_t *pod_object;
 
-    snprintf(text, sizeof text, "{\"spec\": {\"containers\": [{\"name\": \"usher\", \"command\": [\"etcd-usher\"]}, %s]}}", containers);
+    snprintf(text, sizeof text,
+             "{\"spec\": {\"containers\": [{\"name\": \"usher\", \"command\": [\"etcd-usher\"]}, %s]}}", containers);
     pod_object = parse(text);
     kube_etcd_flags_from_json(pod_object, &flags);
     json_decref(pod_object);
@@ -268,16 +295,19 @@ static void flags_of_etcd(void **state)
 
     (void)state;
     assert_true(flags.is_whole && etcd_flags_quota(&flags) == 5);
-    flags = flags_of("{" LAUNCHED "\"etcd\"], \"env\": [{\"name\": \"ETCD_QUOTA_BACKEND_BYTES\", \"value\": \"6\"}, {\"name\": \"X\"}]}");
+    flags = flags_of(
+        "{" LAUNCHED
+        "\"etcd\"], \"env\": [{\"name\": \"ETCD_QUOTA_BACKEND_BYTES\", \"value\": \"6\"}, {\"name\": \"X\"}]}");
     assert_true(flags.is_whole && etcd_flags_quota(&flags) == 6);
-    flags = flags_of("{" LAUNCHED
-                     "\"etcd\", \"--quota-backend-bytes=7\"], \"env\": [{\"name\": \"ETCD_QUOTA_BACKEND_BYTES\", \"value\": \"6\"}]}");
+    flags = flags_of("{" LAUNCHED "\"etcd\", \"--quota-backend-bytes=7\"], \"env\": [{\"name\": "
+                     "\"ETCD_QUOTA_BACKEND_BYTES\", \"value\": \"6\"}]}");
     assert_int_equal(etcd_flags_quota(&flags), 7);
     flags = flags_of("{" LAUNCHED "\"etcd\"], \"env\": [{\"name\": \"ETCD_QUOTA_BACKEND_BYTES\", \"valueFrom\": {}}]}");
     assert_int_equal(etcd_flags_quota(&flags), 0);
     flags = flags_of("{" LAUNCHED "\"etcd\"], \"envFrom\": [{}]}");
     assert_int_equal(etcd_flags_quota(&flags), 0);
-    flags = flags_of("{" LAUNCHED "\"/opt/bitnami/scripts/etcd/entrypoint.sh\", \"/opt/bitnami/scripts/etcd/run.sh\"]}");
+    flags =
+        flags_of("{" LAUNCHED "\"/opt/bitnami/scripts/etcd/entrypoint.sh\", \"/opt/bitnami/scripts/etcd/run.sh\"]}");
     assert_int_equal(etcd_flags_quota(&flags), 0);                              /* its scripts may say more */
     flags = flags_of("{\"command\": [\"etcd\", \"--quota-backend-bytes=7\"]}"); /* not ours */
     assert_int_equal(etcd_flags_quota(&flags), 0);

@@ -12,7 +12,8 @@
 #include "usher/kube/kube_event.h"
 #include "usher/kube/kube_record.h"
 
-#define MAP(version, data) "{\"kind\":\"ConfigMap\",\"metadata\":{\"name\":\"r\",\"resourceVersion\":\"" version "\"}" data "}"
+#define MAP(version, data)                                                                                             \
+    "{\"kind\":\"ConfigMap\",\"metadata\":{\"name\":\"r\",\"resourceVersion\":\"" version "\"}" data "}"
 
 static bool swap_once(struct kube_record *store, struct set_record *record, bool *out_conflict, struct usher_error *err)
 {
@@ -35,7 +36,8 @@ static void a_record_is_read_and_swapped(void **state)
     assert_memory_equal(tls.requests[1], "PUT /api/v1/namespaces/ns/configmaps/r ", 39);
     assert_non_null(strstr(tls.requests[1], "\"resourceVersion\":\"7\""));
     assert_non_null(strstr(tls.requests[1], "nonce"));
-    assert_false(kube_record_swap(&store, &record, deadline_in_ms(LONG_MS), &is_conflict, &err)); /* not without reading again */
+    assert_false(
+        kube_record_swap(&store, &record, deadline_in_ms(LONG_MS), &is_conflict, &err)); /* not without reading again */
     assert_true(is_conflict && requests() == 2);
     kube_record_done(&store);
     end();
@@ -43,7 +45,8 @@ static void a_record_is_read_and_swapped(void **state)
 
 static void failed_swap(int status, bool wants_conflict)
 {
-    const struct fake_tls_reply replies[] = {SAY(200, MAP("7", "")), SAY(status, STATUS_OF("Conflict", "configmaps", "r"))};
+    const struct fake_tls_reply replies[] = {SAY(200, MAP("7", "")),
+                                             SAY(status, STATUS_OF("Conflict", "configmaps", "r"))};
     struct kube_record store;
     struct set_record record;
     struct usher_error err = {0};

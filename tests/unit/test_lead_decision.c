@@ -1,4 +1,5 @@
-/* --leader-side=ours: when the leadership comes back, and that two sides which both want it never take it from each other. */
+/* --leader-side=ours: when the leadership comes back, and that two sides which both want it never take it from each
+ * other. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -117,7 +118,8 @@ static void a_row(void **state)
     tear_down(NULL);
 }
 
-/* Each asks every second, in either order; whoever leads at first, one of them has it in the end, and it never moves twice. */
+/* Each asks every second, in either order; whoever leads at first, one of them has it in the end, and it never moves
+ * twice. */
 static void two_sides_that_want_it_are_calm(void **state)
 {
     (void)state;
@@ -147,6 +149,7 @@ int main(void)
 
     for (size_t i = 0; i < ROWS; i++)
         tests[i] = (struct CMUnitTest){rows[i].name, a_row, NULL, NULL, (void *)(uintptr_t)&rows[i]};
-    tests[ROWS] = (struct CMUnitTest)cmocka_unit_test_setup_teardown(two_sides_that_want_it_are_calm, set_up, tear_down);
+    tests[ROWS] =
+        (struct CMUnitTest)cmocka_unit_test_setup_teardown(two_sides_that_want_it_are_calm, set_up, tear_down);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

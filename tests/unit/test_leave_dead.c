@@ -36,7 +36,8 @@ static void only_who_is_shown_down_goes(void **state)
     assert_int_equal(taken(API_NOT_FOUND, false, GAUGE_DOWN), LEAVE_REMOVE_DEAD);
     assert_int_equal(taken(API_FOUND, true, GAUGE_DOWN), LEAVE_REMOVE_DEAD);
     assert_int_equal(taken(API_NOT_FOUND, false, GAUGE_UNKNOWN), LEAVE_WAIT);
-    assert_int_equal(taken(API_NOT_FOUND, false, GAUGE_CONNECTED), LEAVE_ACTION_UNKNOWN); /* it lives: nobody waits for that */
+    assert_int_equal(taken(API_NOT_FOUND, false, GAUGE_CONNECTED),
+                     LEAVE_ACTION_UNKNOWN); /* it lives: nobody waits for that */
     assert_int_equal(taken(API_FOUND, false, GAUGE_DOWN), LEAVE_ACTION_UNKNOWN);
     assert_int_equal(taken(API_UNKNOWN, false, GAUGE_DOWN), LEAVE_ACTION_UNKNOWN);
 }

@@ -89,7 +89,10 @@ static void always_signal(struct bench *b) { b->facts.asked = LEAVE_ASKED_SIGNAL
 static void always_signal_port_open(struct bench *b) { always_signal(b), b->facts.client_port_accepts = TRI_YES; }
 static void always_signal_port_closed(struct bench *b) { always_signal(b), b->facts.client_port_accepts = TRI_NO; }
 static void always_signal_deadline(struct bench *b) { always_signal(b), b->facts.is_deadline_over = true; }
-static void proven(struct bench *b) { asked_by_hook(b), b->facts.policy = LEAVE_PROVEN, b->facts.proof = PROOF_SEAT_GIVEN_UP; }
+static void proven(struct bench *b)
+{
+    asked_by_hook(b), b->facts.policy = LEAVE_PROVEN, b->facts.proof = PROOF_SEAT_GIVEN_UP;
+}
 static void proven_unknown(struct bench *b) { proven(b), b->facts.proof = PROOF_UNKNOWN; }
 static void proven_comes_back(struct bench *b) { proven(b), b->facts.proof = PROOF_NONE; }
 static void paused(struct bench *b)
@@ -118,7 +121,8 @@ static void paused_in_a_shared_zone(struct bench *b)
 }
 static void paused_beside_a_recorded_seat(struct bench *b)
 {
-    paused_in_a_shared_zone(b), b->record.slot_count = 3, b->record.slots[1].id.value = 0xdead, b->record.slots[2].id.value = 0xbeef;
+    paused_in_a_shared_zone(b), b->record.slot_count = 3, b->record.slots[1].id.value = 0xdead,
+                                b->record.slots[2].id.value = 0xbeef;
     snprintf(b->record.slots[1].name, NAME_BYTES, "pod-5"), snprintf(b->record.slots[2].name, NAME_BYTES, "pod-6");
 }
 static void deleted_set(struct bench *b)
@@ -130,15 +134,27 @@ static void deleted_set_alone(struct bench *b)
 {
     deleted_set(b), b->record.slot_count = 3, b->record.slots[1].id.value = FIRST, b->record.slots[2].id.value = SECOND;
 }
-static void proven_unknown_yet(struct bench *b) { proven(b), b->facts.proof = PROOF_UNKNOWN, b->facts.api_may_say = true; }
+static void proven_unknown_yet(struct bench *b)
+{
+    proven(b), b->facts.proof = PROOF_UNKNOWN, b->facts.api_may_say = true;
+}
 static void proven_unknown_to_the_end(struct bench *b) { proven_unknown_yet(b), b->facts.is_deadline_over = true; }
 static void always_hook_not_deleted(struct bench *b) { always_hook(b), b->facts.pod_is_deleted = TRI_NO; }
 static void always_hook_unknown_yet(struct bench *b) { always_hook(b), b->facts.api_may_say = true; }
-static void always_hook_unknown_to_the_end(struct bench *b) { always_hook_unknown_yet(b), b->facts.is_deadline_over = true; }
+static void always_hook_unknown_to_the_end(struct bench *b)
+{
+    always_hook_unknown_yet(b), b->facts.is_deadline_over = true;
+}
 static void always_http_unknown_yet(struct bench *b) { always_http(b), b->facts.api_may_say = true; }
-static void always_http_unknown_to_the_end(struct bench *b) { always_http_unknown_yet(b), b->facts.is_deadline_over = true; }
+static void always_http_unknown_to_the_end(struct bench *b)
+{
+    always_http_unknown_yet(b), b->facts.is_deadline_over = true;
+}
 static void always_signal_unknown_yet(struct bench *b) { always_signal_port_closed(b), b->facts.api_may_say = true; }
-static void always_signal_unknown_to_the_end(struct bench *b) { always_signal_unknown_yet(b), b->facts.is_deadline_over = true; }
+static void always_signal_unknown_to_the_end(struct bench *b)
+{
+    always_signal_unknown_yet(b), b->facts.is_deadline_over = true;
+}
 static void always_signal_not_deleted(struct bench *b)
 {
     b->facts.asked = LEAVE_ASKED_SIGNAL, b->facts.policy = LEAVE_ALWAYS, b->facts.client_port_accepts = TRI_NO;
@@ -169,39 +185,79 @@ static void leads_at_the_end(struct bench *b) { b->facts.leader.value = OURS, b-
 static void refused_once(struct bench *b) { b->facts.removals_tried = 1; }
 static void refused_until_the_end(struct bench *b) { refused_once(b), b->facts.is_deadline_over = true; }
 static void late_but_not_tried(struct bench *b) { b->facts.is_deadline_over = true; }
-static void learner_refused_until_the_end(struct bench *b) { refused_until_the_end(b), b->view.list.members[2].is_learner = true; }
-static void paused_in_an_election(struct bench *b) { paused_others_carry(b), no_quorum(b), b->facts.outsiders_voted = true; }
-static void paused_in_an_election_deadline(struct bench *b) { paused_in_an_election(b), b->facts.is_deadline_over = true; }
+static void learner_refused_until_the_end(struct bench *b)
+{
+    refused_until_the_end(b), b->view.list.members[2].is_learner = true;
+}
+static void paused_in_an_election(struct bench *b)
+{
+    paused_others_carry(b), no_quorum(b), b->facts.outsiders_voted = true;
+}
+static void paused_in_an_election_deadline(struct bench *b)
+{
+    paused_in_an_election(b), b->facts.is_deadline_over = true;
+}
 static void paused_alone_in_an_election(struct bench *b) { paused(b), no_quorum(b); }
 static void gone(struct bench *b) { b->view.list.count = 2; }
 static void learner(struct bench *b) { b->view.list.members[2].is_learner = true; }
-static void last_voter(struct bench *b) { b->view.list.members[0].is_learner = b->view.list.members[1].is_learner = true; }
-static void last_voter_of_a_moved_set(struct bench *b) { proven(b), last_voter(b), b->set.start = 2, b->set.replicas = 2; }
+static void last_voter(struct bench *b)
+{
+    b->view.list.members[0].is_learner = b->view.list.members[1].is_learner = true;
+}
+static void last_voter_of_a_moved_set(struct bench *b)
+{
+    proven(b), last_voter(b), b->set.start = 2, b->set.replicas = 2;
+}
 static void last_voter_to_the_end(struct bench *b) { last_voter_of_a_moved_set(b), b->facts.is_deadline_over = true; }
-static void last_voter_without_etcd(struct bench *b) { last_voter_of_a_moved_set(b), b->facts.client_port_accepts = TRI_NO; }
+static void last_voter_without_etcd(struct bench *b)
+{
+    last_voter_of_a_moved_set(b), b->facts.client_port_accepts = TRI_NO;
+}
 static void last_voter_in_an_election(struct bench *b)
 {
     last_voter_of_a_moved_set(b), b->view.live = LIVE_NO_QUORUM, b->facts.was_last_voter = true;
 }
-static void last_voter_with_a_foreign_learner(struct bench *b) /* an emptyDir */ { proven(b), last_voter(b), b->set.replicas = 1; }
+static void last_voter_with_a_foreign_learner(struct bench *b) /* an emptyDir */
+{
+    proven(b), last_voter(b), b->set.replicas = 1;
+}
 static void last_voter_that_nobody_follows(struct bench *b)
 {
-    last_voter_with_a_foreign_learner(b), b->view.list.members[0] = *member_list_find(&b->view.list, b->facts.ours), b->view.list.count = 1;
+    last_voter_with_a_foreign_learner(b), b->view.list.members[0] = *member_list_find(&b->view.list, b->facts.ours),
+                                          b->view.list.count = 1;
 }
-static void last_voter_of_several_sites(struct bench *b) { last_voter_that_nobody_follows(b), b->facts.has_other_sites = true; }
-static void last_voter_of_an_uninstalled_site(struct bench *b) { last_voter_of_several_sites(b), b->set.is_deleted = true; }
-static void last_voter_of_sites_to_the_end(struct bench *b) { last_voter_of_several_sites(b), b->facts.is_deadline_over = true; }
+static void last_voter_of_several_sites(struct bench *b)
+{
+    last_voter_that_nobody_follows(b), b->facts.has_other_sites = true;
+}
+static void last_voter_of_an_uninstalled_site(struct bench *b)
+{
+    last_voter_of_several_sites(b), b->set.is_deleted = true;
+}
+static void last_voter_of_sites_to_the_end(struct bench *b)
+{
+    last_voter_of_several_sites(b), b->facts.is_deadline_over = true;
+}
 static void removal_taken_and_wanted_again(struct bench *b)
 {
     proven_comes_back(b), b->view.live = LIVE_NO_QUORUM, b->facts.removal_is_open = true;
 }
 static void removal_refused_and_wanted_again(struct bench *b) { proven_comes_back(b), b->facts.removal_is_open = true; }
-static void removal_seen_and_wanted_again(struct bench *b) { removal_refused_and_wanted_again(b), b->view.list.count = 2; }
+static void removal_seen_and_wanted_again(struct bench *b)
+{
+    removal_refused_and_wanted_again(b), b->view.list.count = 2;
+}
 static void another_is_down(struct bench *b) { b->facts.health.is_healthy[1] = false; }
 static void another_is_down_deadline(struct bench *b) { another_is_down(b), b->facts.is_deadline_over = true; }
 static void leads(struct bench *b) { b->facts.leader.value = OURS; }
-static void leads_low_ordinal_is_down(struct bench *b) { leads(b), add(b, 0xa3, "pod-7"), b->facts.health.is_healthy[1] = false; }
-static void leads_one_has_no_ordinal(struct bench *b) { leads(b), snprintf(b->view.list.members[0].name, NAME_BYTES, "vm"); }
+static void leads_low_ordinal_is_down(struct bench *b)
+{
+    leads(b), add(b, 0xa3, "pod-7"), b->facts.health.is_healthy[1] = false;
+}
+static void leads_one_has_no_ordinal(struct bench *b)
+{
+    leads(b), snprintf(b->view.list.members[0].name, NAME_BYTES, "vm");
+}
 static void leads_preference(struct bench *b)
 {
     leads(b), b->facts.preference_count = 1, snprintf(b->facts.preferences[0], NAME_BYTES, "pod-5");
@@ -210,7 +266,10 @@ static void leads_preference_by_id(struct bench *b)
 {
     leads(b), b->facts.preference_count = 1, snprintf(b->facts.preferences[0], NAME_BYTES, "A1");
 }
-static void leads_outsiders_first(struct bench *b) { leads(b), b->record.slot_count = 2, b->record.slots[1].id.value = SECOND; }
+static void leads_outsiders_first(struct bench *b)
+{
+    leads(b), b->record.slot_count = 2, b->record.slots[1].id.value = SECOND;
+}
 /* Scaled from three to one: SECOND is pod-1. */
 static void leads_another_leaves_too(struct bench *b)
 {
@@ -219,7 +278,8 @@ static void leads_another_leaves_too(struct bench *b)
 }
 static void leads_all_leave(struct bench *b)
 {
-    leads_another_leaves_too(b), snprintf(b->view.list.members[0].peer_urls.url[0], URL_BYTES, "http://pod-5.peers:2380");
+    leads_another_leaves_too(b),
+        snprintf(b->view.list.members[0].peer_urls.url[0], URL_BYTES, "http://pod-5.peers:2380");
 }
 static void leads_nobody_caught_up(struct bench *b)
 {
@@ -230,12 +290,15 @@ static void leads_one_caught_up(struct bench *b) { leads(b), b->view.endpoints[1
 static void leads_one_does_not_answer(struct bench *b) { leads(b), b->view.endpoints[1].member.value = 0; }
 static void leads_one_serves_nobody(struct bench *b) { leads(b), b->view.endpoints[1].state = ENDPOINT_NO_QUORUM; }
 static void leads_unstarted(struct bench *b) { leads(b), b->view.list.members[1].client_urls.count = 0; }
-static void leads_learner(struct bench *b) { leads(b), add(b, 0xa3, "pod-0"), b->view.list.members[3].is_learner = true; }
+static void leads_learner(struct bench *b)
+{
+    leads(b), add(b, 0xa3, "pod-0"), b->view.list.members[3].is_learner = true;
+}
 static void leads_tried_enough(struct bench *b) { leads(b), b->facts.leader_moves_tried = LEADER_MOVES_MAX; }
 
-#define ROW(bend, action, reason, target)                                                                                                  \
-    {                                                                                                                                      \
-#bend, bend, LEAVE_##action, REASON_##reason, target                                                                               \
+#define ROW(bend, action, reason, target)                                                                              \
+    {                                                                                                                  \
+#bend, bend, LEAVE_##action, REASON_##reason, target                                                           \
     }
 static const struct row rows[] = {
     ROW(plain, REMOVE, LEAVE_REMOVE, OURS),
@@ -342,7 +405,8 @@ static void each_row_decides(void **state)
         struct leave_decision decision;
         rows[i].bend(bench);
         decision = leave_decide(&bench->facts);
-        if (decision.action != rows[i].action || decision.reason != rows[i].reason || decision.target.value != rows[i].target)
+        if (decision.action != rows[i].action || decision.reason != rows[i].reason ||
+            decision.target.value != rows[i].target)
             fail_msg("%s: %d, %s, %llx", rows[i].name, (int)decision.action, reason_name(decision.reason),
                      (unsigned long long)decision.target.value);
         assert_true((decision.action == LEAVE_WAIT) == (decision.again_in_ms > 0));

@@ -64,9 +64,9 @@ static const struct row {
     void (*bend)(struct bench *bench);
     enum leave_proof proof;
 } rows[] = {
-#define ROW(bend, proof)                                                                                                                   \
-    {                                                                                                                                      \
-#bend, bend, proof                                                                                                                 \
+#define ROW(bend, proof)                                                                                               \
+    {                                                                                                                  \
+#bend, bend, proof                                                                                             \
     }
     ROW(plain, PROOF_SEAT_GIVEN_UP),
     ROW(pod_unknown, PROOF_UNKNOWN),

@@ -27,12 +27,16 @@ static void put(struct bytes *out, const void *bytes, size_t count)
     out->count += count;
 }
 
-static void put_number(struct bytes *out, unsigned field, uint8_t value) { put(out, (const uint8_t[]){(uint8_t)(field << 3), value}, 2); }
+static void put_number(struct bytes *out, unsigned field, uint8_t value)
+{
+    put(out, (const uint8_t[]){(uint8_t)(field << 3), value}, 2);
+}
 
 static void put_bytes(struct bytes *out, unsigned field, const void *bytes, size_t count)
 {
     assert_true(count < 256);
-    put(out, (const uint8_t[]){(uint8_t)(field << 3 | 2), (uint8_t)(count & 0x7f) | (count > 127 ? 0x80 : 0), 1}, count > 127 ? 3 : 2);
+    put(out, (const uint8_t[]){(uint8_t)(field << 3 | 2), (uint8_t)(count & 0x7f) | (count > 127 ? 0x80 : 0), 1},
+        count > 127 ? 3 : 2);
     put(out, bytes, count);
 }
 

@@ -1,5 +1,5 @@
-/* Our own etcd in a look. One that is content with the first barrier read still hears it: a learner on a busy disk answers later than the others, and nobody
- * else knows how far it is. */
+/* Our own etcd in a look. One that is content with the first barrier read still hears it: a learner on a busy disk
+ * answers later than the others, and nobody else knows how far it is. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -20,20 +20,22 @@
 
 enum { LOOK_MS = 20 * 1000, LATE_MS = 150, FAR_MS = 30 * 1000 };
 
-#define HEADER_OF(id) "\"header\":{\"cluster_id\":\"10\",\"member_id\":\"" id "\",\"revision\":\"5\",\"raft_term\":\"2\"}"
+#define HEADER_OF(id)                                                                                                  \
+    "\"header\":{\"cluster_id\":\"10\",\"member_id\":\"" id "\",\"revision\":\"5\",\"raft_term\":\"2\"}"
 
 static bool answer_as_voter(int connection, const char *request)
 {
     if (strstr(request, "/status") != NULL)
-        return fake_reply(connection, 200,
-                          "{" HEADER_OF("1") ",\"version\":\"3.5.36\",\"leader\":\"1\",\"raftIndex\":\"9\",\"raftTerm\":\"2\"}");
+        return fake_reply(
+            connection, 200,
+            "{" HEADER_OF("1") ",\"version\":\"3.5.36\",\"leader\":\"1\",\"raftIndex\":\"9\",\"raftTerm\":\"2\"}");
     if (strstr(request, "/range") != NULL)
         return fake_reply(connection, 200, "{" HEADER_OF("1") "}");
     return fake_reply(
         connection, 200,
-        "{" HEADER_OF(
-            "1") ",\"members\":[{\"ID\":\"1\",\"name\":\"a\",\"peerURLs\":[\"http://a:2380\"],\"clientURLs\":[\"http://a:2379\"]},"
-                 "{\"ID\":\"2\",\"name\":\"b\",\"peerURLs\":[\"http://b:2380\"],\"isLearner\":true}]}");
+        "{" HEADER_OF("1") ",\"members\":[{\"ID\":\"1\",\"name\":\"a\",\"peerURLs\":[\"http://"
+                           "a:2380\"],\"clientURLs\":[\"http://a:2379\"]},"
+                           "{\"ID\":\"2\",\"name\":\"b\",\"peerURLs\":[\"http://b:2380\"],\"isLearner\":true}]}");
 }
 
 static void be_a_voter(struct fake_server *server, int connection)
@@ -50,9 +52,9 @@ static void be_a_late_learner(struct fake_server *server, int connection)
 
     while (fake_read(server, connection, request) && fake_sleep(server, LATE_MS))
         if (strstr(request, "/status") != NULL)
-            (void)fake_reply(
-                connection, 200,
-                "{" HEADER_OF("2") ",\"version\":\"3.5.36\",\"leader\":\"1\",\"raftIndex\":\"7\",\"raftTerm\":\"2\",\"isLearner\":true}");
+            (void)fake_reply(connection, 200,
+                             "{" HEADER_OF("2") ",\"version\":\"3.5.36\",\"leader\":\"1\",\"raftIndex\":\"7\","
+                                                "\"raftTerm\":\"2\",\"isLearner\":true}");
         else
             (void)fake_reply(connection, 400, "{\"code\":14,\"error\":\"etcdserver: rpc not supported for learner\"}");
 }
@@ -86,7 +88,8 @@ static void be_slower_still(struct fake_server *server, int connection)
             fake_stay_silent(server, connection);
 }
 
-/* Behind the first barrier read nobody is waited for who has told who he is: in another region that would be as long again. */
+/* Behind the first barrier read nobody is waited for who has told who he is: in another region that would be as long
+ * again. */
 static void who_has_told_himself_is_not_waited_for(void **state)
 {
     static struct settings settings;
@@ -157,10 +160,14 @@ static void be_a_lister(struct fake_server *server, int connection)
         bool wants_list = strstr(request, "/list") != NULL;
         if (strstr(request, "/status") != NULL && lister->tells_status_late && !fake_sleep(server, LATE_MS))
             return;
-        atomic_fetch_add(strstr(request, "/range") != NULL ? &lister->reads : &lister->lists, strstr(request, "/status") == NULL);
-        snprintf(reply, sizeof reply, "{" HEADER_OF("1") ",\"version\":\"%s\",\"leader\":\"1\",\"raftIndex\":\"9\",\"raftTerm\":\"2\"%s}",
-                 lister->version, wants_list ? ",\"members\":[{\"ID\":\"1\",\"name\":\"a\",\"peerURLs\":[\"http://a:2380\"]}]" : "");
-        (void)(wants_list && lister->refusal != NULL ? fake_reply(connection, 400, lister->refusal) : fake_reply(connection, 200, reply));
+        atomic_fetch_add(strstr(request, "/range") != NULL ? &lister->reads : &lister->lists,
+                         strstr(request, "/status") == NULL);
+        snprintf(reply, sizeof reply,
+                 "{" HEADER_OF("1") ",\"version\":\"%s\",\"leader\":\"1\",\"raftIndex\":\"9\",\"raftTerm\":\"2\"%s}",
+                 lister->version,
+                 wants_list ? ",\"members\":[{\"ID\":\"1\",\"name\":\"a\",\"peerURLs\":[\"http://a:2380\"]}]" : "");
+        (void)(wants_list && lister->refusal != NULL ? fake_reply(connection, 400, lister->refusal)
+                                                     : fake_reply(connection, 200, reply));
     }
 }
 
@@ -173,8 +180,8 @@ static void look_at(struct etcd_client *client, const struct fake_server *ours, 
     assert_int_equal(view->endpoint_count, 1);
 }
 
-/* Where the list is a quorum read by itself, our own etcd is asked for no other one from the second look on; what it refuses then means the same, and its
- * status is waited for. */
+/* Where the list is a quorum read by itself, our own etcd is asked for no other one from the second look on; what it
+ * refuses then means the same, and its status is waited for. */
 static void a_list_by_quorum_is_enough(void **state)
 {
     static const struct {
@@ -188,7 +195,8 @@ static void a_list_by_quorum_is_enough(void **state)
         {"3.6.17", NULL, 3, ENDPOINT_SERVING, true, false},
         {"3.6.17", NULL, 1, ENDPOINT_SERVING, true, true},
         {"3.5.36", "{\"code\":14,\"error\":\"etcdserver: no leader\"}", 2, ENDPOINT_NO_QUORUM, false, true},
-        {"3.7.4", "{\"code\":14,\"error\":\"etcdserver: rpc not supported for learner\"}", 2, ENDPOINT_LEARNER, false, true},
+        {"3.7.4", "{\"code\":14,\"error\":\"etcdserver: rpc not supported for learner\"}", 2, ENDPOINT_LEARNER, false,
+         true},
         {"3.7.4", "{\"code\":3,\"error\":\"etcdserver: user name is empty\"}", 2, ENDPOINT_REFUSES, true, true},
     };
     static struct settings settings;
@@ -201,7 +209,8 @@ static void a_list_by_quorum_is_enough(void **state)
         struct fake_server ours;
         struct etcd_client client;
         fake_server_start(&ours, be_a_lister, &lister);
-        snprintf(settings.local_endpoint, sizeof settings.local_endpoint, "%s", rows[i].is_beside_us ? ours.url : "http://127.0.0.1:2379");
+        snprintf(settings.local_endpoint, sizeof settings.local_endpoint, "%s",
+                 rows[i].is_beside_us ? ours.url : "http://127.0.0.1:2379");
         assert_true(etcd_client_init(&client, &settings, -1, NULL));
         look_at(&client, &ours, view);
         assert_true(view->live == LIVE_REACHABLE && view->endpoints[0].has_quorum);
@@ -253,7 +262,8 @@ static void a_status_tells_it_as_well(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(our_learner_answers_late), cmocka_unit_test(who_has_told_himself_is_not_waited_for),
-                                       cmocka_unit_test(a_list_by_quorum_is_enough), cmocka_unit_test(a_status_tells_it_as_well)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(our_learner_answers_late), cmocka_unit_test(who_has_told_himself_is_not_waited_for),
+        cmocka_unit_test(a_list_by_quorum_is_enough), cmocka_unit_test(a_status_tells_it_as_well)};
     return cmocka_run_group_tests_name("look_own", tests, NULL, NULL);
 }

@@ -69,8 +69,10 @@ static void https_to_a_port_without_it(void **state)
         const char *what, *scheme, *says;
         enum reason access;
     } rows[] = {
-        {"https to an etcd without TLS", "https", "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}", REASON_ACCESS_WITHOUT_TLS},
-        {"a TLS port that says so in plain words", "https", "HTTP/1.1 400 Bad Request\r\nContent-Length: 2\r\n\r\nno", REASON_UNKNOWN},
+        {"https to an etcd without TLS", "https", "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}",
+         REASON_ACCESS_WITHOUT_TLS},
+        {"a TLS port that says so in plain words", "https", "HTTP/1.1 400 Bad Request\r\nContent-Length: 2\r\n\r\nno",
+         REASON_UNKNOWN},
         {"http to an etcd that ends", "http", NULL, REASON_UNKNOWN},
     };
 

@@ -1,4 +1,5 @@
-/* How old is what a look brought? It may take seconds when others keep silent, and a list tells of the moment in which it was asked for. */
+/* How old is what a look brought? It may take seconds when others keep silent, and a list tells of the moment in which
+ * it was asked for. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -28,6 +29,7 @@ static void a_slow_look_brings_old_news(void **state)
 
 int main(void)
 {
-    static const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(a_slow_look_brings_old_news, scratch_make, scratch_remove)};
+    static const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_slow_look_brings_old_news, scratch_make, scratch_remove)};
     return cmocka_run_group_tests_name("look_times", tests, NULL, NULL);
 }

@@ -44,8 +44,9 @@ static void each_state_of_our_etcd(void **state)
         bool has_quorum;
         enum tri port_accepts;
     } rows[] = {
-        {ENDPOINT_UNKNOWN, false, TRI_UNKNOWN}, {ENDPOINT_UNREACHABLE, false, TRI_NO}, {ENDPOINT_REFUSES, false, TRI_YES},
-        {ENDPOINT_NO_QUORUM, false, TRI_YES},   {ENDPOINT_LEARNER, false, TRI_YES},    {ENDPOINT_SERVING, true, TRI_YES},
+        {ENDPOINT_UNKNOWN, false, TRI_UNKNOWN}, {ENDPOINT_UNREACHABLE, false, TRI_NO},
+        {ENDPOINT_REFUSES, false, TRI_YES},     {ENDPOINT_NO_QUORUM, false, TRI_YES},
+        {ENDPOINT_LEARNER, false, TRI_YES},     {ENDPOINT_SERVING, true, TRI_YES},
     };
     struct endpoint_view *own = &fake.view.endpoints[0];
 
@@ -80,7 +81,8 @@ static void who_answers_in_our_place(void **state)
     static const struct {
         uint64_t member, cluster;
         bool counts;
-    } rows[] = {{1, FAKE_CLUSTER, true}, {0, FAKE_CLUSTER, false}, {1, 0, false}, {2, FAKE_CLUSTER, false}, {1, 9, false}};
+    } rows[] = {
+        {1, FAKE_CLUSTER, true}, {0, FAKE_CLUSTER, false}, {1, 0, false}, {2, FAKE_CLUSTER, false}, {1, 9, false}};
     struct endpoint_view *own = &fake.view.endpoints[0];
 
     (void)state;
@@ -182,7 +184,7 @@ static void who_we_are(void **state)
     scratch_write(scratch_only(scratch_path("%s/member/wal", fake.settings.data_dir), "0"), "torn", 4);
     sidecar_remember(&sidecar);
     assert_true(sidecar.turn.id.value > 9 && sidecar.turn.cluster.value > 9); /* what cannot be read changes nothing */
-    sidecar.turn.cluster.value = 0;                                           /* a sidecar that starts beside data that cannot be read */
+    sidecar.turn.cluster.value = 0; /* a sidecar that starts beside data that cannot be read */
     sidecar_remember(&sidecar);
     assert_int_equal(sidecar.turn.cluster.value, 7);
 }

@@ -15,7 +15,8 @@ struct pair {
 static void each_pair(const struct pair *pairs, size_t count, bool (*compare)(const char *, const char *))
 {
     for (size_t i = 0; i < count; i++)
-        if (compare(pairs[i].a, pairs[i].b) != pairs[i].are_same || compare(pairs[i].b, pairs[i].a) != pairs[i].are_same)
+        if (compare(pairs[i].a, pairs[i].b) != pairs[i].are_same ||
+            compare(pairs[i].b, pairs[i].a) != pairs[i].are_same)
             fail_msg("\"%s\" and \"%s\"", pairs[i].a, pairs[i].b);
 }
 
@@ -42,8 +43,9 @@ static void a_slash_at_the_end_and_capitals_make_no_other_url(void **state)
 static void the_host_ends_with_its_port(void **state)
 {
     static const struct pair pairs[] = {
-        {"http://a:2380", "https://A:2379", true},    {"http://a:2380", "http://a", true}, {"http://a:2380", "http://ab:2380", false},
-        {"http://a:2380", "http://b:2380", false},    {"http://a:2380", "a:2380", false},  {"http://:2380", "http://:2380", false},
+        {"http://a:2380", "https://A:2379", true},    {"http://a:2380", "http://a", true},
+        {"http://a:2380", "http://ab:2380", false},   {"http://a:2380", "http://b:2380", false},
+        {"http://a:2380", "a:2380", false},           {"http://:2380", "http://:2380", false},
         {"http://[::1]:2380", "http://[::1]", false},
     };
 
@@ -87,7 +89,8 @@ static void which_learner_is_looked_at(void **state)
 static void a_member_is_found_by_any_of_its_urls(void **state)
 {
     static struct member_list list;
-    const struct url_list ours = {.count = 2, .url = {"http://a:2380", "http://b:2380"}}, others = {.count = 1, .url = {"http://c:2380"}};
+    const struct url_list ours = {.count = 2, .url = {"http://a:2380", "http://b:2380"}},
+                          others = {.count = 1, .url = {"http://c:2380"}};
 
     (void)state;
     list.count = 2;

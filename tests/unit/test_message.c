@@ -49,7 +49,8 @@ static void data_of_another_cluster(void **state)
     in_kubernetes.set_record = "configmap:etcd-usher";
     in_kubernetes.pod_namespace = "db";
     say(bench, &in_kubernetes);
-    assert_says(". To allow it once: kubectl -n db patch configmap etcd-usher --type=merge -p 'data: {permit: archive=a0}'");
+    assert_says(
+        ". To allow it once: kubectl -n db patch configmap etcd-usher --type=merge -p 'data: {permit: archive=a0}'");
     free(bench);
 }
 
@@ -270,7 +271,8 @@ static void a_wrong_place_and_unreadable_notes(void **state)
     free(bench);
 }
 
-/* Every endpoint with the longest words that it can have: the text is cut, never overrun, and a small buffer is enough, too. */
+/* Every endpoint with the longest words that it can have: the text is cut, never overrun, and a small buffer is enough,
+ * too. */
 static void the_longest_words_are_cut(void **state)
 {
     struct bench *bench = bench_new();

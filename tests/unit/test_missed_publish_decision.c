@@ -42,7 +42,8 @@ static void check_row(void **state)
     static struct cluster_view view;
     const struct row *row = *state;
     /* Entries beyond member_count are removed members, so ours must not count there. */
-    const struct database_facts database = {.member_count = row->lacks_data ? 1 : 2, .known_count = 2, .known = {{LEADER}, {OURS}}};
+    const struct database_facts database = {
+        .member_count = row->lacks_data ? 1 : 2, .known_count = 2, .known = {{LEADER}, {OURS}}};
     const struct missed_publish_facts facts = {
         .view = &view,
         .cluster = {CLUSTER},

@@ -23,11 +23,12 @@ static void add_member(uint64_t id, bool is_learner)
 
     view->list.members[i] = (struct member){.id = {id}, .is_learner = is_learner, .client_urls.count = 1};
     snprintf(view->list.members[i].client_urls.url[0], URL_BYTES, "http://%llx:2379", (unsigned long long)id);
-    view->endpoints[view->endpoint_count++] = (struct endpoint_view){.state = is_learner ? ENDPOINT_LEARNER : ENDPOINT_SERVING,
-                                                                     .cluster = {CLUSTER},
-                                                                     .member = {id},
-                                                                     .leader = order->facts.leader,
-                                                                     .is_learner = is_learner};
+    view->endpoints[view->endpoint_count++] =
+        (struct endpoint_view){.state = is_learner ? ENDPOINT_LEARNER : ENDPOINT_SERVING,
+                               .cluster = {CLUSTER},
+                               .member = {id},
+                               .leader = order->facts.leader,
+                               .is_learner = is_learner};
     order->facts.health.is_healthy[i] = true;
     if (id >= NEW)
         order->usher.record.slots[order->usher.record.slot_count++].id.value = id;
@@ -39,8 +40,8 @@ static void begin(size_t old, size_t new_voters, size_t learners)
     struct cluster_view *view = &order->usher.view;
 
     memset(order, 0, sizeof *order);
-    order->facts =
-        (struct leave_facts){.view = view, .cluster = {CLUSTER}, .leader = {old > 0 ? OLD : NEW}, .record = &order->usher.record};
+    order->facts = (struct leave_facts){
+        .view = view, .cluster = {CLUSTER}, .leader = {old > 0 ? OLD : NEW}, .record = &order->usher.record};
     view->live = LIVE_REACHABLE;
     view->cluster.value = CLUSTER;
     order->usher.record.state = RECORD_CLUSTER;
@@ -48,7 +49,8 @@ static void begin(size_t old, size_t new_voters, size_t learners)
         add_member(OLD + i, false);
     for (size_t i = 0; i < new_voters + learners; i++)
         add_member(NEW + i, i >= new_voters);
-    facts = (struct move_facts){.seen = &order->facts, .record = &order->usher.record, .source = {3, 3, true}, .target = {3, 3, true}};
+    facts = (struct move_facts){
+        .seen = &order->facts, .record = &order->usher.record, .source = {3, 3, true}, .target = {3, 3, true}};
 }
 
 static int set_up(void **state)
@@ -69,9 +71,10 @@ static void check(enum move_step step, enum reason reason, int64_t number, uint6
 {
     struct move_decision decision = move_decide(&facts);
 
-    if (decision.step != step || decision.reason != reason || decision.number != number || decision.member.value != member)
-        fail_msg("%s %lld %llx %s", move_step_name(decision.step), (long long)decision.number, (unsigned long long)decision.member.value,
-                 reason_name(decision.reason));
+    if (decision.step != step || decision.reason != reason || decision.number != number ||
+        decision.member.value != member)
+        fail_msg("%s %lld %llx %s", move_step_name(decision.step), (long long)decision.number,
+                 (unsigned long long)decision.member.value, reason_name(decision.reason));
 }
 
 /* By the gauges of a quorum. */
@@ -293,7 +296,8 @@ static void whole_moves(void **state)
                 begin(old, joined, 0);
                 facts.source = (struct move_side){(int64_t)old, 3, kind == 0};
                 facts.target.replicas = joined > 0 ? 3 : 0;
-                for (struct move_decision next = move_decide(&facts); next.step != MOVE_DONE; next = move_decide(&facts)) {
+                for (struct move_decision next = move_decide(&facts); next.step != MOVE_DONE;
+                     next = move_decide(&facts)) {
                     struct move_counts counts = move_count(&facts);
                     bool takes_out = next.step == MOVE_RETIRE || (next.step == MOVE_SCALE_SOURCE && counts.source > 0);
                     if (takes_out)
@@ -313,7 +317,8 @@ static const char *plan(void)
 
     do {
         next = move_decide(&facts);
-        length += (size_t)snprintf(names + length, sizeof names - length, "%s%s", length > 0 ? " " : "", move_step_name(next.step));
+        length += (size_t)snprintf(names + length, sizeof names - length, "%s%s", length > 0 ? " " : "",
+                                   move_step_name(next.step));
         assert_true(length < sizeof names);
     } while (move_pretend(order, &facts, &next));
     return names;
@@ -326,8 +331,9 @@ static void the_plan_continues_after_any_wait(void **state)
     order->usher.view.live = LIVE_UNREACHABLE;
     facts.target.replicas = 0;
     facts.source.has_agent = false;
-    assert_string_equal(plan(),
-                        "prepare wait scale-target handover clients scale-source retire scale-source retire scale-source retire done");
+    assert_string_equal(
+        plan(),
+        "prepare wait scale-target handover clients scale-source retire scale-source retire scale-source retire done");
     begin(3, 3, 0);
     order->facts.health.is_healthy[5] = false;
     assert_string_equal(plan(), "wait handover clients scale-source scale-source scale-source done");

@@ -32,7 +32,8 @@ static bool begin(void *self, struct deadline deadline, struct usher_error *err)
 
 static enum tri ask(void *self, struct usher_error *err) { return (void)self, (void)err, TRI_YES; }
 
-static void ask_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline, struct started_how *out)
+static void ask_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                      struct started_how *out)
 {
     (void)self, (void)addresses, (void)deadline;
     for (size_t i = 0; i < count; i++) {
@@ -41,7 +42,8 @@ static void ask_flags(void *self, const char *const *addresses, size_t count, st
     }
 }
 
-static void disarm(void *self, const char *address, struct alarm alarm, struct deadline deadline, struct etcd_answer *out)
+static void disarm(void *self, const char *address, struct alarm alarm, struct deadline deadline,
+                   struct etcd_answer *out)
 {
     (void)self, (void)deadline;
     assert_string_equal(address, fake.settings.local_endpoint);
@@ -51,7 +53,8 @@ static void disarm(void *self, const char *address, struct alarm alarm, struct d
     out->outcome = CALL_OK;
 }
 
-static void told(void *self, const struct member_list *list, struct deadline deadline, struct told_snapshot out[MEMBERS_MAX])
+static void told(void *self, const struct member_list *list, struct deadline deadline,
+                 struct told_snapshot out[MEMBERS_MAX])
 {
     (void)self, (void)list, (void)deadline;
     memset(out, 0, MEMBERS_MAX * sizeof *out);
@@ -89,7 +92,8 @@ static int set_up(void **state)
     set_alarm(true);
     cluster = (struct leave_facts){.view = &fake.view, .ours = {1}, .leader = {1}, .cluster = {FAKE_CLUSTER}};
     quorum_health_from_view(&fake.view, &cluster.health);
-    facts = (struct no_space_facts){.cluster = &cluster, .led_ms = 60 * MINUTE_MS, .since_shrink_ms = -1, .since_disarm_ms = -1};
+    facts = (struct no_space_facts){
+        .cluster = &cluster, .led_ms = 60 * MINUTE_MS, .since_shrink_ms = -1, .since_disarm_ms = -1};
     for (size_t i = 0; i < MEMBERS; i++)
         facts.quota_bytes[i] = (int64_t)1000 * MB;
     quota_mb = 1000;
@@ -170,13 +174,16 @@ static void the_rows(void **state)
         }
         rows[i].change();
         decision = no_space_decide(&facts);
-        if (decision.action != rows[i].action || decision.reason != rows[i].reason || decision.target.value != rows[i].target)
+        if (decision.action != rows[i].action || decision.reason != rows[i].reason ||
+            decision.target.value != rows[i].target)
             fail_msg("%s: action %d, %s, member %llu", rows[i].name, (int)decision.action, reason_name(decision.reason),
                      (unsigned long long)decision.target.value);
     }
 }
 
-/* --- the duties ---------------------------------------------------------------------------------------------------------------------------- */
+/* --- the duties
+ * ----------------------------------------------------------------------------------------------------------------------------
+ */
 static void take_turn_after(const struct duty *duty, int64_t ms)
 {
     fake.jumped_ms += ms;
@@ -250,7 +257,8 @@ static void what_keeps_it_is_said_once(void **state)
         take_turn_after(&duty_room, MINUTE_MS);
     assert_true(begun == 0 && disarmed == 0);
     assert_int_equal(fake.events, 1);
-    assert_non_null(strstr(fake.last_event_text, "990.0 MB of them in use, and a quota of 1000.0 MB; --auto-compaction-retention is off"));
+    assert_non_null(strstr(fake.last_event_text,
+                           "990.0 MB of them in use, and a quota of 1000.0 MB; --auto-compaction-retention is off"));
     set_alarm(false);
     take_turn_after(&duty_room, MINUTE_MS);
     assert_string_equal(sidecar.report.database_is_full, "");
@@ -266,7 +274,8 @@ static void it_is_said_before(void **state)
     size(0, 900, 500);
     take_turn_after(&duty_quota, MINUTE_MS);
     assert_string_equal(fake.last_event, "DatabaseNearQuota");
-    assert_non_null(strstr(sidecar.report.quota_is_near, "900.0 MB on disk, 500.0 MB of them in use, and a quota of 1000.0 MB"));
+    assert_non_null(
+        strstr(sidecar.report.quota_is_near, "900.0 MB on disk, 500.0 MB of them in use, and a quota of 1000.0 MB"));
     size(0, 850, 500);
     take_turn_after(&duty_quota, MINUTE_MS);
     size(0, 950, 500);

@@ -34,7 +34,8 @@ static enum tri nobody_knows(void *self, const char *address, struct deadline de
     return TRI_UNKNOWN;
 }
 
-/* Our own address is a name that does not resolve: nothing is known about an empty volume, but data that nobody holds starts (I10). */
+/* Our own address is a name that does not resolve: nothing is known about an empty volume, but data that nobody holds
+ * starts (I10). */
 static void data_starts_whatever_our_name_resolves_to(void **state)
 {
     (void)state;

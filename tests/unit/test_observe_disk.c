@@ -39,18 +39,22 @@ static const char *volume(void)
     const struct volume_facts *facts = &usher.facts.volume;
 
     observe_disk(&usher);
-    snprintf(text, sizeof text, "%d '%s' %llx/%llx %llx/%llx %llx '%.3s'%s%s", (int)facts->is_readable, facts->owner_slot,
-             (unsigned long long)facts->left.cluster.value, (unsigned long long)facts->left.member.value,
-             (unsigned long long)facts->join_record.cluster.value, (unsigned long long)facts->join_record.member.value,
-             (unsigned long long)facts->cluster.value, facts->nonce, facts->nonce_was_used ? " used" : "",
-             facts->has_trace ? " trace" : "");
+    snprintf(text, sizeof text, "%d '%s' %llx/%llx %llx/%llx %llx '%.3s'%s%s", (int)facts->is_readable,
+             facts->owner_slot, (unsigned long long)facts->left.cluster.value,
+             (unsigned long long)facts->left.member.value, (unsigned long long)facts->join_record.cluster.value,
+             (unsigned long long)facts->join_record.member.value, (unsigned long long)facts->cluster.value,
+             facts->nonce, facts->nonce_was_used ? " used" : "", facts->has_trace ? " trace" : "");
     return text;
 }
 
 static void what_the_notes_say(void **state)
 {
-    struct usher_file notes = {
-        .slot = "etcd-9", .left = {{1}, {2}}, .join_record = {{3}, {4}}, .cluster = {5}, .nonce = NONCE, .nonce_was_used = true};
+    struct usher_file notes = {.slot = "etcd-9",
+                               .left = {{1}, {2}},
+                               .join_record = {{3}, {4}},
+                               .cluster = {5},
+                               .nonce = NONCE,
+                               .nonce_was_used = true};
     struct usher_error err = {0};
 
     (void)state;
@@ -69,7 +73,8 @@ static void what_the_notes_say(void **state)
     assert_string_equal(usher.notes.slot, "");
 }
 
-/* An empty directory beside a WAL is a wrong path, unless we emptied it ourselves: never a voter's, nor one that the others know. */
+/* An empty directory beside a WAL is a wrong path, unless we emptied it ourselves: never a voter's, nor one that the
+ * others know. */
 static void a_wal_beside_it(void **state)
 {
     struct usher_file notes = {.was_voter = true};
@@ -140,7 +145,7 @@ static void what_this_pod_was_told_to_do(void **state)
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
-    static const struct CMUnitTest tests[] = {TEST(what_the_notes_say), TEST(a_wal_beside_it), TEST(what_the_database_says),
-                                              TEST(what_this_pod_was_told_to_do)};
+    static const struct CMUnitTest tests[] = {TEST(what_the_notes_say), TEST(a_wal_beside_it),
+                                              TEST(what_the_database_says), TEST(what_this_pod_was_told_to_do)};
     return cmocka_run_group_tests_name("observe_disk", tests, NULL, NULL);
 }

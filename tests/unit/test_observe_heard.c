@@ -79,8 +79,8 @@ static void silence_is_not(void **state)
 
 static unsigned reads, words; /* of the third member: what was read about it, and how often the leader hears from it */
 
-static void hear(void *self, const char *const *addresses, size_t count, struct member_id about, struct deadline deadline,
-                 struct gauge_reading *out)
+static void hear(void *self, const char *const *addresses, size_t count, struct member_id about,
+                 struct deadline deadline, struct gauge_reading *out)
 {
     (void)self, (void)deadline;
     assert_true(count == 1 && about.value == 3);
@@ -101,7 +101,8 @@ static void last_words_are_no_life(void **state)
     }
 }
 
-/* Who was cut off goes on thinking that it leads, in an older term; and one of another cluster says nothing about ours. */
+/* Who was cut off goes on thinking that it leads, in an older term; and one of another cluster says nothing about ours.
+ */
 static void the_newest_leader_is_asked(void **state)
 {
     (void)state;
@@ -145,8 +146,12 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
     const struct CMUnitTest tests[] = {
-        TEST(whom_the_leader_hears_is_healthy), TEST(wherever_it_stands_in_the_list), TEST(silence_is_not),
-        TEST(last_words_are_no_life),           TEST(the_newest_leader_is_asked),     TEST(only_voters_are_listened_for),
+        TEST(whom_the_leader_hears_is_healthy),
+        TEST(wherever_it_stands_in_the_list),
+        TEST(silence_is_not),
+        TEST(last_words_are_no_life),
+        TEST(the_newest_leader_is_asked),
+        TEST(only_voters_are_listened_for),
         TEST(only_the_leaders_word_counts),
     };
     return cmocka_run_group_tests_name("observe_heard", tests, NULL, NULL);

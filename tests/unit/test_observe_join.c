@@ -98,7 +98,8 @@ static void who_reads_v2_keys_asks_for_none(void **state)
     assert_int_equal(usher.facts.has_v2_keys, TRI_UNKNOWN);
 }
 
-/* While the launcher tried its etcd, be it for an hour, the name of this pod went away: what the look before heard is no answer. */
+/* While the launcher tried its etcd, be it for an hour, the name of this pod went away: what the look before heard is
+ * no answer. */
 static void each_look_asks_everything_anew(void **state)
 {
     const char *verdict = scratch_path("%s/" ETCD_TRIAL_FILE, fake.settings.plan_dir);
@@ -167,7 +168,8 @@ static void the_log_of_who_starts(void **state)
     observe_join(&usher);
     assert_int_equal(join_decide(&usher.facts).action, JOIN_START);
     assert_int_not_equal(usher.facts.log, LOG_UNKNOWN);
-    snprintf(fake.settings.etcd_version, VERSION_BYTES, "3.5.26"); /* reads every log: it starts without our reading it */
+    snprintf(fake.settings.etcd_version, VERSION_BYTES,
+             "3.5.26"); /* reads every log: it starts without our reading it */
     usher.facts.log = LOG_UNKNOWN;
     observe_join(&usher);
     assert_int_equal(usher.facts.log, LOG_UNKNOWN);
@@ -176,8 +178,8 @@ static void the_log_of_who_starts(void **state)
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
-    static const struct CMUnitTest tests[] = {TEST(all_that_speaks_against_an_add), TEST(who_reads_v2_keys_asks_for_none),
-                                              TEST(each_look_asks_everything_anew), TEST(the_learner_before_us),
-                                              TEST(the_log_of_who_starts)};
+    static const struct CMUnitTest tests[] = {
+        TEST(all_that_speaks_against_an_add), TEST(who_reads_v2_keys_asks_for_none),
+        TEST(each_look_asks_everything_anew), TEST(the_learner_before_us), TEST(the_log_of_who_starts)};
     return cmocka_run_group_tests_name("observe_join", tests, NULL, NULL);
 }

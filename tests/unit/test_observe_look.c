@@ -38,8 +38,8 @@ static const char *asked(void)
     text[0] = '\0';
     observe_add_known_addresses(&usher, &request);
     for (size_t i = 0; i < request.address_count; i++)
-        snprintf(text + strlen(text), sizeof text - strlen(text), "%s%s", request.addresses[i].is_remembered ? "?" : ",",
-                 request.addresses[i].text + strlen("http://"));
+        snprintf(text + strlen(text), sizeof text - strlen(text), "%s%s",
+                 request.addresses[i].is_remembered ? "?" : ",", request.addresses[i].text + strlen("http://"));
     return text;
 }
 
@@ -70,8 +70,9 @@ static void answers_of_another_cluster_do_not_count(void **state)
         bool has_others_list;
         enum live_cluster live;
     } cases[] = {
-        {"ooo", "012", false, LIVE_REACHABLE}, {"xoo", "12", false, LIVE_REACHABLE}, {"oxo", "02", false, LIVE_REACHABLE},
-        {"oox", "01", false, LIVE_REACHABLE},  {"xoo", "12", true, LIVE_NO_QUORUM}, /* a quorum read, but of whom? */
+        {"ooo", "012", false, LIVE_REACHABLE}, {"xoo", "12", false, LIVE_REACHABLE},
+        {"oxo", "02", false, LIVE_REACHABLE},  {"oox", "01", false, LIVE_REACHABLE},
+        {"xoo", "12", true, LIVE_NO_QUORUM}, /* a quorum read, but of whom? */
         {"xxo", "2", true, LIVE_NO_QUORUM},    {"xxx", "", true, LIVE_UNREACHABLE},
     };
 
@@ -100,7 +101,8 @@ static void silence_beside_another_cluster_is_silence(void **state)
     (void)state;
     fake.view.endpoints[0].is_remembered = true;
     fake.view.cluster.value = fake.view.endpoints[0].cluster.value = OTHER_CLUSTER;
-    fake.view.endpoints[1] = fake.view.endpoints[2] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE, .address = "http://1"};
+    fake.view.endpoints[1] = fake.view.endpoints[2] =
+        (struct endpoint_view){.state = ENDPOINT_UNREACHABLE, .address = "http://1"};
     observe_join(&usher);
     assert_int_equal(usher.view.live, LIVE_UNREACHABLE);
     assert_int_equal(usher.view.endpoint_count, 2);
@@ -136,8 +138,8 @@ static void who_was_left_out_is_named(void **state)
     log_bench_end();
 }
 
-static bool cannot_look(void *self, const struct look_request *request, struct deadline deadline, struct cluster_view *out,
-                        struct usher_error *err)
+static bool cannot_look(void *self, const struct look_request *request, struct deadline deadline,
+                        struct cluster_view *out, struct usher_error *err)
 {
     (void)self;
     (void)request;
@@ -161,8 +163,8 @@ static void what_was_seen_before_is_no_answer(void **state)
     log_bench_end();
 }
 
-static bool catches_up(void *self, const struct look_request *request, struct deadline deadline, struct cluster_view *out,
-                       struct usher_error *err)
+static bool catches_up(void *self, const struct look_request *request, struct deadline deadline,
+                       struct cluster_view *out, struct usher_error *err)
 {
     (void)request;
     (void)deadline;

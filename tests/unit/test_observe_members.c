@@ -1,5 +1,5 @@
-/* Who counts as healthy is what the quorum rule stands on: only who says itself that it is this member, of this cluster, and sees a leader. And which
- * version of etcd will run here. */
+/* Who counts as healthy is what the quorum rule stands on: only who says itself that it is this member, of this
+ * cluster, and sees a leader. And which version of etcd will run here. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -23,7 +23,8 @@ static struct {
     uint64_t cluster, member, leader;
 } word;
 
-static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline, struct etcd_status *out, bool *known)
+static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                     struct etcd_status *out, bool *known)
 {
     (void)self, (void)deadline;
     for (size_t i = 0; i < count; i++) {
@@ -64,7 +65,8 @@ static void only_its_own_word_makes_a_member_healthy(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct quorum_health health;
-        word.answers = cases[i].answers, word.cluster = cases[i].cluster, word.member = cases[i].member, word.leader = cases[i].leader;
+        word.answers = cases[i].answers, word.cluster = cases[i].cluster, word.member = cases[i].member,
+        word.leader = cases[i].leader;
         observe_health(&usher, &health);
         if (!health.is_healthy[0] || health.is_healthy[1] != cases[i].is_healthy || health.is_healthy[2])
             fail_msg("%s", cases[i].name);
@@ -87,8 +89,11 @@ static void the_version_is_the_launchers_word_first(void **state)
 {
     static const struct {
         const char *given, *launcher, *version;
-    } cases[] = {
-        {"3.5.9", NULL, "3.5.9"}, {"3.5.9", "3.6.1", "3.6.1"}, {"3.5.9", "no version", "3.5.9"}, {"", "3.6.1", "3.6.1"}, {"", NULL, ""}};
+    } cases[] = {{"3.5.9", NULL, "3.5.9"},
+                 {"3.5.9", "3.6.1", "3.6.1"},
+                 {"3.5.9", "no version", "3.5.9"},
+                 {"", "3.6.1", "3.6.1"},
+                 {"", NULL, ""}};
     const char *path = scratch_path("%s/" ETCD_VERSION_FILE, fake.settings.plan_dir);
 
     (void)state;

@@ -23,7 +23,8 @@ static struct usher usher;
 static struct bench *bench;
 static const struct told *told;
 
-static void tell(void *self, const char *const *addresses, size_t count, struct deadline deadline, struct etcd_status *out, bool *known)
+static void tell(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                 struct etcd_status *out, bool *known)
 {
     (void)self, (void)deadline;
     for (size_t i = 0; i < count; i++) {

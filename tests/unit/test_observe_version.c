@@ -19,7 +19,8 @@ static struct usher usher;
 /* By index; NULL = it keeps silent. */
 static const char *runs[3];
 
-static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline, struct etcd_status *out, bool *known)
+static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                     struct etcd_status *out, bool *known)
 {
     (void)self;
     (void)deadline;
@@ -82,7 +83,8 @@ static void who_answered_without_its_version_is_asked(void **state)
 
 static size_t asked_for_the_cluster;
 
-static void cluster_version(void *self, const char *const *addresses, size_t count, struct deadline deadline, char out[VERSION_BYTES])
+static void cluster_version(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                            char out[VERSION_BYTES])
 {
     (void)self, (void)addresses, (void)deadline;
     asked_for_the_cluster = count;
@@ -148,7 +150,8 @@ static void as_given_or_as_remembered(void **state)
     for (int i = 0; i < 2; i++) {
         runs[2] = "3.5.9";
         fake.view.endpoints[0].is_remembered = i == 1;
-        snprintf(fake.view.endpoints[0].address, URL_BYTES, "http://2"); /* a name behind which the first answers, too */
+        snprintf(fake.view.endpoints[0].address, URL_BYTES,
+                 "http://2"); /* a name behind which the first answers, too */
         fake.jumped_ms += 60 * 1000;
         look(1, "3.5.9");
         assert_int_equal(usher.view.endpoint_count, 2);

@@ -16,7 +16,8 @@ static struct usher usher;
 static struct asked_volumes asked;
 
 /* Every agent has an empty volume and the name of our first pod. The one at `north` has replaced our cluster. */
-static void answer(void *self, const char *const *client_urls, size_t count, struct deadline deadline, struct told_volume *out)
+static void answer(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
+                   struct told_volume *out)
 {
     (void)self, (void)deadline;
     for (size_t i = 0; i < count; i++) {

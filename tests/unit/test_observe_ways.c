@@ -210,7 +210,8 @@ static void each_of_our_urls_counts(void **state)
         snprintf(ours->url[1 - at], URL_BYTES, "http://spare:2380");
         assert_true(leads_here("http://long.name:2380"));
         assert_false(leads_here("http://etcd-2.peers:2380"));
-        assert_string_equal(observe_url_holder(&usher, (struct member_id){0}, deadline_in_ms(WAYS_MS)).url, "http://short:2380");
+        assert_string_equal(observe_url_holder(&usher, (struct member_id){0}, deadline_in_ms(WAYS_MS)).url,
+                            "http://short:2380");
         observe_here(&usher);
         assert_int_equal(usher.facts.here.count, 1);
         accepts = "http://spare:2380";

@@ -28,7 +28,8 @@ static int set_up(void **state)
     view->list.count = MEMBERS;
     for (size_t i = 0; i < MEMBERS; i++) {
         struct member *member = &view->list.members[i];
-        *member = (struct member){.id = {FIRST + i}, .is_learner = i == 3, .peer_urls.count = 1, .client_urls.count = 1};
+        *member =
+            (struct member){.id = {FIRST + i}, .is_learner = i == 3, .peer_urls.count = 1, .client_urls.count = 1};
         snprintf(member->name, NAME_BYTES, "%.6s", hosts[i]);
         snprintf(member->client_urls.url[0], URL_BYTES, "http://%s:2379", hosts[i]);
         snprintf(member->peer_urls.url[0], URL_BYTES, "http://%s:2380", hosts[i]);
@@ -84,7 +85,8 @@ static void check(struct member_id to, enum order_action action, enum reason rea
     struct order_decision decision = handover_decide(&facts, to);
 
     if (decision.action != action || decision.reason != reason || decision.target.value != target)
-        fail_msg("%d, %s, %llx", (int)decision.action, reason_name(decision.reason), (unsigned long long)decision.target.value);
+        fail_msg("%d, %s, %llx", (int)decision.action, reason_name(decision.reason),
+                 (unsigned long long)decision.target.value);
 }
 
 static void the_leadership_goes_to_who_is_fit(void **state)

@@ -168,10 +168,14 @@ static void another_learner_starts_anew(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_learner_of_our_record_is_chosen),    cmocka_unit_test(others_are_never_chosen),
-        cmocka_unit_test(our_own_learner_is_not_an_orphan),     cmocka_unit_test(its_own_sidecar_comes_first),
-        cmocka_unit_test(others_are_asked_only_when_it_is_due), cmocka_unit_test(a_stopped_learner_is_not_promoted),
-        cmocka_unit_test(another_learner_starts_anew),          cmocka_unit_test(an_unheard_orphan_waits_without_starting_anew),
+        cmocka_unit_test(a_learner_of_our_record_is_chosen),
+        cmocka_unit_test(others_are_never_chosen),
+        cmocka_unit_test(our_own_learner_is_not_an_orphan),
+        cmocka_unit_test(its_own_sidecar_comes_first),
+        cmocka_unit_test(others_are_asked_only_when_it_is_due),
+        cmocka_unit_test(a_stopped_learner_is_not_promoted),
+        cmocka_unit_test(another_learner_starts_anew),
+        cmocka_unit_test(an_unheard_orphan_waits_without_starting_anew),
     };
     return cmocka_run_group_tests_name("orphan_decision", tests, NULL, NULL);
 }

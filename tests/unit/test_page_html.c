@@ -62,8 +62,8 @@ static struct snapshot *learner(void)
     joiner->slot[0] = '\0';
     tell(snapshot);
     joiner->lag = 60000;
-    joiner->learner =
-        (struct snapshot_learner){.is_known = true, .is_measured = true, .fraction = 0.4, .entries_to_go = 60000, .left_ms = 12000};
+    joiner->learner = (struct snapshot_learner){
+        .is_known = true, .is_measured = true, .fraction = 0.4, .entries_to_go = 60000, .left_ms = 12000};
     return snapshot;
 }
 
@@ -101,7 +101,8 @@ static struct snapshot *no_space(void)
     struct snapshot *snapshot = healthy();
 
     snapshot->members[1].has_no_space = true;
-    snapshot_add_warning(snapshot, "alarm NOSPACE: etcd takes no writes. Next: make room (docs/operations.md, EtcdDatabaseNearQuota)");
+    snapshot_add_warning(
+        snapshot, "alarm NOSPACE: etcd takes no writes. Next: make room (docs/operations.md, EtcdDatabaseNearQuota)");
     return snapshot;
 }
 
@@ -122,18 +123,21 @@ static const struct phase {
     struct snapshot *(*make)(void);
     const char *says[4];
 } phases[] = {
-    {"founding", founding, {"member list has not been read", "etcd-1 is not ready", "<dt class=\"\">since</dt><dd>7 s</dd>"}},
+    {"founding",
+     founding,
+     {"member list has not been read", "etcd-1 is not ready", "<dt class=\"\">since</dt><dd>7 s</dd>"}},
     {"healthy",
      healthy,
-     {"3 voters, 3 healthy: 1 may fail", "<b>etcd-0</b> <small>this pod</small> <span class=\"strong\">leader</span>", ">15 clients<",
-      ">17 entries behind<"}},
+     {"3 voters, 3 healthy: 1 may fail", "<b>etcd-0</b> <small>this pod</small> <span class=\"strong\">leader</span>",
+      ">15 clients<", ">17 entries behind<"}},
     {"learner",
      learner,
      {"etcd-0 (east): 40 % of the leader's log applied, 60000 entries to go, about 12 s",
       "<progress max=\"100\" value=\"40\"></progress> 40 %", "<h2>east</h2>", "<h2>west</h2>"}},
     {"two-sides",
      two_sides,
-     {"east has 3 voters, west has 3 voters: quorum survives the loss of neither site", "6 voters, 6 healthy: 2 may fail"}},
+     {"east has 3 voters, west has 3 voters: quorum survives the loss of neither site",
+      "6 voters, 6 healthy: 2 may fail"}},
     {"one-down", one_down, {"no member can reach etcd-2", "none may fail", "<span class=\"bad\">no answer</span>"}},
     {"cut-off", cut_off, {"etcd-0 (west), etcd-1 (west) and etcd-2 (west) cannot reach etcd-2 (east)"}},
     {"no-space", no_space, {"<span class=\"bad\">NOSPACE</span>", "<dt class=\"strong\">next</dt><dd>make room"}},
@@ -227,7 +231,8 @@ static int write_pages(const char *folder)
 
 int main(int argc, char *argv[])
 {
-    static const struct CMUnitTest tests[] = {cmocka_unit_test(each_phase_is_told), cmocka_unit_test(names_are_no_markup),
+    static const struct CMUnitTest tests[] = {cmocka_unit_test(each_phase_is_told),
+                                              cmocka_unit_test(names_are_no_markup),
                                               cmocka_unit_test(too_little_room_is_seen)};
 
     return argc > 1 ? write_pages(argv[1]) : cmocka_run_group_tests_name("page_html", tests, NULL, NULL);

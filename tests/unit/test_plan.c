@@ -63,18 +63,21 @@ static void launch_is_as_the_header_says(void **state)
 {
     (void)state;
     must_write();
-    assert_launch("format=1\nstate=start\nreason=join-added\nmessage=added as a learner\n"
-                  "initial-cluster=etcd-0=http://a:2380,etcd-1=http://b:2380\ninitial-cluster-state=existing\n"
-                  "initial-cluster-token=etcd-cluster\nname=etcd-0\ndata-dir=/var/lib/etcd\nwal-dir=\n"
-                  "initial-advertise-peer-urls=http://a:2380,http://[::1]:2380\nadvertise-client-urls=http://a:2379\nend=1\n");
+    assert_launch(
+        "format=1\nstate=start\nreason=join-added\nmessage=added as a learner\n"
+        "initial-cluster=etcd-0=http://a:2380,etcd-1=http://b:2380\ninitial-cluster-state=existing\n"
+        "initial-cluster-token=etcd-cluster\nname=etcd-0\ndata-dir=/var/lib/etcd\nwal-dir=\n"
+        "initial-advertise-peer-urls=http://a:2380,http://[::1]:2380\nadvertise-client-urls=http://a:2379\nend=1\n");
     assert_int_equal(scratch_mode(in_plan_dir("launch")), 0640);
     plan.state = PLAN_HOLD;
     settings.client_urls.count = 0;
     snprintf(settings.wal_dir, PATH_BYTES, "/wal");
     snprintf(plan.message, sizeof plan.message, "waits\nend=1\r\nstate=start"); /* a message must not become lines */
     must_write();
-    assert_launch("format=1\nstate=hold\nreason=join-added\nmessage=waits end=1  state=start\nname=etcd-0\ndata-dir=/var/lib/etcd\n"
-                  "wal-dir=/wal\ninitial-advertise-peer-urls=http://a:2380,http://[::1]:2380\nadvertise-client-urls=\nend=1\n");
+    assert_launch(
+        "format=1\nstate=hold\nreason=join-added\nmessage=waits end=1  "
+        "state=start\nname=etcd-0\ndata-dir=/var/lib/etcd\n"
+        "wal-dir=/wal\ninitial-advertise-peer-urls=http://a:2380,http://[::1]:2380\nadvertise-client-urls=\nend=1\n");
 }
 
 static void a_value_with_a_lines_end_is_not_written(void **state)
@@ -128,17 +131,19 @@ static void sh_reads_etcd_env(void **state)
     snprintf(plan.token, sizeof plan.token, "''$(exit 1)");
     must_write();
     assert_int_equal(scratch_mode(in_plan_dir("etcd.env")), 0640);
-    snprintf(command, sizeof command, "env -i sh -euc 'set -a; . \"$0\"; env | grep ^ETCD_ | sort' '%s'", in_plan_dir("etcd.env"));
+    snprintf(command, sizeof command, "env -i sh -euc 'set -a; . \"$0\"; env | grep ^ETCD_ | sort' '%s'",
+             in_plan_dir("etcd.env"));
     sh = popen(command, "re");
     assert_non_null(sh);
     length = fread(seen, 1, sizeof seen - 1, sh);
     seen[length] = '\0';
     assert_int_equal(pclose(sh), 0);
-    assert_string_equal(seen,
-                        "ETCD_ADVERTISE_CLIENT_URLS=http://a:2379\nETCD_DATA_DIR=/var/lib/etcd\n"
-                        "ETCD_INITIAL_ADVERTISE_PEER_URLS=http://a:2380,http://[::1]:2380\n"
-                        "ETCD_INITIAL_CLUSTER=etcd-0=http://a:2380,etcd-1=http://b:2380\nETCD_INITIAL_CLUSTER_STATE=new\n"
-                        "ETCD_INITIAL_CLUSTER_TOKEN=''$(exit 1)\nETCD_NAME=it's $HOME `id` \"x\" \\ *\nETCD_WAL_DIR=/wal dir;echo no\n");
+    assert_string_equal(
+        seen, "ETCD_ADVERTISE_CLIENT_URLS=http://a:2379\nETCD_DATA_DIR=/var/lib/etcd\n"
+              "ETCD_INITIAL_ADVERTISE_PEER_URLS=http://a:2380,http://[::1]:2380\n"
+              "ETCD_INITIAL_CLUSTER=etcd-0=http://a:2380,etcd-1=http://b:2380\nETCD_INITIAL_CLUSTER_STATE=new\n"
+              "ETCD_INITIAL_CLUSTER_TOKEN=''$(exit 1)\nETCD_NAME=it's $HOME `id` \"x\" \\ *\nETCD_WAL_DIR=/wal "
+              "dir;echo no\n");
 }
 
 /* Whatever holds etcd back also takes away what a script could start it from. */
@@ -280,10 +285,11 @@ static void a_config_file_is_complete(void **state)
 {
     static char listen_client[] = "ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379",
                 listen_peer[] = "ETCD_LISTEN_PEER_URLS=http://0.0.0.0:2380", cert[] = "ETCD_CERT_FILE=/c",
-                auth[] = "ETCD_PEER_CLIENT_CERT_AUTH=true", quota[] = "ETCD_QUOTA_BACKEND_BYTES=123", name[] = "ETCD_NAME=other",
-                state_of[] = "ETCD_INITIAL_CLUSTER_STATE=new", path[] = "PATH=/bin", interval[] = "ETCD_COMPACTION_BATCH_LIMIT=7",
-                outputs[] = "ETCD_LOG_OUTPUTS=stderr";
-    char *const environment[] = {listen_client, listen_peer, cert, auth, quota, name, state_of, path, interval, outputs, NULL};
+                auth[] = "ETCD_PEER_CLIENT_CERT_AUTH=true", quota[] = "ETCD_QUOTA_BACKEND_BYTES=123",
+                name[] = "ETCD_NAME=other", state_of[] = "ETCD_INITIAL_CLUSTER_STATE=new", path[] = "PATH=/bin",
+                interval[] = "ETCD_COMPACTION_BATCH_LIMIT=7", outputs[] = "ETCD_LOG_OUTPUTS=stderr";
+    char *const environment[] = {listen_client, listen_peer, cert,     auth,    quota, name,
+                                 state_of,      path,        interval, outputs, NULL};
     struct usher_error err = {.text = ""};
     json_t *root, *section;
 

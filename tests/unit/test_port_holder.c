@@ -20,7 +20,8 @@ enum { GENEROUS_MS = 30 * 1000 };
 /* Its own process: until somebody listens there. */
 static pid_t call_at(uint16_t port)
 {
-    struct sockaddr_in where = {.sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    struct sockaddr_in where = {
+        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     pid_t child = fork();
 
     while (child == 0) {
@@ -53,7 +54,8 @@ static void a_call_is_heard(void **state)
     caller = call_at(port);
     assert_int_equal(port_is_called(url, &place, GENEROUS_MS), TRI_YES);
     assert_int_equal(waitpid(caller, NULL, 0), caller);
-    assert_true(listen_address_open(&(struct listen_address){.host = "127.0.0.1", .port = port}, &fd, &port, &err)); /* free for etcd */
+    assert_true(listen_address_open(&(struct listen_address){.host = "127.0.0.1", .port = port}, &fd, &port,
+                                    &err)); /* free for etcd */
     close(fd);
 }
 

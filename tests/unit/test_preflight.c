@@ -1,4 +1,5 @@
-/* How findings are told: every {word} has something to say, a command holds nothing that a shell would act upon, and when it could not look it says so. */
+/* How findings are told: every {word} has something to say, a command holds nothing that a shell would act upon, and
+ * when it could not look it says so. */
 #include <jansson.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -64,7 +65,8 @@ static void must_be_known(const char *name, const char *text)
 
 static void each_word_is_known(void **state)
 {
-    static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_way_rows, &preflight_limit_rows};
+    static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_way_rows,
+                                                           &preflight_limit_rows};
 
     (void)state;
     for (size_t t = 0; t < 3; t++)
@@ -149,7 +151,9 @@ static void a_report(void **state)
     assert_true(preflight_report_json(preflight, &text));
     root = json_loads(bounded_text_c(&text), 0, NULL);
     assert_int_equal(json_array_size(root), 2);
-    assert_int_equal(json_unpack(json_array_get(root, 0), "{s:s, s:s, s:[s]}", "name", &name, "paste", &paste, "members", &member), 0);
+    assert_int_equal(
+        json_unpack(json_array_get(root, 0), "{s:s, s:s, s:[s]}", "name", &name, "paste", &paste, "members", &member),
+        0);
     assert_string_equal(name, "first");
     assert_string_equal(paste, "--x=--heartbeat-interval=100 --election-timeout=1000");
     assert_string_equal(member, "1");
@@ -157,8 +161,8 @@ static void a_report(void **state)
     bounded_text_done(&text);
 }
 
-static bool cannot_look(void *self, const struct look_request *request, struct deadline deadline, struct cluster_view *out,
-                        struct usher_error *err)
+static bool cannot_look(void *self, const struct look_request *request, struct deadline deadline,
+                        struct cluster_view *out, struct usher_error *err)
 {
     (void)self, (void)request, (void)deadline, (void)out;
     return usher_error_set(err, "no sockets");

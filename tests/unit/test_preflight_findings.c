@@ -1,5 +1,5 @@
-/* The findings of `etcd-usher preflight`, one row a case: how the facts differ from a fresh pod beside a healthy cluster, and what is found then, and
- * nothing else. */
+/* The findings of `etcd-usher preflight`, one row a case: how the facts differ from a fresh pod beside a healthy
+ * cluster, and what is found then, and nothing else. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -38,8 +38,10 @@ static void good(struct pair *p)
         p->bench->view.endpoints[i].db_size_bytes = 100 * MB;
         p->bench->view.endpoints[i].leader.value = BENCH_OURS + 1;
         join->ways.members[i][0] = REACH_ACCEPTS;
-        facts->members[i] = (struct preflight_member){
-            .peer = PORT_ETCD, .round_trip_ms = 2, .has_agent = true, .how = {.quota_bytes = 2147483648, .flags.is_whole = true}};
+        facts->members[i] = (struct preflight_member){.peer = PORT_ETCD,
+                                                      .round_trip_ms = 2,
+                                                      .has_agent = true,
+                                                      .how = {.quota_bytes = 2147483648, .flags.is_whole = true}};
     }
 }
 
@@ -68,8 +70,14 @@ static void no_name_server(struct pair *p)
     view(p)->live = LIVE_NO_QUORUM; /* it may live: nobody founds on that */
     view(p)->endpoints[0].state = ENDPOINT_UNKNOWN;
 }
-static void nobody_to_compare_with(struct pair *p) { nobody_there(p), bench_set(join(p)->etcd_version, VERSION_BYTES, ""); }
-static void not_trusted(struct pair *p) { bench_no_quorum(p->bench), view(p)->access = REASON_ACCESS_THEIR_CERTIFICATE; }
+static void nobody_to_compare_with(struct pair *p)
+{
+    nobody_there(p), bench_set(join(p)->etcd_version, VERSION_BYTES, "");
+}
+static void not_trusted(struct pair *p)
+{
+    bench_no_quorum(p->bench), view(p)->access = REASON_ACCESS_THEIR_CERTIFICATE;
+}
 static void may_only_read(struct pair *p) { view(p)->access = REASON_ACCESS_NOT_ROOT; }
 static void two_clusters(struct pair *p) { bench_endpoint(p->bench, 0xb1, BENCH_OTHER_CLUSTER, ENDPOINT_SERVING); }
 static void address_of_a_name(struct pair *p) { bench_endpoint(p->bench, 0, 0, ENDPOINT_UNREACHABLE); }
@@ -79,7 +87,10 @@ static void vacant(struct pair *p)
     p->facts.given = (const char(*)[URL_BYTES]) & view(p)->endpoints[3].address, p->facts.given_count = 1;
 }
 static void formerly_there(struct pair *p) { vacant(p), view(p)->endpoints[3].is_remembered = true; }
-static void a_members_own(struct pair *p) { vacant(p), bench_set(view(p)->endpoints[3].address, URL_BYTES, second(p)->client_urls.url[0]); }
+static void a_members_own(struct pair *p)
+{
+    vacant(p), bench_set(view(p)->endpoints[3].address, URL_BYTES, second(p)->client_urls.url[0]);
+}
 static void remembered_cluster(struct pair *p) { two_clusters(p), view(p)->endpoints[3].is_remembered = true; }
 static void two_minors_ahead(struct pair *p) { all_run(p, "3.5.36"); }
 static void older_than_all(struct pair *p) { we_run(p, "3.6.17"); }
@@ -93,15 +104,24 @@ static void next_to_late_36(struct pair *p)
         view(p)->endpoints[i].raft_index = 10001;
 }
 static void few_writes(struct pair *p) { next_to_late_36(p), view(p)->endpoints[0].raft_index = 10000; }
-static void few_writes_and_one_has_read_them(struct pair *p) { few_writes(p), bench_set(second(p)->version, VERSION_BYTES, "3.7.0"); }
+static void few_writes_and_one_has_read_them(struct pair *p)
+{
+    few_writes(p), bench_set(second(p)->version, VERSION_BYTES, "3.7.0");
+}
 static void in_a_downgrade(struct pair *p) { bench_set(join(p)->downgrade_to, VERSION_BYTES, "3.6.0"); }
 static void with_v2_keys(struct pair *p) { join(p)->has_v2_keys = TRI_YES; }
-static void faulty_36(struct pair *p) { we_run(p, "3.6.17"), all_run(p, "3.6.17"), bench_set(second(p)->version, VERSION_BYTES, "3.6.3"); }
+static void faulty_36(struct pair *p)
+{
+    we_run(p, "3.6.17"), all_run(p, "3.6.17"), bench_set(second(p)->version, VERSION_BYTES, "3.6.3");
+}
 static void version_unsaid(struct pair *p) { we_run(p, ""); }
 static void full(struct pair *p) { view(p)->endpoints[0].no_space = (struct alarm_members){1, {{BENCH_OURS + 1}}}; }
 static void corrupt(struct pair *p) { view(p)->endpoints[0].is_corrupt = true; }
 static void silent_for_clients(struct pair *p) { view(p)->endpoints[SECOND].member.value = 0; }
-static void silent(struct pair *p) { silent_for_clients(p), told(p)->peer = PORT_SILENT, join(p)->ways.members[SECOND][0] = REACH_REFUSED; }
+static void silent(struct pair *p)
+{
+    silent_for_clients(p), told(p)->peer = PORT_SILENT, join(p)->ways.members[SECOND][0] = REACH_REFUSED;
+}
 static void silent_of(struct pair *p, unsigned voters, const char *version)
 {
     for (unsigned n = 4; n <= voters; n++) {
@@ -118,35 +138,54 @@ static void one_of_five_away_before(struct pair *p) { silent_of(p, 5, "3.5.29");
 static void learner(struct pair *p) { second(p)->is_learner = true; }
 static void unstarted_learner(struct pair *p) { silent(p), learner(p), second(p)->client_urls.count = 0; }
 static void our_own_learner(struct pair *p) { unstarted_learner(p), p->facts.ours = second(p)->id; }
-static void no_data_dir(struct pair *p) { join(p)->data_place = PLACE_MISSING, p->facts.decision = join_decide(join(p)); }
+static void no_data_dir(struct pair *p)
+{
+    join(p)->data_place = PLACE_MISSING, p->facts.decision = join_decide(join(p));
+}
 static void foreign_data(struct pair *p)
 {
-    bench_with_data(p->bench), join(p)->wal.cluster.value = BENCH_OTHER_CLUSTER, join(p)->settings.expected_cluster.value = BENCH_CLUSTER;
+    bench_with_data(p->bench), join(p)->wal.cluster.value = BENCH_OTHER_CLUSTER,
+                               join(p)->settings.expected_cluster.value = BENCH_CLUSTER;
     p->facts.decision = join_decide(join(p));
 }
 static void record_unread(struct pair *p)
 {
     p->facts.decision = (struct join_decision){.action = JOIN_WAIT, .reason = REASON_RECORD_UNREAD};
 }
-static void in_its_place(struct pair *p) { p->facts.decision = (struct join_decision){.action = JOIN_REMOVE, .target = second(p)->id}; }
+static void in_its_place(struct pair *p)
+{
+    p->facts.decision = (struct join_decision){.action = JOIN_REMOVE, .target = second(p)->id};
+}
 static void bitnami(struct pair *p) { told(p)->how.is_of_bitnami = true; }
 static void without_usher(struct pair *p) { told(p)->has_agent = false; }
 static void same_name(struct pair *p) { bench_set(second(p)->name, NAME_BYTES, "pod-0"); }
 /* -- ways -- */
-static void typo_in_our_domain(struct pair *p) { join(p)->ways.ours[0] = REACH_NO_NAME, p->facts.own_port = OWN_PORT_SILENT; }
+static void typo_in_our_domain(struct pair *p)
+{
+    join(p)->ways.ours[0] = REACH_NO_NAME, p->facts.own_port = OWN_PORT_SILENT;
+}
 static void our_url_leads_to_a_member(struct pair *p)
 {
     join(p)->ways.holder = (struct url_holder){.is_held = true, .member = second(p)->id};
 }
-static void same_peer_url(struct pair *p) { our_url_leads_to_a_member(p), bench_set(second(p)->peer_urls.url[0], URL_BYTES, BENCH_URL); }
-static void same_client_url(struct pair *p) { bench_set(second(p)->client_urls.url[0], URL_BYTES, "http://pod-0:2379"); }
+static void same_peer_url(struct pair *p)
+{
+    our_url_leads_to_a_member(p), bench_set(second(p)->peer_urls.url[0], URL_BYTES, BENCH_URL);
+}
+static void same_client_url(struct pair *p)
+{
+    bench_set(second(p)->client_urls.url[0], URL_BYTES, "http://pod-0:2379");
+}
 static void port_taken(struct pair *p) { p->facts.own_port = OWN_PORT_TAKEN; }
 static void leads_elsewhere(struct pair *p) { p->facts.own_port = OWN_PORT_ELSEWHERE, p->facts.caller_count = 0; }
 static void leads_elsewhere_and_they_came(struct pair *p) { p->facts.own_port = OWN_PORT_ELSEWHERE; }
 static void nobody_came(struct pair *p) { p->facts.caller_count = 0; }
 static void nobody_came_in_time(struct pair *p) { nobody_came(p), p->facts.waits_for_callers = true; }
 static void name_lost(struct pair *p) { join(p)->ways.members[SECOND][0] = REACH_NO_NAME; }
-static void peer_port_closed(struct pair *p) { join(p)->ways.members[SECOND][0] = REACH_REFUSED, told(p)->peer = PORT_UNKNOWN; }
+static void peer_port_closed(struct pair *p)
+{
+    join(p)->ways.members[SECOND][0] = REACH_REFUSED, told(p)->peer = PORT_UNKNOWN;
+}
 static void no_word_about_a_name(struct pair *p) { join(p)->ways.members[SECOND][0] = REACH_UNKNOWN; }
 static void no_word_about_ours(struct pair *p) { join(p)->ways.ours[0] = REACH_UNKNOWN; }
 static void mesh(struct pair *p) { told(p)->peer = PORT_SILENT; }
@@ -156,7 +195,10 @@ static void tls(struct pair *p)
     for (size_t i = 0; i < view(p)->list.count; i++)
         snprintf(view(p)->list.members[i].peer_urls.url[0], URL_BYTES, "https://pod-%zu:2380", i + 1);
 }
-static void tls_there_alone(struct pair *p) { tls(p), bench_set(join(p)->settings.peer_urls.url[0], URL_BYTES, BENCH_URL); }
+static void tls_there_alone(struct pair *p)
+{
+    tls(p), bench_set(join(p)->settings.peer_urls.url[0], URL_BYTES, BENCH_URL);
+}
 static void certificate(struct pair *p)
 {
     p->facts.certificates[CERTIFICATE_PEER] =
@@ -167,9 +209,18 @@ static void they_distrust_us(struct pair *p) { with_certificate(p), told(p)->pee
 static void we_distrust_them(struct pair *p) { with_certificate(p), told(p)->peer = PORT_WE_DISTRUST; }
 static void ended(struct pair *p) { with_certificate(p), p->facts.certificates[CERTIFICATE_PEER].left_s = 0; }
 static void ends_soon(struct pair *p) { with_certificate(p), p->facts.certificates[CERTIFICATE_PEER].left_s = 86400; }
-static void without_our_host(struct pair *p) { with_certificate(p), p->facts.certificates[CERTIFICATE_PEER].holds_host = TRI_NO; }
-static void for_clients(struct pair *p) { with_certificate(p), p->facts.certificates[CERTIFICATE_PEER].serves = TRI_NO; }
-static void unreadable(struct pair *p) { with_certificate(p), p->facts.certificates[CERTIFICATE_SERVER].state = CERTIFICATE_UNREADABLE; }
+static void without_our_host(struct pair *p)
+{
+    with_certificate(p), p->facts.certificates[CERTIFICATE_PEER].holds_host = TRI_NO;
+}
+static void for_clients(struct pair *p)
+{
+    with_certificate(p), p->facts.certificates[CERTIFICATE_PEER].serves = TRI_NO;
+}
+static void unreadable(struct pair *p)
+{
+    with_certificate(p), p->facts.certificates[CERTIFICATE_SERVER].state = CERTIFICATE_UNREADABLE;
+}
 static void lose_peer_files(struct pair *p) { p->facts.certificates[CERTIFICATE_PEER].state = CERTIFICATE_UNREADABLE; }
 static void rejected_without_files(struct pair *p) { they_distrust_us(p), lose_peer_files(p); }
 static void unverified_without_files(struct pair *p) { we_distrust_them(p), lose_peer_files(p); }
@@ -188,7 +239,8 @@ static void another_region_with_timing(struct pair *p)
 {
     far(p, 140), flag(&p->facts.flags, FLAG_HEARTBEAT, "140"), flag(&p->facts.flags, FLAG_ELECTION, "1400");
     for (size_t i = 0; i < 3; i++)
-        flag(&p->facts.members[i].how.flags, FLAG_HEARTBEAT, "140"), flag(&p->facts.members[i].how.flags, FLAG_ELECTION, "1400");
+        flag(&p->facts.members[i].how.flags, FLAG_HEARTBEAT, "140"),
+            flag(&p->facts.members[i].how.flags, FLAG_ELECTION, "1400");
 }
 static void the_moon(struct pair *p) { far(p, 2600); }
 static void others_are_far_apart(struct pair *p)
@@ -197,14 +249,18 @@ static void others_are_far_apart(struct pair *p)
     p->facts.members[0].how.ways.of[0].to = view(p)->list.members[2].id;
     p->facts.members[0].how.ways.of[0].round_trip_ms = 101;
 }
-static void who_has_gone_was_far(struct pair *p) { others_are_far_apart(p), p->facts.members[0].how.ways.of[0].to.value = 0x60e; }
+static void who_has_gone_was_far(struct pair *p)
+{
+    others_are_far_apart(p), p->facts.members[0].how.ways.of[0].to.value = 0x60e;
+}
 static void one_of_them_waits_too_little(struct pair *p)
 {
     another_region_with_timing(p), flag(&told(p)->how.flags, FLAG_ELECTION, "1000");
 }
 static void slow_next_door(struct pair *p)
 {
-    another_region_with_timing(p), far(p, 90), flag(&p->facts.flags, FLAG_HEARTBEAT, "160"), flag(&p->facts.flags, FLAG_ELECTION, "1600");
+    another_region_with_timing(p), far(p, 90), flag(&p->facts.flags, FLAG_HEARTBEAT, "160"),
+        flag(&p->facts.flags, FLAG_ELECTION, "1600");
     for (size_t i = 0; i < 3; i++)
         p->facts.members[i].how.flags = p->facts.flags;
 }
@@ -216,7 +272,10 @@ static void clock_a_little_off(struct pair *p) { told(p)->clock_off_ms = 1000; }
 static void other_tokens(struct pair *p) { flag(&told(p)->how.flags, FLAG_AUTH_TOKEN, "jwt"); }
 static void flags_unsaid(struct pair *p) { p->facts.flags.is_whole = false, other_tokens(p); }
 static void flags_in_a_file(struct pair *p) { told(p)->how.flags.is_whole = false; }
-static void timing_in_variables(struct pair *p) { another_region_with_timing(p), told(p)->how.flags = (struct etcd_flags){0}; }
+static void timing_in_variables(struct pair *p)
+{
+    another_region_with_timing(p), told(p)->how.flags = (struct etcd_flags){0};
+}
 static void large_database_unknown_quota(struct pair *p)
 {
     p->facts.flags.is_whole = false, view(p)->endpoints[0].db_size_bytes = INT64_C(3000) * MB;
@@ -345,7 +404,10 @@ static const struct row {
 enum { ROWS = sizeof rows / sizeof rows[0] };
 
 /* What is said of any pair that can be looked at. */
-static bool is_always_said(const char *name) { return strcmp(name, "way-back") == 0 || strcmp(name, "timing-fits") == 0; }
+static bool is_always_said(const char *name)
+{
+    return strcmp(name, "way-back") == 0 || strcmp(name, "timing-fits") == 0;
+}
 
 static void a_row_is_found(void **state)
 {
@@ -397,14 +459,17 @@ static void names_that_do_not_exist_are_doubted(void **state)
 /* A row that no case here brings about could be wrong for ever. */
 static void each_row_has_a_case(void **state)
 {
-    static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_way_rows, &preflight_limit_rows};
+    static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_way_rows,
+                                                           &preflight_limit_rows};
 
     (void)state;
     for (size_t t = 0; t < 3; t++)
         for (size_t i = 0; i < tables[t]->count; i++) {
             const char *name = tables[t]->rows[i].name;
-            assert_true(strlen(tables[t]->rows[i].sentence) < REASON_SENTENCE_BYTES);       /* what a tired person reads first */
-            bool has_case = is_always_said(name) || tables[t]->rows[i].sentence[0] == '\0'; /* those have the name of a reason */
+            assert_true(strlen(tables[t]->rows[i].sentence) <
+                        REASON_SENTENCE_BYTES); /* what a tired person reads first */
+            bool has_case =
+                is_always_said(name) || tables[t]->rows[i].sentence[0] == '\0'; /* those have the name of a reason */
             for (size_t k = 0; k < ROWS; k++)
                 for (size_t n = 0; n < 2 && rows[k].found[n] != NULL; n++)
                     has_case |= strcmp(rows[k].found[n], name) == 0;
@@ -438,7 +503,8 @@ static void what_is_advised_fits_where_it_runs(void **state)
         for (size_t i = 0; i < count; i++)
             if (strcmp(findings[i].name, "other-chart") != 0 &&
                 (p->facts.in_kubernetes ? is_of_machines(findings[i].fix) : is_of_kubernetes(findings[i].fix)))
-                fail_msg("%s, %s Kubernetes: %s", findings[i].name, p->facts.in_kubernetes ? "in" : "without", findings[i].fix);
+                fail_msg("%s, %s Kubernetes: %s", findings[i].name, p->facts.in_kubernetes ? "in" : "without",
+                         findings[i].fix);
         free(p->bench);
     }
     free(p);
@@ -470,16 +536,19 @@ static void what_is_reached_from_the_other_side(void **state)
 {
     static const struct reach_facts facts = {
         .count = 8,
-        .reach = {REACH_ACCEPTS, REACH_NO_NAME, REACH_REFUSED, REACH_SILENT, REACH_ACCEPTS, REACH_ACCEPTS, REACH_UNKNOWN, REACH_REFUSED},
-        .word = {PORT_PREFLIGHT, PORT_UNKNOWN, PORT_SILENT, PORT_SILENT, PORT_ETCD, PORT_OTHER, PORT_UNKNOWN, PORT_SILENT},
+        .reach = {REACH_ACCEPTS, REACH_NO_NAME, REACH_REFUSED, REACH_SILENT, REACH_ACCEPTS, REACH_ACCEPTS,
+                  REACH_UNKNOWN, REACH_REFUSED},
+        .word = {PORT_PREFLIGHT, PORT_UNKNOWN, PORT_SILENT, PORT_SILENT, PORT_ETCD, PORT_OTHER, PORT_UNKNOWN,
+                 PORT_SILENT},
     };
     static const struct {
         const char *name;
         uint32_t about;
         enum severity severity;
     } expected[] = {
-        {"name-unknown", 1U << 1, SEVERITY_STOP},      {"refused", 1U << 2 | 1U << 7, SEVERITY_STOP}, {"silent", 1U << 3, SEVERITY_STOP},
-        {"something-answers", 1U << 5, SEVERITY_WARN}, {"reached", 1U << 0, SEVERITY_NOTE},           {"reached", 1U << 4, SEVERITY_NOTE},
+        {"name-unknown", 1U << 1, SEVERITY_STOP}, {"refused", 1U << 2 | 1U << 7, SEVERITY_STOP},
+        {"silent", 1U << 3, SEVERITY_STOP},       {"something-answers", 1U << 5, SEVERITY_WARN},
+        {"reached", 1U << 0, SEVERITY_NOTE},      {"reached", 1U << 4, SEVERITY_NOTE},
         {"not-known", 1U << 6, SEVERITY_NOTE},
     };
     struct finding findings[FINDINGS_MAX];
@@ -496,7 +565,8 @@ static void what_is_reached_from_the_other_side(void **state)
 
 static void timing_for_a_distance(void **state)
 {
-    static const int64_t expected[][3] = {{1, 100, 1000}, {100, 100, 1000}, {101, 110, 1100}, {260, 260, 2600}, {9000, 9000, 50000}};
+    static const int64_t expected[][3] = {
+        {1, 100, 1000}, {100, 100, 1000}, {101, 110, 1100}, {260, 260, 2600}, {9000, 9000, 50000}};
 
     (void)state;
     for (size_t i = 0; i < sizeof expected / sizeof expected[0]; i++) {
@@ -553,7 +623,8 @@ static void only_named_checks_are_ignored(void **state)
     assert_string_equal(findings[1].name, "volume-too-small");
     assert_string_equal(findings[2].name, "alarm-no-space");
     for (size_t i = 0; i < 3; i++)
-        assert_true(findings[i].severity == (i < 2 ? SEVERITY_STOP : SEVERITY_WARN) && findings[i].is_ignored == (i == 2));
+        assert_true(findings[i].severity == (i < 2 ? SEVERITY_STOP : SEVERITY_WARN) &&
+                    findings[i].is_ignored == (i == 2));
     assert_string_equal(preflight_first_not_ignorable("silent,volume-too,refused"), "volume-too,refused");
     assert_null(preflight_first_not_ignorable(""));
     free(p->bench);
@@ -562,9 +633,11 @@ static void only_named_checks_are_ignored(void **state)
 
 static void quorum_versions_and_identity_are_mandatory(void **state)
 {
-    static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_way_rows, &preflight_limit_rows};
-    static const char mandatory[] = "no-cluster no-quorum kept-out voter-away version-too-new version-needs-patch version-too-old v2-keys "
-                                    "downgrade-is-on clusters-disagree init-waits own-url-held peer-url-taken";
+    static const struct preflight_table *const tables[] = {&preflight_cluster_rows, &preflight_way_rows,
+                                                           &preflight_limit_rows};
+    static const char mandatory[] =
+        "no-cluster no-quorum kept-out voter-away version-too-new version-needs-patch version-too-old v2-keys "
+        "downgrade-is-on clusters-disagree init-waits own-url-held peer-url-taken";
 
     (void)state;
     for (size_t t = 0; t < 3; t++)

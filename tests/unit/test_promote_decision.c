@@ -86,7 +86,8 @@ static void each_row_decides(void **state)
         struct promote_decision decision;
         rows[i].bend(&facts);
         decision = promote_decide(&progress, &facts);
-        if (decision.action != rows[i].action || decision.reason != rows[i].reason || decision.again_in_ms != rows[i].again_in_ms)
+        if (decision.action != rows[i].action || decision.reason != rows[i].reason ||
+            decision.again_in_ms != rows[i].again_in_ms)
             fail_msg("%s: %d, %s, again in %d ms", rows[i].name, (int)decision.action, reason_name(decision.reason),
                      (int)decision.again_in_ms);
     }
@@ -116,8 +117,8 @@ static void two_samples_in_a_row(void **state)
 /* Whatever a poll cannot see, the row starts anew after it. */
 static void a_gap_starts_the_row_anew(void **state)
 {
-    static void (*const gaps[])(struct promote_facts *) = {own_is_silent, leader_is_silent, own_sees_no_leader, list_unread,
-                                                           voter_by_list_alone};
+    static void (*const gaps[])(struct promote_facts *) = {own_is_silent, leader_is_silent, own_sees_no_leader,
+                                                           list_unread, voter_by_list_alone};
     (void)state;
     for (size_t i = 0; i < sizeof gaps / sizeof gaps[0]; i++) {
         struct promote_progress progress = {0};
@@ -128,7 +129,8 @@ static void a_gap_starts_the_row_anew(void **state)
     }
 }
 
-/* Under steady writes the leader is always a little ahead: what counts is that its old mark is reached within a second. */
+/* Under steady writes the leader is always a little ahead: what counts is that its old mark is reached within a second.
+ */
 static void a_moving_leader_is_caught(void **state)
 {
     struct promote_progress progress = {0};
@@ -191,7 +193,8 @@ static void progress_is_told(void **state)
 }
 
 /* As polls do: `at_ms` after the first, with the figures of a learner half way. */
-static struct promote_decision poll_half_way(struct promote_progress *progress, int64_t at_ms, void (*bend)(struct promote_facts *))
+static struct promote_decision poll_half_way(struct promote_progress *progress, int64_t at_ms,
+                                             void (*bend)(struct promote_facts *))
 {
     struct promote_facts facts = good();
 
@@ -205,7 +208,8 @@ static struct promote_decision poll_half_way(struct promote_progress *progress, 
 /* Whoever is silent: an etcd that is stopped, a leader that is out of reach, a list that nobody reads out to us. */
 static void silence_is_a_stall(void **state)
 {
-    static void (*const ways[])(struct promote_facts *) = {own_is_silent, leader_is_silent, own_sees_no_leader, list_unread};
+    static void (*const ways[])(struct promote_facts *) = {own_is_silent, leader_is_silent, own_sees_no_leader,
+                                                           list_unread};
 
     (void)state;
     for (size_t i = 0; i < sizeof ways / sizeof ways[0]; i++) {
@@ -231,7 +235,8 @@ static void what_was_never_seen_has_no_figures(void **state)
     assert_false(poll_half_way(&progress, 0, own_is_silent).is_measured);
     assert_false(poll_half_way(&progress, PROMOTE_STALLED_AFTER_MS - 1, own_is_silent).is_stalled);
     assert_true(poll_half_way(&progress, PROMOTE_STALLED_AFTER_MS, own_is_silent).is_stalled);
-    assert_false(poll_half_way(&progress, PROMOTE_STALLED_AFTER_MS + 1, in_sync).is_stalled); /* it has started: that is progress */
+    assert_false(poll_half_way(&progress, PROMOTE_STALLED_AFTER_MS + 1, in_sync)
+                     .is_stalled); /* it has started: that is progress */
 }
 
 /* etcd serves nobody before it has its first data; what it writes tells how far it is. */

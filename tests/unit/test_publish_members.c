@@ -43,7 +43,8 @@ static void assert_health(enum tri first, enum tri second, enum tri third)
 
 static void what_they_said_stays_for_a_while(void **state)
 {
-    const struct etcd_status status = {.member = {2}, .leader = {1}, .version = "3.6.17", .db_size_bytes = 7, .db_in_use_bytes = 5};
+    const struct etcd_status status = {
+        .member = {2}, .leader = {1}, .version = "3.6.17", .db_size_bytes = 7, .db_in_use_bytes = 5};
 
     (void)state;
     assert_health(TRI_YES, TRI_UNKNOWN, TRI_UNKNOWN);

@@ -34,14 +34,15 @@ static void test_the_question_follows_the_decision(void **state)
 
     (void)state;
     question_publish(&usher, &decision, "a" TEXT_SEEN "b" TEXT_NEXT "c");
-    expect_question("{\"reason\":\"stale-refused\",\"message\":\"a\",\"seen\":\"b\",\"next\":\"c\",\"permit\":\"archive=ab\",\"config_"
+    expect_question("{\"reason\":\"stale-refused\",\"message\":\"a\",\"seen\":\"b\",\"next\":\"c\",\"permit\":"
+                    "\"archive=ab\",\"config_"
                     "map\":\"record\"}");
 
     strcpy(settings.set_record, "file:/record");
     decision.would_help = (struct permit){.kind = PERMIT_DROP, .name = "etcd-1"};
     question_publish(&usher, &decision, "a");
-    expect_question(
-        "{\"reason\":\"stale-refused\",\"message\":\"a\",\"seen\":\"\",\"next\":\"\",\"permit\":\"drop=etcd-1\",\"config_map\":null}");
+    expect_question("{\"reason\":\"stale-refused\",\"message\":\"a\",\"seen\":\"\",\"next\":\"\",\"permit\":\"drop="
+                    "etcd-1\",\"config_map\":null}");
 
     decision.action = JOIN_START;
     question_publish(&usher, &decision, "a");

@@ -1,4 +1,5 @@
-/* How far URLs can be reached: one word for all addresses of a name, no word where nothing is known, and never longer than allowed. */
+/* How far URLs can be reached: one word for all addresses of a name, no word where nothing is known, and never longer
+ * than allowed. */
 #include <dlfcn.h>
 #include <netdb.h>
 #include <setjmp.h>

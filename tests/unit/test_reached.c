@@ -13,7 +13,8 @@ enum { OURS = 0xa0, STEP_MS = 100 };
 /* One read: a letter a voter: u up, d down, ? not to be asked. */
 static enum tri read_once(struct reached_watch *watch, const char *voters, bool may_hang, int64_t now_ms)
 {
-    struct reached_facts facts = {.target = {OURS}, .may_hang = may_hang, .voter_count = strlen(voters), .now_ms = now_ms};
+    struct reached_facts facts = {
+        .target = {OURS}, .may_hang = may_hang, .voter_count = strlen(voters), .now_ms = now_ms};
 
     for (size_t i = 0; i < facts.voter_count; i++)
         facts.voters[i] = (struct reached_voter){.id = {i + 1},
@@ -105,7 +106,8 @@ static void a_connection_of_its_own_needs_no_time(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof seen / sizeof seen[0]; i++) {
-        struct reached_facts facts = {.target = {OURS}, .may_hang = true, .is_plain = seen[i].is_plain, .voter_count = 1};
+        struct reached_facts facts = {
+            .target = {OURS}, .may_hang = true, .is_plain = seen[i].is_plain, .voter_count = 1};
         struct reached_watch watch = {0};
         enum tri verdict = TRI_UNKNOWN;
         facts.voters[0] = seen[i].voter;
@@ -139,9 +141,9 @@ static void the_shortest_way_counts(void **state)
 
 int main(void)
 {
-    static const struct CMUnitTest tests[] = {cmocka_unit_test(each_row_is_judged), cmocka_unit_test(a_gauge_that_falls_begins_anew),
-                                              cmocka_unit_test(reads_far_apart_and_other_members_begin_anew),
-                                              cmocka_unit_test(a_connection_of_its_own_needs_no_time),
-                                              cmocka_unit_test(the_shortest_way_counts)};
+    static const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_row_is_judged), cmocka_unit_test(a_gauge_that_falls_begins_anew),
+        cmocka_unit_test(reads_far_apart_and_other_members_begin_anew),
+        cmocka_unit_test(a_connection_of_its_own_needs_no_time), cmocka_unit_test(the_shortest_way_counts)};
     return cmocka_run_group_tests_name("reached", tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* The set record as JSON and in a shared file: unreadable is never empty, one writer wins, nothing of others is lost. */
+/* The set record as JSON and in a shared file: unreadable is never empty, one writer wins, nothing of others is lost.
+ */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -99,7 +100,8 @@ static void the_state_follows_from_the_contents(void **state)
     (void)state;
     assert_true(read_text("{}", &err) && record.state == RECORD_EMPTY);
     assert_true(read_text("{\"claim\": {\"slot\": \"a\", \"nonce\": \"n\"}}", &err) && record.state == RECORD_CLAIMED);
-    assert_true(read_text("{\"cluster-id\": \"ab\", \"claim\": {\"slot\": \"a\"}}", &err) && record.state == RECORD_CLUSTER);
+    assert_true(read_text("{\"cluster-id\": \"ab\", \"claim\": {\"slot\": \"a\"}}", &err) &&
+                record.state == RECORD_CLUSTER);
     assert_true(read_text("{\"permit\": \"nonsense\"}", &err) && record.permits.has_bad_entry);
 }
 
@@ -195,7 +197,8 @@ static void a_swap_needs_what_was_read(void **state)
 
 static void keys_of_others_are_kept(void **state)
 {
-    static const char text[] = "{\"note\": \"from ops\", \"later\": {\"x\": [1, 2]}, \"slots\": {\"old\": \"1\"}, \"permit\": \"start=a\"}";
+    static const char text[] =
+        "{\"note\": \"from ops\", \"later\": {\"x\": [1, 2]}, \"slots\": {\"old\": \"1\"}, \"permit\": \"start=a\"}";
     const char *path = scratch_path("%s/record", (const char *)*state);
     struct deadline soon = deadline_in_ms(GENEROUS_MS);
     struct usher_error err = {0};
@@ -256,7 +259,8 @@ static void who_reads_the_file_signs_in_its_lock(void **state)
     }
     assert_non_null(strstr(ids, "0000000000000900\n"));
     assert_int_equal(strlen(ids) % READER_BYTES, 0);
-    assert_false(record_file_readers(scratch_path("%s/none/record", (const char *)*state), "00000000000000aa", soon, ids, &err));
+    assert_false(
+        record_file_readers(scratch_path("%s/none/record", (const char *)*state), "00000000000000aa", soon, ids, &err));
 }
 
 enum { WRITERS = 4, ROUNDS = 12 };

@@ -1,4 +1,5 @@
-/* What the record notes of its slots and of a move: there and back through a file's JSON and through a ConfigMap, whose values are text. */
+/* What the record notes of its slots and of a move: there and back through a file's JSON and through a ConfigMap, whose
+ * values are text. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -64,7 +65,8 @@ static bool reads(const char *text)
     return record_json_read(text, strlen(text), &back, &err);
 }
 
-/* etcd-usher was rolled back to a version that knows no marks, for as long as it took etcd-1 to join anew; then the first volume was lost. */
+/* etcd-usher was rolled back to a version that knows no marks, for as long as it took etcd-1 to join anew; then the
+ * first volume was lost. */
 static void a_mark_ends_with_its_member(void **state)
 {
     static const char *const marks = "\"left\":[\"etcd-0\"],\"empty\":[\"etcd-1\",\"etcd-2\"],\"moved-away\":\"true\"";
@@ -73,7 +75,8 @@ static void a_mark_ends_with_its_member(void **state)
         bool has_left, is_empty, has_moved_away;
         size_t slot_count;
     } cases[] = {
-        {"{\"etcd-0\":\"a0\",\"etcd-1\":\"a1\"}", "{\"etcd-0\":\"a0\",\"etcd-1\":\"a1\",\"etcd-2\":\"\"}", true, true, false, 3},
+        {"{\"etcd-0\":\"a0\",\"etcd-1\":\"a1\"}", "{\"etcd-0\":\"a0\",\"etcd-1\":\"a1\",\"etcd-2\":\"\"}", true, true,
+         false, 3},
         {"{\"etcd-0\":\"b0\",\"etcd-1\":\"b1\"}", "{\"etcd-0\":\"a0\",\"etcd-1\":\"a1\"}", false, false, false, 2},
         {"{\"etcd-0\":\"a0\"}", "{\"etcd-0\":\"a0\"}", true, false, true, 1},
         {"{\"etcd-0\":\"a0\",\"etcd-1\":\"a1\"}", "\"\"", true, true, true, 3}, /* as 0.1 wrote it */
@@ -82,7 +85,8 @@ static void a_mark_ends_with_its_member(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         char text[512];
-        snprintf(text, sizeof text, "{\"cluster-id\":\"c1\",\"slots\":%s,\"marked\":%s,%s}", cases[i].slots, cases[i].marked, marks);
+        snprintf(text, sizeof text, "{\"cluster-id\":\"c1\",\"slots\":%s,\"marked\":%s,%s}", cases[i].slots,
+                 cases[i].marked, marks);
         assert_true(reads(text));
         assert_int_equal(back.slot_count, cases[i].slot_count);
         assert_int_equal(back.slots[0].has_left, cases[i].has_left);
@@ -96,8 +100,10 @@ static void a_mark_ends_with_its_member(void **state)
 static void marks_of_a_wrong_kind_are_refused(void **state)
 {
     (void)state;
-    assert_true(reads("{\"cluster-id\":\"c1\",\"slots\":{\"etcd-0\":\"a0\"}}") && !back.has_moved_away && !back.slots[0].has_left);
-    assert_true(reads("{\"slots\":{\"etcd-0\":\"a0\"},\"left\":[\"etcd-0\",\"etcd-9\"],\"empty\":\"\",\"moved-away\":true}"));
+    assert_true(reads("{\"cluster-id\":\"c1\",\"slots\":{\"etcd-0\":\"a0\"}}") && !back.has_moved_away &&
+                !back.slots[0].has_left);
+    assert_true(
+        reads("{\"slots\":{\"etcd-0\":\"a0\"},\"left\":[\"etcd-0\",\"etcd-9\"],\"empty\":\"\",\"moved-away\":true}"));
     assert_true(back.has_moved_away && back.slots[0].has_left);
     assert_int_equal(back.slot_count, 1);
     assert_true(reads("{\"slots\":{\"etcd-0\":\"a0\"},\"empty\":[\"etcd-1\"]}") && back.slot_count == 2);

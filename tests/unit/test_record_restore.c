@@ -45,7 +45,8 @@ static void it_passes_through_its_phases_once(void **state)
     assert_string_equal(record->claim.slot, "pod-1");
     assert_string_equal(record->restore.old_endpoints[2], "http://pod-2:2379");
     assert_false(set_record_begin_restore(record, SCENE_BUMP) || set_record_withdraw_restore(record, "too late"));
-    assert_true(set_record_adopt(record, (struct cluster_id){BENCH_OTHER_CLUSTER}, "pod-1", (struct member_id){1}, NULL));
+    assert_true(
+        set_record_adopt(record, (struct cluster_id){BENCH_OTHER_CLUSTER}, "pod-1", (struct member_id){1}, NULL));
     assert_string_equal(restore_phase_name(set_record_restore_phase(record)), "joining");
     assert_true(!set_record_is_restoring(record) && set_record_note_verified(record));
     assert_string_equal(restore_phase_name(set_record_restore_phase(record)), "complete");
@@ -78,17 +79,20 @@ static void it_waits_for_every_slot_that_may_hold_data(void **state)
     assert_string_equal(set_record_restore_awaited(record), "pod-2");
     record->slots[2].is_empty = true;
     assert_null(set_record_restore_awaited(record));
-    assert_true(set_record_adopt(record, record->cluster, "pod-3", (struct member_id){3}, NULL)); /* it joined after the request */
+    assert_true(set_record_adopt(record, record->cluster, "pod-3", (struct member_id){3},
+                                 NULL)); /* it joined after the request */
     assert_string_equal(set_record_restore_awaited(record), "pod-3");
     record->slots[3].has_left = true;
     assert_null(set_record_restore_awaited(record));
-    assert_true(set_record_note_stopped(record, "pod-1", 1) && !restore_request_find(&record->restore, "pod-1")->is_lost);
+    assert_true(set_record_note_stopped(record, "pod-1", 1) &&
+                !restore_request_find(&record->restore, "pod-1")->is_lost);
     assert_false(set_record_note_lost(record, "pod-1"));
 }
 
 static void the_minimum_revision_never_decreases(void **state)
 {
-    static struct restore_request next = {.id = "ff", .slot = "pod-0", .replaces.value = BENCH_OTHER_CLUSTER, .min_revision = 7};
+    static struct restore_request next = {
+        .id = "ff", .slot = "pod-0", .replaces.value = BENCH_OTHER_CLUSTER, .min_revision = 7};
 
     (void)state;
     scene_restored(bench, 1);
@@ -125,18 +129,21 @@ static void an_unfinished_restore_is_superseded(void **state)
 
 static void a_site_joins_the_restored_cluster(void **state)
 {
-    const struct cluster_id old = {BENCH_CLUSTER}, restored = {BENCH_OTHER_CLUSTER}, unrelated = {0xc9}, missed = {0xca};
+    const struct cluster_id old = {BENCH_CLUSTER}, restored = {BENCH_OTHER_CLUSTER}, unrelated = {0xc9},
+                            missed = {0xca};
 
     (void)state;
     scene_request(bench, "");
-    assert_false(set_record_begin_restore(record, SCENE_BUMP) || set_record_join_restored(record, old, "http://east:2379", 0));
+    assert_false(set_record_begin_restore(record, SCENE_BUMP) ||
+                 set_record_join_restored(record, old, "http://east:2379", 0));
     assert_int_equal(set_record_successor(record, old).value, old.value);
     assert_true(!set_record_note_replaced(record, old) && set_record_note_replaced(record, missed) &&
                 !set_record_note_replaced(record, missed));
     assert_true(set_record_join_restored(record, restored, "http://east:2379", 9000));
     assert_int_equal(record->restore.min_revision, 9000);
     assert_true(set_record_replaced(record, missed));
-    assert_true(set_record_restore_phase(record) == RESTORE_PHASE_JOINING && record->has_others && record->endpoint_count == 4);
+    assert_true(set_record_restore_phase(record) == RESTORE_PHASE_JOINING && record->has_others &&
+                record->endpoint_count == 4);
     assert_string_equal(record->endpoints[0], "http://east:2379");
     assert_string_equal(record->endpoints[3], "http://pod-2:2379");
     assert_int_equal(set_record_successor(record, old).value, restored.value);
@@ -159,11 +166,14 @@ static void it_survives_a_config_map(void **state)
         memcpy(why + i, "\xc3\xa4", 3);
     assert_true(set_record_withdraw_restore(record, why));
     assert_true(kube_record_onto_json(record, config_map, NULL) && kube_record_from_json(config_map, &again, NULL));
-    assert_true(again.restore.state == REQUEST_WITHDRAWN && again.restore.at_s == 1798246800 && again.restore.accepts_newer_data);
+    assert_true(again.restore.state == REQUEST_WITHDRAWN && again.restore.at_s == 1798246800 &&
+                again.restore.accepts_newer_data);
     assert_true(again.restore.replaces.value == BENCH_CLUSTER && again.restore.old_endpoint_count == 1);
     assert_true(again.restore.revision == SCENE_REVISION && again.restore.min_revision == SCENE_REVISION + SCENE_BUMP);
-    assert_true(restore_request_highest_stopped(&again.restore) == 70 && restore_request_find(&again.restore, "pod-0")->has_stopped);
-    assert_true(restore_request_find(&again.restore, "pod-2")->is_lost && strlen(again.restore.why) == RESTORE_WHY_BYTES - 2);
+    assert_true(restore_request_highest_stopped(&again.restore) == 70 &&
+                restore_request_find(&again.restore, "pod-0")->has_stopped);
+    assert_true(restore_request_find(&again.restore, "pod-2")->is_lost &&
+                strlen(again.restore.why) == RESTORE_WHY_BYTES - 2);
     assert_string_equal(again.restore.id, SCENE_ID);
     assert_string_equal(again.restore.slot, "pod-1");
     assert_string_equal(again.restore.sha256, SCENE_SHA);

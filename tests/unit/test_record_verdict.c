@@ -53,7 +53,8 @@ static void only_a_fresh_founder_stops(void **state)
     assert_false(founding_is_unconfirmed("nonce", true));
     assert_false(founding_is_unconfirmed("", false));
     assert_true(founding_must_stop(RECORD_NAMES_ANOTHER, true));
-    assert_false(founding_must_stop(RECORD_NAMES_ANOTHER, false)); /* somebody edited the record: a serving member goes on */
+    assert_false(
+        founding_must_stop(RECORD_NAMES_ANOTHER, false)); /* somebody edited the record: a serving member goes on */
     assert_false(founding_must_stop(RECORD_SAYS_NOTHING, true));
     assert_false(founding_must_stop(RECORD_TAKES_OURS, true));
 }
@@ -84,8 +85,8 @@ static void when_a_seat_is_lost(void **state)
 
 int main(void)
 {
-    static const struct CMUnitTest tests[] = {cmocka_unit_test(each_record_is_judged),
-                                              cmocka_unit_test(only_a_record_that_takes_ours_lets_go),
-                                              cmocka_unit_test(only_a_fresh_founder_stops), cmocka_unit_test(when_a_seat_is_lost)};
+    static const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_record_is_judged), cmocka_unit_test(only_a_record_that_takes_ours_lets_go),
+        cmocka_unit_test(only_a_fresh_founder_stops), cmocka_unit_test(when_a_seat_is_lost)};
     return cmocka_run_group_tests_name("record_verdict", tests, NULL, NULL);
 }

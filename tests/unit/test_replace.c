@@ -24,7 +24,8 @@ static void add_member(char kind, size_t ordinal, uint64_t id)
     size_t at = view.list.count++;
     struct member *member = &view.list.members[at];
 
-    *member = (struct member){.id = {id}, .name = "m", .is_learner = kind == 'l', .client_urls.count = 1, .peer_urls.count = 1};
+    *member = (struct member){
+        .id = {id}, .name = "m", .is_learner = kind == 'l', .client_urls.count = 1, .peer_urls.count = 1};
     snprintf(member->peer_urls.url[0], URL_BYTES, "http://etcd-%zu.etcd.space.svc:2380", ordinal);
     view.endpoints[view.endpoint_count++] = (struct endpoint_view){.member = {kind == 'd' ? 0 : id},
                                                                    .cluster = {CLUSTER},
@@ -39,8 +40,9 @@ static void add_member(char kind, size_t ordinal, uint64_t id)
         cluster.leader = member->id;
 }
 
-/* One letter for each pod, whose recorded member ID is its ordinal + 1: L the leader, v a voter, b a voter that is behind, d a dead voter, l a
- * learner, - no member, u a voter that the record does not know yet. etcd-0 is to be replaced. */
+/* One letter for each pod, whose recorded member ID is its ordinal + 1: L the leader, v a voter, b a voter that is
+ * behind, d a dead voter, l a learner, - no member, u a voter that the record does not know yet. etcd-0 is to be
+ * replaced. */
 static void make(const char *pods)
 {
     memset(&view, 0, sizeof view);
@@ -49,8 +51,10 @@ static void make(const char *pods)
     record.state = RECORD_CLUSTER;
     view.cluster.value = record.cluster.value = CLUSTER;
     set = (struct stateful_set_facts){.answer = API_FOUND, .name = "etcd", .replicas = (int64_t)strlen(pods)};
-    cluster = (struct leave_facts){.view = &view, .cluster = {CLUSTER}, .record = &record, .set = &set, .peer_urls = &own_urls};
-    facts = (struct replace_facts){.cluster = &cluster, .pod = "etcd-0", .may_rejoin = true, .holds_lock = true, .confirmed = {1}};
+    cluster = (struct leave_facts){
+        .view = &view, .cluster = {CLUSTER}, .record = &record, .set = &set, .peer_urls = &own_urls};
+    facts = (struct replace_facts){
+        .cluster = &cluster, .pod = "etcd-0", .may_rejoin = true, .holds_lock = true, .confirmed = {1}};
     for (size_t i = 0; pods[i] != '\0'; i++) {
         snprintf(record.slots[i].name, NAME_BYTES, "etcd-%zu", i);
         record.slots[record.slot_count++].id.value = i + 1;
@@ -66,7 +70,8 @@ static void expect(const char *row, enum order_action action, enum reason reason
     struct order_decision decision = replace_decide(&facts);
 
     if (decision.action != action || decision.reason != reason || decision.target.value != target)
-        fail_msg("%s: action %d, %s, target %d", row, (int)decision.action, reason_name(decision.reason), (int)decision.target.value);
+        fail_msg("%s: action %d, %s, target %d", row, (int)decision.action, reason_name(decision.reason),
+                 (int)decision.target.value);
 }
 
 static void test_by_the_state_of_the_members(void **state)
@@ -77,16 +82,26 @@ static void test_by_the_state_of_the_members(void **state)
         enum reason reason;
         uint64_t target;
     } rows[] = {
-        {"vLv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},   {"vL", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
-        {"dLv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},   {"bLv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
-        {"ddLvv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1}, {"d-Lvv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
-        {"lLvd", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},  {"Lvv", ORDER_MOVE_LEADER, REASON_HANDOVER_MOVE, 2},
-        {"L", ORDER_REFUSE, REASON_REPLACEMENT_LAST_VOTER, 1}, {"Ll", ORDER_REFUSE, REASON_REPLACEMENT_LAST_VOTER, 1},
-        {"vLd", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 3}, {"vLvvd", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 5},
-        {"vLb", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 3}, {"vLl", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 3},
-        {"vL-", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 0}, {"dLd", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 0},
-        {"-Lv", ORDER_DONE, REASON_REPLACEMENT_REMOVED, 0},    {"-Lu", ORDER_DONE, REASON_REPLACEMENT_REMOVED, 0},
-        {"vvv", ORDER_WAIT, REASON_ORDER_NO_LEADER, 0},        {"uLv", ORDER_WAIT, REASON_REPLACEMENT_UNIDENTIFIED, UNRECORDED_ID},
+        {"vLv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
+        {"vL", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
+        {"dLv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
+        {"bLv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
+        {"ddLvv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
+        {"d-Lvv", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
+        {"lLvd", ORDER_REMOVE, REASON_REPLACEMENT_REMOVE, 1},
+        {"Lvv", ORDER_MOVE_LEADER, REASON_HANDOVER_MOVE, 2},
+        {"L", ORDER_REFUSE, REASON_REPLACEMENT_LAST_VOTER, 1},
+        {"Ll", ORDER_REFUSE, REASON_REPLACEMENT_LAST_VOTER, 1},
+        {"vLd", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 3},
+        {"vLvvd", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 5},
+        {"vLb", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 3},
+        {"vLl", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 3},
+        {"vL-", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 0},
+        {"dLd", ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, 0},
+        {"-Lv", ORDER_DONE, REASON_REPLACEMENT_REMOVED, 0},
+        {"-Lu", ORDER_DONE, REASON_REPLACEMENT_REMOVED, 0},
+        {"vvv", ORDER_WAIT, REASON_ORDER_NO_LEADER, 0},
+        {"uLv", ORDER_WAIT, REASON_REPLACEMENT_UNIDENTIFIED, UNRECORDED_ID},
     };
 
     (void)state;

@@ -1,4 +1,5 @@
-/* A quorum is lost for good: whose volume is taken, and when is nobody's? A row a case: a letter for each member's volume, and how far it has applied. */
+/* A quorum is lost for good: whose volume is taken, and when is nobody's? A row a case: a letter for each member's
+ * volume, and how far it has applied. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,8 +11,8 @@
 
 #include "usher/core/operate/rescue_decision.h"
 
-/* H here, E came up empty by the record, S silent, O an etcd-usher that does not tell, Q one that has a quorum, F of another cluster; X silent, Y here and Z not
- * told, and a person gives it up; in small letters a learner's. */
+/* H here, E came up empty by the record, S silent, O an etcd-usher that does not tell, Q one that has a quorum, F of
+ * another cluster; X silent, Y here and Z not told, and a person gives it up; in small letters a learner's. */
 static const struct row {
     const char *volumes, *applied;
     enum live_cluster live;
@@ -28,10 +29,12 @@ static const struct row {
     {"HXE", "300", LIVE_NO_QUORUM, ORDER_READ, REASON_RESCUE_NEWEST, 1},
     {"HHEEE", "35000", LIVE_NO_QUORUM, ORDER_READ, REASON_RESCUE_NEWEST, 2},
     {"HHEES", "53000", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_MAY_RETURN, 5},
-    {"HFEEE", "39000", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_MAY_RETURN, 2}, /* another cluster's data says nothing of this one */
+    {"HFEEE", "39000", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_MAY_RETURN,
+     2}, /* another cluster's data says nothing of this one */
     {"HEh", "305", LIVE_NO_QUORUM, ORDER_READ, REASON_RESCUE_NEWEST,
      3}, /* a learner may have more than the last voter, and is no part of a quorum */
-    {"Hs", "30", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_MAY_RETURN, 2}, /* the learner may have been promoted since */
+    {"Hs", "30", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_MAY_RETURN,
+     2}, /* the learner may have been promoted since */
     {"Hh", "33", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_NOT_NEEDED, 0},
     {"HEs", "300", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_MAY_RETURN, 3},
     {"EEE", "000", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_NOTHING_LEFT, 0},
@@ -40,8 +43,10 @@ static const struct row {
     {"HOE", "300", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_UNREAD, 2},
     {"HZE", "300", LIVE_NO_QUORUM, ORDER_READ, REASON_RESCUE_NEWEST, 1},
     {"SSS", "000", LIVE_UNREACHABLE, ORDER_REFUSE, REASON_RESCUE_MAY_RETURN, 1}, /* a set that was scaled to 0 */
-    {"HQX", "300", LIVE_UNREACHABLE, ORDER_REFUSE, REASON_RESCUE_NOT_NEEDED, 0}, /* its etcd cannot be reached from here */
-    {"HYE", "390", LIVE_NO_QUORUM, ORDER_READ, REASON_RESCUE_NEWEST, 2}, /* its etcd never starts again: what it has applied counts */
+    {"HQX", "300", LIVE_UNREACHABLE, ORDER_REFUSE, REASON_RESCUE_NOT_NEEDED,
+     0}, /* its etcd cannot be reached from here */
+    {"HYE", "390", LIVE_NO_QUORUM, ORDER_READ, REASON_RESCUE_NEWEST,
+     2}, /* its etcd never starts again: what it has applied counts */
     {"HYE", "930", LIVE_NO_QUORUM, ORDER_READ, REASON_RESCUE_NEWEST, 1},
     {"XXE", "000", LIVE_NO_QUORUM, ORDER_REFUSE, REASON_RESCUE_NOTHING_LEFT, 0},
 };
@@ -123,7 +128,8 @@ static void who_is_asked_twice_is_one(void **state)
     assert_int_equal(rescue_decide(&facts).reason, REASON_RESCUE_NEWEST);
     assert_int_equal(facts.applied[0], 3);
     assert_string_equal(facts.list.members[1].name, "etcd-1");
-    for (uint64_t applied = 0; applied < 6; applied++) { /* or two copies of it: the newer one counts, wherever it stands */
+    for (uint64_t applied = 0; applied < 6;
+         applied++) { /* or two copies of it: the newer one counts, wherever it stands */
         volumes[3].data.applied_index = applied;
         volumes[3].data.revision = applied * 10;
         volumes[0].data.revision = 30;

@@ -64,7 +64,10 @@ static struct bench *bench_new(void)
 }
 
 static void plain(struct bench *b) { (void)b; }
-static void down(struct bench *b, size_t at) { b->facts.health.is_healthy[at] = false, b->view.endpoints[at].state = ENDPOINT_UNREACHABLE; }
+static void down(struct bench *b, size_t at)
+{
+    b->facts.health.is_healthy[at] = false, b->view.endpoints[at].state = ENDPOINT_UNREACHABLE;
+}
 static void one_down(struct bench *b) { down(b, 2); }
 static void one_down_zeroed(struct bench *b) { one_down(b), memset(&b->leave, 0, sizeof b->leave); }
 static void one_down_http(struct bench *b) { one_down(b), b->leave.asked = LEAVE_ASKED_HTTP; }
@@ -80,7 +83,10 @@ static void one_down_we_learn(struct bench *b) { one_down(b), b->view.list.membe
 static void one_down_not_listed(struct bench *b) { one_down(b), b->leave.ours.value = 0xb0; }
 static void one_down_of_five(struct bench *b) { add(b), add(b), down(b, 4); }
 static void two_down_of_five(struct bench *b) { one_down_of_five(b), down(b, 0); }
-static void learner_down(struct bench *b) { one_down(b), b->view.list.members[2].is_learner = true; } /* leaves two voters */
+static void learner_down(struct bench *b)
+{
+    one_down(b), b->view.list.members[2].is_learner = true;
+} /* leaves two voters */
 static void learner_comes(struct bench *b) { b->view.list.members[2].is_learner = true; }
 static void alone_and_learner_comes(struct bench *b)
 {
@@ -89,10 +95,16 @@ static void alone_and_learner_comes(struct bench *b)
 static void learner_beside_three(struct bench *b) { add(b), b->view.list.members[3].is_learner = true, down(b, 2); }
 static void of_two(struct bench *b) { b->view.list.count = 2, down(b, 0); }
 static void alone(struct bench *b) { b->view.list.members[0] = b->view.list.members[OURS], b->view.list.count = 1; }
-static void no_quorum(struct bench *b) { b->view.live = LIVE_NO_QUORUM, b->facts.without_quorum_ms = RESTART_ELECTION_MS; }
+static void no_quorum(struct bench *b)
+{
+    b->view.live = LIVE_NO_QUORUM, b->facts.without_quorum_ms = RESTART_ELECTION_MS;
+}
 static void no_quorum_ever(struct bench *b) { no_quorum(b), b->facts.without_quorum_ms = -1; }
 static void election(struct bench *b) { no_quorum(b), b->facts.without_quorum_ms = RESTART_ELECTION_MS - 1; }
-static void another_cluster(struct bench *b) { one_down(b), b->view.cluster.value = 0xc2, b->facts.without_quorum_ms = -1; }
+static void another_cluster(struct bench *b)
+{
+    one_down(b), b->view.cluster.value = 0xc2, b->facts.without_quorum_ms = -1;
+}
 
 static void ends(struct bench *b, size_t at)
 {
@@ -108,7 +120,8 @@ static void lower_ends_in_order(struct bench *b) { lower_ends(b), in_order(b); }
 static void higher_ends_in_order(struct bench *b) { higher_ends(b), in_order(b); }
 static void gone(struct bench *b, size_t at, int64_t for_ms)
 {
-    down(b, at), b->facts.others[at] = (struct other_pod){.answer = API_NOT_FOUND, .ordinal = (int64_t)at, .gone_for_ms = for_ms};
+    down(b, at), b->facts.others[at] =
+                     (struct other_pod){.answer = API_NOT_FOUND, .ordinal = (int64_t)at, .gone_for_ms = for_ms};
 }
 static void higher_is_gone_just_now(struct bench *b) { gone(b, 2, RESTART_GONE_MS - 1); }
 static void higher_is_gone_for_long(struct bench *b) { gone(b, 2, 3600 * 1000); }
@@ -126,7 +139,10 @@ static void set_behind_ours_ends(struct bench *b) { far(b, 1); }
 static void set_behind_ours_ends_just_now(struct bench *b) { far(b, 1), b->facts.others_end_for_ms--; }
 static void set_before_ours_ends_in_order(struct bench *b) { far(b, -1), in_order(b), b->facts.others[0].ordinal = 7; }
 static void far_is_silent_in_order(struct bench *b) { one_down(b), in_order(b), b->record.slot_count = 2; }
-static void far_is_silent_beside_an_orphan(struct bench *b) { one_down(b), b->record.slot_count = 2, b->facts.is_orphaned = true; }
+static void far_is_silent_beside_an_orphan(struct bench *b)
+{
+    one_down(b), b->record.slot_count = 2, b->facts.is_orphaned = true;
+}
 static void higher_is_gone_in_order(struct bench *b) { gone(b, 2, 0), in_order(b); }
 static void higher_stops_in_order(struct bench *b) { higher_ends_in_order(b), down(b, 2); }
 static void lower_is_gone_in_order(struct bench *b) { gone(b, 0, 0), in_order(b); }
@@ -138,7 +154,10 @@ static void gone_beside_one_that_may_come(struct bench *b)
 {
     add(b), add(b), gone(b, 4, RESTART_GONE_MS), down(b, 0), b->facts.is_orphaned = true;
 }
-static void gone_beside_a_learner(struct bench *b) { add(b), b->view.list.members[3].is_learner = true, higher_is_gone(b); }
+static void gone_beside_a_learner(struct bench *b)
+{
+    add(b), b->view.list.members[3].is_learner = true, higher_is_gone(b);
+}
 
 static void learner_is_scaled_away(struct bench *b) { learner_down(b), b->set.replicas = 2; }
 static void learner_is_gone_in_order(struct bench *b) { learner_down(b), higher_is_gone_in_order(b); }
@@ -146,31 +165,50 @@ static void two_healthy(struct bench *b) { b->view.list.count = 2; }
 static void third_was_removed(struct bench *b) { two_healthy(b), b->facts.has_lost_third_voter = true; }
 static void third_was_scaled_away(struct bench *b) { third_was_removed(b), b->set.replicas = 2; }
 static void third_site_has_left(struct bench *b) { third_was_scaled_away(b), b->leave.has_other_sites = true; }
-static void higher_is_unread(struct bench *b) { higher_ends(b), b->facts.others[2] = (struct other_pod){.is_unread = true, .ordinal = 2}; }
-static void lower_is_unread(struct bench *b) { lower_ends(b), b->facts.others[0] = (struct other_pod){.is_unread = true}; }
+static void higher_is_unread(struct bench *b)
+{
+    higher_ends(b), b->facts.others[2] = (struct other_pod){.is_unread = true, .ordinal = 2};
+}
+static void lower_is_unread(struct bench *b)
+{
+    lower_ends(b), b->facts.others[0] = (struct other_pod){.is_unread = true};
+}
 static void we_miss_one_poll(struct bench *b) { higher_ends(b), down(b, OURS); }
 static void we_are_down(struct bench *b) { we_miss_one_poll(b), b->leave.has_lost_quorum = true; }
 static void only_the_leader_hears_us(struct bench *b) { higher_ends(b), b->leave.has_lost_quorum = true; }
 
 static void we_lead(struct bench *b) { b->leave.leader.value = 0xa0 + OURS; }
-static void we_lead_no_api(struct bench *b) { we_lead(b), b->leave.pod_is_deleted = TRI_UNKNOWN, b->facts.has_api = false; }
+static void we_lead_no_api(struct bench *b)
+{
+    we_lead(b), b->leave.pod_is_deleted = TRI_UNKNOWN, b->facts.has_api = false;
+}
 static void we_lead_one_down(struct bench *b) { we_lead(b), one_down(b); }
 static void we_lead_rolled_is_behind(struct bench *b)
 {
     we_lead(b), b->view.endpoints[2].raft_applied_index = 5000 - CAUGHT_UP_ENTRIES - 1;
 }
-static void we_lead_all_behind(struct bench *b) { we_lead_rolled_is_behind(b), b->view.endpoints[0].raft_applied_index = 1; }
-static void we_lead_rolled_ends(struct bench *b) { we_lead(b), add(b), add(b), ends(b, 2), b->facts.others_end_for_ms = 9999; }
+static void we_lead_all_behind(struct bench *b)
+{
+    we_lead_rolled_is_behind(b), b->view.endpoints[0].raft_applied_index = 1;
+}
+static void we_lead_rolled_ends(struct bench *b)
+{
+    we_lead(b), add(b), add(b), ends(b, 2), b->facts.others_end_for_ms = 9999;
+}
 static void we_lead_preferred(struct bench *b)
 {
     we_lead(b), b->leave.preference_count = 1, snprintf(b->leave.preferences[0], NAME_BYTES, "etcd-0");
 }
-static void we_lead_highest(struct bench *b) { add(b), b->leave.ordinal = 3, b->leave.ours.value = b->leave.leader.value = 0xa3; }
+static void we_lead_highest(struct bench *b)
+{
+    add(b), b->leave.ordinal = 3, b->leave.ours.value = b->leave.leader.value = 0xa3;
+}
 /* etcd-0 is the last to be rolled, and etcd-1 was right before; the list has them in another order. */
 static void we_lead_lowest(struct bench *b)
 {
     b->leave.ordinal = 0, b->leave.ours.value = 0xa0;
-    snprintf(b->view.list.members[1].name, NAME_BYTES, "etcd-2"), snprintf(b->view.list.members[2].name, NAME_BYTES, "etcd-1");
+    snprintf(b->view.list.members[1].name, NAME_BYTES, "etcd-2"),
+        snprintf(b->view.list.members[2].name, NAME_BYTES, "etcd-1");
 }
 static void we_lead_outsider(struct bench *b) { we_lead(b), b->record.slot_count = 2; } /* etcd-2 is of another set */
 static void we_lead_tried(struct bench *b) { we_lead(b), b->leave.leader_moves_tried = LEADER_MOVES_MAX; }
@@ -203,7 +241,8 @@ static const struct row {
     {"that learner was scaled away", learner_is_scaled_away, RESTART_GO, REASON_UNKNOWN, 0},
     {"that learner's pod cannot be created before ours", learner_is_gone_in_order, RESTART_GO, REASON_UNKNOWN, 0},
     {"two healthy voters, and no third is expected", two_healthy, RESTART_GO, REASON_UNKNOWN, 0},
-    {"the third voter was removed, and its pod will join again", third_was_removed, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
+    {"the third voter was removed, and its pod will join again", third_was_removed, RESTART_HOLD, REASON_RESTART_QUORUM,
+     0},
     {"the third voter was scaled away", third_was_scaled_away, RESTART_GO, REASON_UNKNOWN, 0},
     {"the third voter may be replaced at another site", third_site_has_left, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
     {"a pod that would go first cannot be read", higher_is_unread, RESTART_HOLD, REASON_RESTART_TURN, 0},
@@ -223,11 +262,13 @@ static const struct row {
     {"a higher ordinal ends, too, and goes first", higher_ends, RESTART_HOLD, REASON_RESTART_TURN, 0},
     {"a lower ordinal ends, too, and waits for us", lower_ends, RESTART_GO, REASON_UNKNOWN, 0},
     {"a lower ordinal ends, and may have been let go", lower_ends_just_now, RESTART_HOLD, REASON_RESTART_TURN, 0},
-    {"OrderedReady: a lower one ends, too, and is made first", lower_ends_in_order, RESTART_HOLD, REASON_RESTART_TURN, 0},
+    {"OrderedReady: a lower one ends, too, and is made first", lower_ends_in_order, RESTART_HOLD, REASON_RESTART_TURN,
+     0},
     {"OrderedReady: a higher one waits for us", higher_ends_in_order, RESTART_GO, REASON_UNKNOWN, 0},
     {"a pod is gone, and will be made", higher_is_gone_just_now, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
     {"a pod that the controller is slow to create", higher_is_gone_for_long, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
-    {"all pods are deleted, and the first will be recreated", all_pods_are_deleted, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
+    {"all pods are deleted, and the first will be recreated", all_pods_are_deleted, RESTART_HOLD, REASON_RESTART_QUORUM,
+     0},
     {"all pods are deleted, and none is recreated", namespace_is_deleted, RESTART_GO, REASON_UNKNOWN, 0},
     {"an orphaned pod has just gone", orphan_is_gone_just_now, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
     {"an orphaned pod is not recreated", higher_is_gone, RESTART_GO, REASON_UNKNOWN, 0},
@@ -235,24 +276,33 @@ static const struct row {
     {"OrderedReady: a higher one has stopped, and ends", higher_stops_in_order, RESTART_GO, REASON_UNKNOWN, 0},
     {"OrderedReady: a lower one is made next", lower_is_gone_in_order, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
     {"OrderedReady: a higher one is there, and down", higher_is_there_in_order, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
-    {"of two that are down one comes, which is enough", gone_beside_one_that_may_come, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
+    {"of two that are down one comes, which is enough", gone_beside_one_that_may_come, RESTART_HOLD,
+     REASON_RESTART_QUORUM, 0},
     {"one is gone for good, and a learner makes up for nobody", gone_beside_a_learner, RESTART_GO, REASON_UNKNOWN, 0},
-    {"a pod of another set ends, too, and that set goes first", set_before_ours_ends, RESTART_HOLD, REASON_RESTART_TURN, 0},
+    {"a pod of another set ends, too, and that set goes first", set_before_ours_ends, RESTART_HOLD, REASON_RESTART_TURN,
+     0},
     {"a pod of another set ends, too, and waits for ours", set_behind_ours_ends, RESTART_GO, REASON_UNKNOWN, 0},
-    {"a pod of another set ends, and may have been let go", set_behind_ours_ends_just_now, RESTART_HOLD, REASON_RESTART_TURN, 0},
+    {"a pod of another set ends, and may have been let go", set_behind_ours_ends_just_now, RESTART_HOLD,
+     REASON_RESTART_TURN, 0},
     {"OrderedReady is a matter of one set", set_before_ours_ends_in_order, RESTART_HOLD, REASON_RESTART_TURN, 0},
-    {"a voter of another site is down, and we are OrderedReady", far_is_silent_in_order, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
-    {"a voter of another site is down, and we are orphaned", far_is_silent_beside_an_orphan, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
+    {"a voter of another site is down, and we are OrderedReady", far_is_silent_in_order, RESTART_HOLD,
+     REASON_RESTART_QUORUM, 0},
+    {"a voter of another site is down, and we are orphaned", far_is_silent_beside_an_orphan, RESTART_HOLD,
+     REASON_RESTART_QUORUM, 0},
     {"of five two may go at once", higher_of_five_ends, RESTART_GO, REASON_UNKNOWN, 0},
     {"we lead: to who has been rolled", we_lead, RESTART_MOVE_LEADER, REASON_RESTART_MOVE_LEADER, 0xa2},
     {"we lead, no API", we_lead_no_api, RESTART_MOVE_LEADER, REASON_RESTART_MOVE_LEADER, 0xa2},
     {"we lead, one is down: first the quorum", we_lead_one_down, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
-    {"we lead, who has been rolled is behind", we_lead_rolled_is_behind, RESTART_MOVE_LEADER, REASON_RESTART_MOVE_LEADER, 0xa0},
+    {"we lead, who has been rolled is behind", we_lead_rolled_is_behind, RESTART_MOVE_LEADER,
+     REASON_RESTART_MOVE_LEADER, 0xa0},
     {"we lead, nobody has caught up", we_lead_all_behind, RESTART_GO, REASON_UNKNOWN, 0},
-    {"we lead: not to one that ends itself", we_lead_rolled_ends, RESTART_MOVE_LEADER, REASON_RESTART_MOVE_LEADER, 0xa3},
+    {"we lead: not to one that ends itself", we_lead_rolled_ends, RESTART_MOVE_LEADER, REASON_RESTART_MOVE_LEADER,
+     0xa3},
     {"we lead: a person's preference first", we_lead_preferred, RESTART_MOVE_LEADER, REASON_RESTART_MOVE_LEADER, 0xa0},
-    {"we lead and are rolled first: to who comes last", we_lead_highest, RESTART_MOVE_LEADER, REASON_RESTART_MOVE_LEADER, 0xa0},
-    {"we lead and are rolled last: to our neighbour", we_lead_lowest, RESTART_MOVE_LEADER, REASON_RESTART_MOVE_LEADER, 0xa2},
+    {"we lead and are rolled first: to who comes last", we_lead_highest, RESTART_MOVE_LEADER,
+     REASON_RESTART_MOVE_LEADER, 0xa0},
+    {"we lead and are rolled last: to our neighbour", we_lead_lowest, RESTART_MOVE_LEADER, REASON_RESTART_MOVE_LEADER,
+     0xa2},
     {"we lead: not away from our own set", we_lead_outsider, RESTART_MOVE_LEADER, REASON_RESTART_MOVE_LEADER, 0xa0},
     {"we lead, and it was tried often enough", we_lead_tried, RESTART_GO, REASON_UNKNOWN, 0},
     {"we lead, the container alone is restarted", we_lead_liveness, RESTART_GO, REASON_UNKNOWN, 0},
@@ -266,7 +316,8 @@ static void each_row(void **state)
         struct restart_decision decision;
         rows[i].bend(b);
         decision = restart_decide(&b->facts);
-        if (decision.action != rows[i].action || decision.reason != rows[i].reason || decision.target.value != rows[i].target)
+        if (decision.action != rows[i].action || decision.reason != rows[i].reason ||
+            decision.target.value != rows[i].target)
             fail_msg("%s: action %d, %s, target %llx", rows[i].name, decision.action, reason_name(decision.reason),
                      (unsigned long long)decision.target.value);
         free(b);
@@ -322,7 +373,8 @@ static void never_takes_the_quorum(bool is_ordered)
                 b->facts.others_end_for_ms = RESTART_MOMENT_MS;
                 b->set.is_ordered = is_ordered;
                 for (size_t i = 0; i < voters; i++)
-                    b->facts.others[i] = (struct other_pod){.answer = API_FOUND, .is_ending = ending & 1u << i, .ordinal = (int64_t)i};
+                    b->facts.others[i] =
+                        (struct other_pod){.answer = API_FOUND, .is_ending = ending & 1u << i, .ordinal = (int64_t)i};
                 let_go += restart_decide(&b->facts).action != RESTART_HOLD ? 1 : 0;
                 free(b);
             }
@@ -330,8 +382,8 @@ static void never_takes_the_quorum(bool is_ordered)
         }
 }
 
-/* Five voters in up to three sets, OrderedReady or not: whoever ends, those who are let go can be spared, and somebody always goes, or all would wait for
- * each other until their time is over. */
+/* Five voters in up to three sets, OrderedReady or not: whoever ends, those who are let go can be spared, and somebody
+ * always goes, or all would wait for each other until their time is over. */
 static bool is_let_go(struct bench *b, size_t us, const int *sets, unsigned ending, unsigned ordered)
 {
     b->leave.ours.value = 0xa0 + us;
@@ -339,8 +391,8 @@ static bool is_let_go(struct bench *b, size_t us, const int *sets, unsigned endi
     b->facts.others_end_for_ms = RESTART_MOMENT_MS;
     b->set.is_ordered = ordered >> sets[us] & 1u;
     for (size_t i = 0; i < 5; i++)
-        b->facts.others[i] =
-            (struct other_pod){.answer = API_FOUND, .is_ending = ending & 1u << i, .ordinal = (int64_t)i, .set_order = sets[i] - sets[us]};
+        b->facts.others[i] = (struct other_pod){
+            .answer = API_FOUND, .is_ending = ending & 1u << i, .ordinal = (int64_t)i, .set_order = sets[i] - sets[us]};
     return restart_decide(&b->facts).action != RESTART_HOLD;
 }
 
@@ -352,7 +404,8 @@ static void sets_take_turns(void **state)
     add(b), add(b);
     for (unsigned shape = 0; shape < 3 * 3 * 3 * 3 * 3; shape++)
         for (unsigned rest = 0; rest < 8 * 32; rest++) {
-            const int sets[] = {(int)(shape % 3), (int)(shape / 3 % 3), (int)(shape / 9 % 3), (int)(shape / 27 % 3), (int)(shape / 81)};
+            const int sets[] = {(int)(shape % 3), (int)(shape / 3 % 3), (int)(shape / 9 % 3), (int)(shape / 27 % 3),
+                                (int)(shape / 81)};
             unsigned ending = rest % 32, let_go = 0;
             for (size_t us = 0; us < 5; us++)
                 let_go += ending >> us & 1u && is_let_go(b, us, sets, ending, rest / 32) ? 1 : 0;

@@ -1,4 +1,5 @@
-/* A cluster that is founded from a snapshot: never without it, only where an empty one would be founded, and what is left on the volume. */
+/* A cluster that is founded from a snapshot: never without it, only where an empty one would be founded, and what is
+ * left on the volume. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -96,7 +97,8 @@ static void nothing_is_founded_without_it(void **state)
 
 static struct neighbour neighbour;
 
-static void tell(void *self, const char *const *client_urls, size_t count, struct deadline deadline, struct neighbour *out)
+static void tell(void *self, const char *const *client_urls, size_t count, struct deadline deadline,
+                 struct neighbour *out)
 {
     (void)self, (void)client_urls, (void)deadline;
     for (size_t i = 0; i < count; i++)
@@ -113,7 +115,8 @@ static void lay_machine_beside_us(void)
     snprintf(fake.view.endpoints[0].address, URL_BYTES, "http://b:2379");
 }
 
-/* What speaks against an empty cluster speaks against a restored one, be the snapshot here or not, and nothing is fetched for it. */
+/* What speaks against an empty cluster speaks against a restored one, be the snapshot here or not, and nothing is
+ * fetched for it. */
 static void the_others_are_heard_as_well(void **state)
 {
     (void)state;
@@ -140,8 +143,8 @@ static void what_the_launcher_is_told(void **state)
     assert_int_equal(fake.record.state, RECORD_CLAIMED);
     assert_int_equal(strncmp(launch, "format=2\nstate=start\n", 21), 0);
     assert_non_null(strstr(launch, "\ninitial-cluster-state=existing\n"));
-    assert_non_null(
-        strstr(launch, scratch_path("\nrestore-from=%s/" RESTORE_SNAPSHOT "\nrestore-bump=7\nend=1\n", fake.settings.data_dir)));
+    assert_non_null(strstr(launch, scratch_path("\nrestore-from=%s/" RESTORE_SNAPSHOT "\nrestore-bump=7\nend=1\n",
+                                                fake.settings.data_dir)));
     assert_non_null(strstr(launch, scratch_path("-%s\n", usher.notes.nonce))); /* a token of its own, and so IDs */
     scratch_read(scratch_path("%s/etcd.env", fake.settings.plan_dir), launch, sizeof launch);
     assert_non_null(strstr(launch, "ETCD_INITIAL_CLUSTER_STATE='existing'"));
@@ -193,7 +196,8 @@ static void whose_snapshot_it_may_be(void **state)
 /* A person did, by the permit in the record of our two slots. */
 static void give_up_cluster(void)
 {
-    fake.record = (struct set_record){.state = RECORD_CLUSTER, .cluster.value = FAKE_CLUSTER, .slot_count = 2, .version = "1"};
+    fake.record =
+        (struct set_record){.state = RECORD_CLUSTER, .cluster.value = FAKE_CLUSTER, .slot_count = 2, .version = "1"};
     snprintf(fake.record.slots[0].name, NAME_BYTES, "etcd-0");
     snprintf(fake.record.slots[1].name, NAME_BYTES, "etcd-1");
     permit_list_parse(&fake.record.permits, "restore=c1", PERMIT_FROM_RECORD);
@@ -223,7 +227,8 @@ static void nothing_is_given_up_while_a_pod_may_run(void **state)
     }
 }
 
-/* The pod that held it up has ended, and another machine's etcd-usher hangs: it was asked in the look before, and is asked again. */
+/* The pod that held it up has ended, and another machine's etcd-usher hangs: it was asked in the look before, and is
+ * asked again. */
 static void whoever_held_it_up_hides_nobody(void **state)
 {
     (void)state;
@@ -296,7 +301,8 @@ static void what_a_restore_left(void **state)
     write_file(scratch_path("%s/0.wal", wal)); /* of an etcd that is none of ours */
     assert_true(data_dir_discard_restore(data, wal, &err));
     assert_int_equal(scratch_count(data, ".usher"), 0);
-    assert_true(scratch_exists(scratch_path("%s/0.wal", wal)) && !scratch_exists(scratch_path("%s" RESTORE_FOLDER, wal)));
+    assert_true(scratch_exists(scratch_path("%s/0.wal", wal)) &&
+                !scratch_exists(scratch_path("%s" RESTORE_FOLDER, wal)));
     write_file(scratch_path("%s/" RESTORE_DONE "/member/snap/db", data)); /* half in place */
     assert_true(data_dir_discard_restore(data, wal, &err));
     assert_false(scratch_exists(wal) || scratch_exists(scratch_path("%s/" RESTORE_DONE, data)));
@@ -304,7 +310,8 @@ static void what_a_restore_left(void **state)
     write_file(scratch_path("%s/member/snap/db", data));
     scratch_mkdir(scratch_path("%s/" RESTORE_DONE, data));
     assert_true(data_dir_discard_restore(data, wal, &err));
-    assert_true(scratch_exists(scratch_path("%s/0.wal", wal)) && scratch_exists(scratch_path("%s/member/snap/db", data)));
+    assert_true(scratch_exists(scratch_path("%s/0.wal", wal)) &&
+                scratch_exists(scratch_path("%s/member/snap/db", data)));
 }
 
 int main(void)

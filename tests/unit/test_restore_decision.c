@@ -1,4 +1,5 @@
-/* The decisions of `etcd-usher restore`: its checks, from what the agents answer, and the verification of its result. */
+/* The decisions of `etcd-usher restore`: its checks, from what the agents answer, and the verification of its result.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,7 +15,8 @@ enum { EAST = 3, AGENTS = 4 }; /* pod-0 to pod-2, and a member at another site *
 static struct bench *bench;
 static struct restore_facts facts;
 static struct told_volume told[AGENTS];
-static const char *const urls[AGENTS] = {"http://pod-0:2379", "http://pod-1:2379", "http://pod-2:2379", "http://east:2379"};
+static const char *const urls[AGENTS] = {"http://pod-0:2379", "http://pod-1:2379", "http://pod-2:2379",
+                                         "http://east:2379"};
 static enum member_presence by_api[AGENTS];
 static bool is_gone[AGENTS];
 static struct wanted_pods wanted;
@@ -22,8 +24,8 @@ static const bool our_pods[AGENTS] = {true, true, true, false};
 
 static void tell(size_t n, uint64_t revision)
 {
-    told[n] =
-        (struct told_volume){.cluster.value = BENCH_CLUSTER, .member.value = BENCH_OURS + n, .has_agent = true, .takes_requests = true};
+    told[n] = (struct told_volume){
+        .cluster.value = BENCH_CLUSTER, .member.value = BENCH_OURS + n, .has_agent = true, .takes_requests = true};
     snprintf(told[n].slot, NAME_BYTES, "pod-%zu", n % 3);
     bench_set(told[n].url, URL_BYTES, urls[n]);
     told[n].data = (struct last_data){.applied_index = revision + 10, .revision = revision, .member_count = 3};
@@ -42,7 +44,8 @@ static void lose(size_t n)
 static void set_scene(void)
 {
     bench = scene_new();
-    facts = (struct restore_facts){.mode = RESTORE_FROM_SNAPSHOT, .local = &bench->facts, .is_staged = true, .is_patience_over = true};
+    facts = (struct restore_facts){
+        .mode = RESTORE_FROM_SNAPSHOT, .local = &bench->facts, .is_staged = true, .is_patience_over = true};
     facts.chosen = (struct restore_source){.name = "s3://backups/west/one.db", .revision = SCENE_REVISION};
     wanted = (struct wanted_pods){.count = 3, .names = {"pod-0", "pod-1", "pod-2"}};
     memset(told, 0, sizeof told);
@@ -86,7 +89,8 @@ static void healthy(void)
 
 static void east_is_listed(void)
 {
-    told[0].data.members[told[0].data.member_count++] = (struct last_member){.id.value = BENCH_OURS + EAST, .peer_url = "http://east:2380"};
+    told[0].data.members[told[0].data.member_count++] =
+        (struct last_member){.id.value = BENCH_OURS + EAST, .peer_url = "http://east:2380"};
     bench->record.has_others = true;
 }
 
@@ -99,7 +103,8 @@ static void east_is_only_recorded(void)
 
 static void record_backup(uint64_t cluster, uint64_t revision)
 {
-    bench->record.snapshot = (struct taken_snapshot){.at_s = 1, .revision = revision, .cluster.value = cluster, .place = "file:/b/two.db"};
+    bench->record.snapshot =
+        (struct taken_snapshot){.at_s = 1, .revision = revision, .cluster.value = cluster, .place = "file:/b/two.db"};
 }
 
 static void rescue(void) { facts.mode = RESTORE_FROM_VOLUME; }
@@ -120,7 +125,10 @@ static void newer_volume(void) { tell(0, SCENE_REVISION + 1); }
 static void newer_backup(void) { record_backup(BENCH_CLUSTER, SCENE_REVISION + 1); }
 static void earlier_cluster(void) { bench->record.forgotten[bench->record.forgotten_count++].value = 0xc0; }
 static void backup_of_earlier_cluster(void) { earlier_cluster(), record_backup(0xc0, SCENE_REVISION + 1); }
-static void chosen_of_earlier_cluster(void) { earlier_cluster(), facts.chosen.cluster.value = 0xc0, facts.chosen.revision = 999; }
+static void chosen_of_earlier_cluster(void)
+{
+    earlier_cluster(), facts.chosen.cluster.value = 0xc0, facts.chosen.revision = 999;
+}
 static void third_is_silent(void) { told[2] = (struct told_volume){0}, bench->record.slots[2].is_empty = false; }
 static void third_is_gone(void) { is_gone[2] = true; }
 static void third_is_down(void) { by_api[2] = PRESENCE_DOWN; }
@@ -151,7 +159,10 @@ static void third_is_full(void) { told[2].free_bytes = SCENE_BYTES; }
 static void third_has_not_joined(void) { bench->record.slot_count = 2; }
 static void third_has_rejoined(void) { third_is_silent(), tell(2, SCENE_REVISION), told[2].member.value = 0xb2; }
 static void namesake_answers(void) { tell(EAST, SCENE_REVISION), bench_set(told[EAST].slot, NAME_BYTES, "pod-2"); }
-static void replaced_elsewhere(void) { told[EAST] = (struct told_volume){.replaced_count = 1, .replaced = {bench->record.cluster}}; }
+static void replaced_elsewhere(void)
+{
+    told[EAST] = (struct told_volume){.replaced_count = 1, .replaced = {bench->record.cluster}};
+}
 
 static void restored(void)
 {
@@ -190,8 +201,14 @@ static const struct row {
     {"a silent member gets time", {third_is_silent, impatient}, STEP_WAIT, REASON_RESTORE_UNREACHABLE},
     {"a silent member", {third_is_silent, allow_older}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
     {"--gone", {third_is_silent, third_is_gone, impatient}, PASSES},
-    {"--gone against a ready pod", {third_is_silent, third_is_gone, third_is_ready}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
-    {"a pod that is down may have newer data", {third_is_silent, third_is_down}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
+    {"--gone against a ready pod",
+     {third_is_silent, third_is_gone, third_is_ready},
+     STEP_REFUSE,
+     REASON_RESTORE_UNREACHABLE},
+    {"a pod that is down may have newer data",
+     {third_is_silent, third_is_down},
+     STEP_REFUSE,
+     REASON_RESTORE_UNREACHABLE},
     {"in a rollback that does not matter", {healthy, third_is_silent, third_is_down}, PASSES},
     {"an empty volume in its init container", {third_is_in_init}, PASSES},
     {"an unread volume gets time", {third_is_unread, impatient}, STEP_WAIT, REASON_RESCUE_UNREAD},
@@ -208,7 +225,10 @@ static const struct row {
     {"an unread StatefulSet", {all_lost, set_is_unread}, STEP_REFUSE, REASON_RESCUE_UNREAD},
     {"the same with --allow-older", {all_lost, set_is_unread, allow_older}, PASSES},
     {"a member list replaces the StatefulSet", {set_is_unread}, PASSES},
-    {"a pod of the same name at another site", {third_is_silent, namesake_answers}, STEP_REFUSE, REASON_RESTORE_UNREACHABLE},
+    {"a pod of the same name at another site",
+     {third_is_silent, namesake_answers},
+     STEP_REFUSE,
+     REASON_RESTORE_UNREACHABLE},
     {"an old agent, before staging", {healthy, third_is_old, unstaged}, STEP_REFUSE, REASON_RESTORE_OLD_AGENT},
     {"an old agent without data", {third_is_old}, PASSES},
     {"an etcd without an agent", {healthy, second_has_no_agent}, STEP_REFUSE, REASON_RESTORE_OLD_AGENT},
@@ -254,7 +274,10 @@ static const struct row {
     {"restored: the same folder, interrupted", {restored, folder, other_snapshot, third_has_not_joined}, FOLLOWS},
     {"restored: finished unobserved", {restored, folder, other_snapshot}, STEP_REFUSE, REASON_RESTORE_REPEATED},
     {"restored: the same folder, reported", {restored, verified, folder}, FOLLOWS},
-    {"restored: a newer snapshot there", {restored, verified, folder, other_snapshot}, STEP_REFUSE, REASON_RESTORE_REPEATED},
+    {"restored: a newer snapshot there",
+     {restored, verified, folder, other_snapshot},
+     STEP_REFUSE,
+     REASON_RESTORE_REPEATED},
     {"restored: the next disaster", {restored, verified, second_disaster}, PASSES},
 };
 
@@ -284,8 +307,10 @@ static void the_request_holds_what_was_decided(void **state)
     is_gone[1] = true; /* it answers all the same */
     assert_int_equal(decide().step, STEP_REQUEST);
     restore_request_of(&facts, SCENE_BUMP, &request);
-    assert_true(request.replaces.value == BENCH_CLUSTER && request.revision == SCENE_REVISION && !request.accepts_newer_data);
-    assert_true(request.member_count == 3 && !request.members[0].is_lost && !request.members[1].is_lost && request.members[2].is_lost);
+    assert_true(request.replaces.value == BENCH_CLUSTER && request.revision == SCENE_REVISION &&
+                !request.accepts_newer_data);
+    assert_true(request.member_count == 3 && !request.members[0].is_lost && !request.members[1].is_lost &&
+                request.members[2].is_lost);
     assert_int_equal(request.min_revision, SCENE_REVISION + SCENE_BUMP);
     assert_string_equal(request.slot, "pod-0");
     assert_string_equal(request.sha256, SCENE_SHA);
@@ -394,7 +419,8 @@ static void a_learner_at_another_site_gets_the_url_of_its_agent(void **state)
     (void)state;
     set_scene();
     tell(EAST, SCENE_REVISION);
-    told[0].data.members[told[0].data.member_count++] = (struct last_member){.id = told[EAST].member, .is_learner = true};
+    told[0].data.members[told[0].data.member_count++] =
+        (struct last_member){.id = told[EAST].member, .is_learner = true};
     assert_int_equal(decide().reason, REASON_RESTORE_SITE_RUNS);
     assert_string_equal(facts.members.list.members[EAST].client_urls.url[0], urls[EAST]);
     assert_string_equal(facts.sources.list[1].name, urls[EAST]); /* not "pod-0", which is our pod's name too */
@@ -413,6 +439,7 @@ int main(void)
     };
 
     for (size_t i = 0; i < ROWS; i++)
-        tests[OTHERS + i] = (struct CMUnitTest){.name = rows[i].name, .test_func = row_holds, .initial_state = (void *)(uintptr_t)&rows[i]};
+        tests[OTHERS + i] = (struct CMUnitTest){
+            .name = rows[i].name, .test_func = row_holds, .initial_state = (void *)(uintptr_t)&rows[i]};
     return cmocka_run_group_tests_name("restore_decision", tests, NULL, NULL);
 }

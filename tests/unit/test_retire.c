@@ -13,9 +13,11 @@
 
 enum { CLUSTER = 0xc1 };
 
-/* --- the next step ----------------------------------------------------------------------------------------------------------------------- */
-/* A cluster as text, a member a letter, whose ID is its place, from 1 on. Those who were named: o a voter, x a dead one, l a learner. Those who stay: n, d
- * and j. The first healthy voter leads, or the one behind "*". */
+/* --- the next step
+ * -----------------------------------------------------------------------------------------------------------------------
+ */
+/* A cluster as text, a member a letter, whose ID is its place, from 1 on. Those who were named: o a voter, x a dead
+ * one, l a learner. Those who stay: n, d and j. The first healthy voter leads, or the one behind "*". */
 static struct cluster_view *view;
 static struct leave_facts facts;
 static struct member_id whom[MEMBERS_MAX];
@@ -118,9 +120,10 @@ static void the_next_step(void **state)
         struct order_decision decision;
         make(rows[i].cluster);
         decision = retire_decide(&facts, whom, whom_count);
-        if (decision.action != rows[i].action || decision.reason != rows[i].reason || decision.target.value != rows[i].target)
-            fail_msg("%s: %s: %d, %s, %llu", rows[i].name, rows[i].cluster, (int)decision.action, reason_name(decision.reason),
-                     (unsigned long long)decision.target.value);
+        if (decision.action != rows[i].action || decision.reason != rows[i].reason ||
+            decision.target.value != rows[i].target)
+            fail_msg("%s: %s: %d, %s, %llu", rows[i].name, rows[i].cluster, (int)decision.action,
+                     reason_name(decision.reason), (unsigned long long)decision.target.value);
     }
 }
 
@@ -139,7 +142,8 @@ static void who_is_named_twice_or_gone(void **state)
 
 static void who_leads_then(void **state)
 {
-    static const struct set_record record = {.state = RECORD_CLUSTER, .cluster = {CLUSTER}, .slot_count = 1, .slots = {{.id = {3}}}};
+    static const struct set_record record = {
+        .state = RECORD_CLUSTER, .cluster = {CLUSTER}, .slot_count = 1, .slots = {{.id = {3}}}};
 
     (void)state;
     make("*onnn");
@@ -172,7 +176,9 @@ static void what_is_left_is_told(void **state)
     assert_int_equal(retire_rest_without(&facts, whom[0]).may_fail, 0);
 }
 
-/* --- every cluster ----------------------------------------------------------------------------------------------------------------------- */
+/* --- every cluster
+ * -----------------------------------------------------------------------------------------------------------------------
+ */
 struct counted {
     size_t voters, healthy, named, stay_voters, stay_healthy;
 };
@@ -221,8 +227,8 @@ static void walk(const char *start, size_t leader)
         snprintf(before, sizeof before, "%s", cluster);
         memmove(&cluster[at], &cluster[at + 1], strlen(cluster) - at);
         rest = count(cluster);
-        if (strchr("oxl", before[at]) == NULL || at == leader || rest.stay_voters != first.stay_voters || rest.voters == 0 ||
-            (before[at] != 'l' && 2 * rest.healthy <= rest.voters))
+        if (strchr("oxl", before[at]) == NULL || at == leader || rest.stay_voters != first.stay_voters ||
+            rest.voters == 0 || (before[at] != 'l' && 2 * rest.healthy <= rest.voters))
             fail_msg("%s: %s: %zu goes, %zu leads", start, before, at, leader);
         leader -= leader > at ? 1 : 0;
     }
@@ -252,7 +258,9 @@ static void every_cluster_of_five(void **state)
     assert_true(walks > 10000);
 }
 
-/* --- whose is it? ------------------------------------------------------------------------------------------------------------------------ */
+/* --- whose is it?
+ * ------------------------------------------------------------------------------------------------------------------------
+ */
 static void whose_it_is(void **state)
 {
     static const struct {
@@ -266,21 +274,25 @@ static void whose_it_is(void **state)
         {"a dead one", "http://vm-1:2380", 9, .is_dead = true, .record = RECORD_CLUSTER},
         {"of the other side, with an agent", "http://etcd-0.west:2380", 9, .has_agent = true, .record = RECORD_CLUSTER,
          .named = REASON_RETIRE_HAS_AGENT, .by_side = REASON_RETIRE_NEWER_SIDE},
-        {"of the other side, where ours founded the cluster", "http://etcd-0.east:2380", 9, .we_founded = true, .record = RECORD_CLUSTER,
-         .by_side = REASON_RETIRE_NEWER_SIDE},
+        {"of the other side, where ours founded the cluster", "http://etcd-0.east:2380", 9, .we_founded = true,
+         .record = RECORD_CLUSTER, .by_side = REASON_RETIRE_NEWER_SIDE},
         {"ours, by the record", "http://elsewhere:2380", 2, .record = RECORD_CLUSTER, .named = REASON_RETIRE_HAS_AGENT,
          .by_side = REASON_RETIRE_HAS_AGENT},
-        {"ours, by its private name", "http://etcd-7.peers:2380", 9, .record = RECORD_CLUSTER, .named = REASON_RETIRE_HAS_AGENT,
-         .by_side = REASON_RETIRE_HAS_AGENT},
-        {"ours, and dead", "http://etcd-2.peers:2380", 3, .is_dead = true, .record = RECORD_CLUSTER, .by_side = REASON_RETIRE_SIDE_UNKNOWN},
-        {"this pod's own", "http://elsewhere:2380", 5, .record = RECORD_NOT_CONFIGURED, .named = REASON_RETIRE_HAS_AGENT,
+        {"ours, by its private name", "http://etcd-7.peers:2380", 9, .record = RECORD_CLUSTER,
+         .named = REASON_RETIRE_HAS_AGENT, .by_side = REASON_RETIRE_HAS_AGENT},
+        {"ours, and dead", "http://etcd-2.peers:2380", 3, .is_dead = true, .record = RECORD_CLUSTER,
+         .by_side = REASON_RETIRE_SIDE_UNKNOWN},
+        {"this pod's own", "http://elsewhere:2380", 5, .record = RECORD_NOT_CONFIGURED,
+         .named = REASON_RETIRE_HAS_AGENT, .by_side = REASON_RETIRE_NO_RECORD},
+        {"it joins", "http://vm-1:2380", 9, .is_learner = true, .record = RECORD_CLUSTER,
+         .by_side = REASON_RETIRE_SIDE_UNKNOWN},
+        {"it never ran", "http://vm-1:2380", 9, .is_unstarted = true, .record = RECORD_CLUSTER,
+         .by_side = REASON_RETIRE_SIDE_UNKNOWN},
+        {"without a record", "http://vm-1:2380", 9, .record = RECORD_NOT_CONFIGURED,
          .by_side = REASON_RETIRE_NO_RECORD},
-        {"it joins", "http://vm-1:2380", 9, .is_learner = true, .record = RECORD_CLUSTER, .by_side = REASON_RETIRE_SIDE_UNKNOWN},
-        {"it never ran", "http://vm-1:2380", 9, .is_unstarted = true, .record = RECORD_CLUSTER, .by_side = REASON_RETIRE_SIDE_UNKNOWN},
-        {"without a record", "http://vm-1:2380", 9, .record = RECORD_NOT_CONFIGURED, .by_side = REASON_RETIRE_NO_RECORD},
         {"with an empty one", "http://vm-1:2380", 9, .record = RECORD_EMPTY, .by_side = REASON_RETIRE_NO_RECORD},
-        {"with one that cannot be read", "http://vm-1:2380", 9, .record = RECORD_UNREADABLE, .named = REASON_RETIRE_NO_RECORD,
-         .by_side = REASON_RETIRE_NO_RECORD},
+        {"with one that cannot be read", "http://vm-1:2380", 9, .record = RECORD_UNREADABLE,
+         .named = REASON_RETIRE_NO_RECORD, .by_side = REASON_RETIRE_NO_RECORD},
     };
     static struct set_record record;
     static const struct url_list peer_urls = {1, {"http://etcd-0.peers:2380"}};

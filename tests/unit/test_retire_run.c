@@ -56,7 +56,8 @@ static void drop(struct member_id id)
             silence(i);
 }
 
-static void remove_for_real(void *self, const char *address, struct member_id id, struct deadline deadline, struct etcd_answer *out)
+static void remove_for_real(void *self, const char *address, struct member_id id, struct deadline deadline,
+                            struct etcd_answer *out)
 {
     (void)self;
     (void)deadline;
@@ -64,7 +65,8 @@ static void remove_for_real(void *self, const char *address, struct member_id id
     *out = (struct etcd_answer){.outcome = CALL_OK};
     if (refusals > 0) {
         refusals--;
-        *out = (struct etcd_answer){.outcome = CALL_REFUSED, .refusal = REFUSAL_UNHEALTHY_CLUSTER, .message = "unhealthy cluster"};
+        *out = (struct etcd_answer){
+            .outcome = CALL_REFUSED, .refusal = REFUSAL_UNHEALTHY_CLUSTER, .message = "unhealthy cluster"};
         return;
     }
     drop(id);
@@ -79,7 +81,8 @@ static void remove_for_real(void *self, const char *address, struct member_id id
     }
 }
 
-static void move_for_real(void *self, const char *address, struct member_id to, struct deadline deadline, struct etcd_answer *out)
+static void move_for_real(void *self, const char *address, struct member_id to, struct deadline deadline,
+                          struct etcd_answer *out)
 {
     (void)self;
     (void)deadline;
@@ -104,7 +107,8 @@ static void agents(void *self, const struct member_list *list, struct deadline d
         out_has[i] = (agents_at >> i & 1) != 0;
 }
 
-/* Three old machines with the IDs 1 to 3, the first one leads; three pods of this set, 4 to 6, whom the record knows. */
+/* Three old machines with the IDs 1 to 3, the first one leads; three pods of this set, 4 to 6, whom the record knows.
+ */
 static int begin(void **state)
 {
     if (scratch_make(state) != 0)
@@ -144,7 +148,8 @@ static void assert_members(const char *ids)
     char text[64] = "";
 
     for (size_t i = 0; i < fake.view.list.count; i++)
-        snprintf(text + strlen(text), sizeof text - strlen(text), "%llx", (unsigned long long)fake.view.list.members[i].id.value);
+        snprintf(text + strlen(text), sizeof text - strlen(text), "%llx",
+                 (unsigned long long)fake.view.list.members[i].id.value);
     if (strcmp(text, ids) != 0)
         fail_msg("%s instead of %s: %s%s", text, ids, said, err.text);
 }
@@ -164,15 +169,18 @@ static void the_other_side_goes(void **state)
     assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_DONE);
     assert_members("45677");
     assert_string_equal(written_through, "0333"); /* who led hands over, and who leads then takes out the rest */
-    assert_said(said, "removing vm-1 (2, http://1), which does not respond. Remaining voters: 5; failures tolerated: 2");
-    assert_said(said, "removing vm-0 (1, http://0). Remaining voters: 5; failures tolerated: 1"); /* the new one is silent yet */
+    assert_said(said,
+                "removing vm-1 (2, http://1), which does not respond. Remaining voters: 5; failures tolerated: 2");
+    assert_said(
+        said,
+        "removing vm-0 (1, http://0). Remaining voters: 5; failures tolerated: 1"); /* the new one is silent yet */
     assert_said(said, reason_remedy(REASON_RETIRE_DONE));
 }
 
 static bool was_asked; /* in the last look */
 
-static bool look_where(void *self, const struct look_request *request, struct deadline deadline, struct cluster_view *out,
-                       struct usher_error *problem)
+static bool look_where(void *self, const struct look_request *request, struct deadline deadline,
+                       struct cluster_view *out, struct usher_error *problem)
 {
     (void)self;
     (void)deadline;
@@ -199,8 +207,8 @@ static void the_given_endpoints_are_asked_each_time(void **state)
 
 static char skipped[16]; /* of each look at all members: does it wait for nobody who was silent in the last one? */
 
-static bool look_for_skipped(void *self, const struct look_request *request, struct deadline deadline, struct cluster_view *out,
-                             struct usher_error *problem)
+static bool look_for_skipped(void *self, const struct look_request *request, struct deadline deadline,
+                             struct cluster_view *out, struct usher_error *problem)
 {
     bool skips = false;
 
@@ -268,7 +276,8 @@ static void a_dry_run_tells_all_of_it(void **state)
     assert_members("123456");
     assert_string_equal(written_through, "");
     assert_said(said, "would transfer leadership from vm-0 (1, http://0) to etcd-3 (4, http://3)\nwould remove vm-0 ");
-    assert_said(said, "would remove vm-2 (3, http://2). Remaining voters: 3; failures tolerated: 1\nexpected result: the selected members");
+    assert_said(said, "would remove vm-2 (3, http://2). Remaining voters: 3; failures tolerated: 1\nexpected result: "
+                      "the selected members");
 }
 
 static void a_dry_run_ends_where_it_would_wait(void **state)
@@ -294,7 +303,8 @@ static void etcd_may_refuse_for_a_while(void **state)
     assert_members("12456");
     char expected[1024];
     snprintf(expected, sizeof expected,
-             "removing vm-2 (3, http://2). Remaining voters: 5; failures tolerated: 2\n  retrying: unhealthy cluster\n%s. Next: %s\n",
+             "removing vm-2 (3, http://2). Remaining voters: 5; failures tolerated: 2\n  retrying: unhealthy "
+             "cluster\n%s. Next: %s\n",
              reason_sentence(REASON_RETIRE_DONE), reason_remedy(REASON_RETIRE_DONE));
     assert_string_equal(said, expected);
 }
@@ -316,8 +326,8 @@ static void who_is_gone_is_told(void **state)
     name("8e9e05c52164694d"), name("vm-2"), name("3");
     assert_int_equal(order_run(order, &order_retire, &err), USHER_EXIT_DONE);
     assert_members("12456");
-    assert_said(said,
-                "member 8e9e05c52164694d is not a member of this cluster: it was already removed, or the ID is wrong\nremoving vm-2 ");
+    assert_said(said, "member 8e9e05c52164694d is not a member of this cluster: it was already removed, or the ID is "
+                      "wrong\nremoving vm-2 ");
 }
 
 static void who_is_waited_for_is_named(void **state)

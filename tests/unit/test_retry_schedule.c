@@ -1,4 +1,5 @@
-/* When to ask again: an unknown outcome reads first, waits are bounded, never early, and never at the same time for all. */
+/* When to ask again: an unknown outcome reads first, waits are bounded, never early, and never at the same time for
+ * all. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -46,9 +47,10 @@ static void delays_grow_to_a_limit_and_are_never_early(void **state)
         unsigned attempts;
         int64_t base_ms;
     } cases[] = {
-        {RETRY_READ_AGAIN, 0, 50},    {RETRY_READ_AGAIN, 4, 800},   {RETRY_READ_AGAIN, 1000, 800}, {RETRY_TURN, 9, 100},
-        {RETRY_FIVE_SECONDS, 9, 100}, {RETRY_SAME_SECOND, 0, 1000}, {RETRY_SAME_SECOND, 9, 1000},  {RETRY_GENERAL, 0, 100},
-        {RETRY_GENERAL, 1, 200},      {RETRY_GENERAL, 4, 1600},     {RETRY_GENERAL, 4000, 1600},   {RETRY_UNKNOWN, 0, 100},
+        {RETRY_READ_AGAIN, 0, 50},    {RETRY_READ_AGAIN, 4, 800},   {RETRY_READ_AGAIN, 1000, 800},
+        {RETRY_TURN, 9, 100},         {RETRY_FIVE_SECONDS, 9, 100}, {RETRY_SAME_SECOND, 0, 1000},
+        {RETRY_SAME_SECOND, 9, 1000}, {RETRY_GENERAL, 0, 100},      {RETRY_GENERAL, 1, 200},
+        {RETRY_GENERAL, 4, 1600},     {RETRY_GENERAL, 4000, 1600},  {RETRY_UNKNOWN, 0, 100},
     };
 
     (void)state;

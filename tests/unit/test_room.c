@@ -37,7 +37,8 @@ static enum tri ask(void *self, struct usher_error *err)
     return answer;
 }
 
-static void told_snapshots(void *self, const struct member_list *list, struct deadline deadline, struct told_snapshot out[MEMBERS_MAX])
+static void told_snapshots(void *self, const struct member_list *list, struct deadline deadline,
+                           struct told_snapshot out[MEMBERS_MAX])
 {
     (void)self, (void)list, (void)deadline;
     memset(out, 0, MEMBERS_MAX * sizeof out[0]);
@@ -65,7 +66,8 @@ static int set_up(void **state)
         size(i, 400, 100);
     cluster = (struct leave_facts){.view = &fake.view, .ours = {1}, .leader = {1}, .cluster = {FAKE_CLUSTER}};
     quorum_health_from_view(&fake.view, &cluster.health);
-    facts = (struct room_facts){.cluster = &cluster, .span = {2 * 60, 5 * 60}, .minute = 3 * 60, .led_ms = HOUR_MS, .since_last_ms = -1};
+    facts = (struct room_facts){
+        .cluster = &cluster, .span = {2 * 60, 5 * 60}, .minute = 3 * 60, .led_ms = HOUR_MS, .since_last_ms = -1};
     begun = 0;
     is_taking = false;
     answer = TRI_UNKNOWN;

@@ -27,9 +27,10 @@ struct bench {
     struct snapshot seen;
 };
 
-static const char sidecar_says[] = "{\"member_id\": \"20000000000000a0\", \"cluster_id\": \"c1\", \"clients\": {\"connections\": 7}, "
-                                   "\"snapshots\": {\"failure\": \"no room\"},"
-                                   "\"learner\": {\"percent\": 40, \"entries_to_go\": 600, \"seconds_to_go\": 12, \"is_stalled\": false}}";
+static const char sidecar_says[] =
+    "{\"member_id\": \"20000000000000a0\", \"cluster_id\": \"c1\", \"clients\": {\"connections\": 7}, "
+    "\"snapshots\": {\"failure\": \"no room\"},"
+    "\"learner\": {\"percent\": 40, \"entries_to_go\": 600, \"seconds_to_go\": 12, \"is_stalled\": false}}";
 
 static void answer(struct fake_server *server, int connection)
 {
@@ -47,7 +48,8 @@ static void write_metrics(struct bench *bench, size_t index, const char *id, con
 {
     snprintf(
         bench->metrics[index], METRICS_BYTES_MAX,
-        "# HELP etcd_mvcc_db_total_size_in_bytes\netcd_mvcc_db_total_size_in_bytes 2000\netcd_mvcc_db_total_size_in_use_in_bytes 1500\n%s"
+        "# HELP etcd_mvcc_db_total_size_in_bytes\netcd_mvcc_db_total_size_in_bytes "
+        "2000\netcd_mvcc_db_total_size_in_use_in_bytes 1500\n%s"
         "etcd_server_has_leader 1\netcd_server_id{server_id=\"%s\"} 1\netcd_server_proposals_applied_total %u\n"
         "etcd_server_proposals_committed_total 1000\netcd_server_version{server_version=\"3.6.17\"} 1\n# HELP grpc\n",
         links, id, applied);
@@ -67,8 +69,11 @@ static int set_up(void **state)
     write_metrics(bench, 2, "20000000000000a0", LINK("a0", "1"), 400);
     for (size_t i = 0; i < ETCDS; i++) {
         fake_server_start(&bench->etcds[i], answer, bench->metrics[i]);
-        snapshot->members[i] = (struct snapshot_member){
-            .id = snapshot->members[i].id, .is_started = true, .is_learner = i == 2, .db_size_bytes = -1, .heard_at_ms = -1};
+        snapshot->members[i] = (struct snapshot_member){.id = snapshot->members[i].id,
+                                                        .is_started = true,
+                                                        .is_learner = i == 2,
+                                                        .db_size_bytes = -1,
+                                                        .heard_at_ms = -1};
         snprintf(snapshot->members[i].client_url, URL_BYTES, "%s", bench->etcds[i].url);
     }
     fake_server_start(&bench->sidecar, answer, (void *)(uintptr_t)sidecar_says);
@@ -131,7 +136,8 @@ static void a_look_brings_everybodys_word(void **state)
         assert_true(bench->seen.members[i].db_size_bytes == 2000 && bench->seen.members[i].db_in_use_bytes == 1500);
         assert_string_equal(bench->seen.members[i].version, "3.6.17");
     }
-    assert_true(third->has_lag && third->lag == 600 && bench->seen.members[1].has_lag && bench->seen.members[1].lag == 0);
+    assert_true(third->has_lag && third->lag == 600 && bench->seen.members[1].has_lag &&
+                bench->seen.members[1].lag == 0);
     assert_reaches(bench, "?yyy?nyn?"); /* the third has no gauge for the second: it was never connected */
     assert_true(third->has_connections && third->connections == 7 && !bench->seen.members[1].has_connections);
     assert_true(third->snapshot_failed && !bench->seen.members[1].snapshot_failed);

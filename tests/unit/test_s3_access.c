@@ -1,4 +1,5 @@
-/* The address of a bucket, and the keys for it, as people set them: what works, or a message that names the cause and never the secret. */
+/* The address of a bucket, and the keys for it, as people set them: what works, or a message that names the cause and
+ * never the secret. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,7 +18,8 @@
 static struct s3_access access;
 static struct usher_error err;
 
-static bool read_access(const char *bucket, const struct s3_settings *settings, const char *key, const char *secret, const char *token)
+static bool read_access(const char *bucket, const struct s3_settings *settings, const char *key, const char *secret,
+                        const char *token)
 {
     static char texts[3][200];
     char *environment[] = {texts[0], texts[1], texts[2], NULL};
@@ -72,7 +74,8 @@ static void where_a_bucket_is(void **state)
         is_fine = read_access(servers[i].bucket, &settings, "key", "secret", "");
         if (is_fine != servers[i].is_fine ||
             (is_fine ? strcmp(access.base, servers[i].expected) != 0 : strstr(err.text, servers[i].expected) == NULL))
-            fail_msg("%s %s %s: %s%s", servers[i].bucket, servers[i].endpoint, servers[i].region, access.base, err.text);
+            fail_msg("%s %s %s: %s%s", servers[i].bucket, servers[i].endpoint, servers[i].region, access.base,
+                     err.text);
         if (!is_fine && (err.exit != USHER_EXIT_USAGE || strstr(err.text, "secret") != NULL))
             fail_msg("%s", err.text);
     }
@@ -134,7 +137,9 @@ static void what_is_wrong_with_keys(void **state)
     static const struct {
         const char *key, *secret, *more, *expected;
     } rows[] = {
-        {"", "", "", "no S3 credentials are configured. Next: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or --s3-credentials=FILE"},
+        {"", "", "",
+         "no S3 credentials are configured. Next: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or "
+         "--s3-credentials=FILE"},
         {"", "", "AWS_WEB_IDENTITY_TOKEN_FILE=/x", "needs both AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE"},
         {"", "", "AWS_CONTAINER_CREDENTIALS_FULL_URI=x", "AWS_CONTAINER_CREDENTIALS_FULL_URI does not give a valid"},
         {"AKIA", "", "", "credentials are incomplete"},
@@ -146,20 +151,23 @@ static void what_is_wrong_with_keys(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
-        if (read_access("b", &settings, rows[i].key, rows[i].secret, rows[i].more) || strstr(err.text, rows[i].expected) == NULL ||
-            strstr(err.text, "wJalr") != NULL)
+        if (read_access("b", &settings, rows[i].key, rows[i].secret, rows[i].more) ||
+            strstr(err.text, rows[i].expected) == NULL || strstr(err.text, "wJalr") != NULL)
             fail_msg("%s", err.text);
 }
 
 static void from_a_file(void **state)
 {
     static const char text[] =
-        "# comment\n[other]\naws_access_key_id = no\n[default]\r\naws_access_key_id = AKIA\r\nAWS_SECRET_ACCESS_KEY=wJalr/X=\n\n"
+        "# comment\n[other]\naws_access_key_id = no\n[default]\r\naws_access_key_id = "
+        "AKIA\r\nAWS_SECRET_ACCESS_KEY=wJalr/X=\n\n"
         "[west]\naws_access_key_id=WEST\naws_secret_access_key=west\naws_session_token = token\n";
-    static const char of_windows[] = "\xef\xbb\xbf[default]\r\n  aws_access_key_id = AKIA\r\n  aws_secret_access_key = wJalr/X=\r\n";
+    static const char of_windows[] =
+        "\xef\xbb\xbf[default]\r\n  aws_access_key_id = AKIA\r\n  aws_secret_access_key = wJalr/X=\r\n";
     struct s3_settings settings = {0};
 
-    snprintf(settings.credentials_file, sizeof settings.credentials_file, "%s", scratch_path("%s/credentials", (char *)*state));
+    snprintf(settings.credentials_file, sizeof settings.credentials_file, "%s",
+             scratch_path("%s/credentials", (char *)*state));
     assert_false(read_access("b", &settings, "", "", ""));
     assert_non_null(strstr(err.text, "does not exist"));
     assert_non_null(strstr(err.text, " keys ")); /* installed plugins match this */
@@ -181,7 +189,8 @@ static void from_a_file(void **state)
 
 static void elements_of_an_answer(void **state)
 {
-    static const char text[] = "<Error><Code>A&amp;B &lt;x&gt; &unknown; &</Code><Code>second</Code><Message></Message><Open>";
+    static const char text[] =
+        "<Error><Code>A&amp;B &lt;x&gt; &unknown; &</Code><Code>second</Code><Message></Message><Open>";
     const char *at = text;
     char word[32], small[4];
 

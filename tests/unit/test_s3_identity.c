@@ -1,4 +1,5 @@
-/* Which credential service is selected, and how its responses are parsed. Nothing here sends a request: the addresses are only compared. */
+/* Which credential service is selected, and how its responses are parsed. Nothing here sends a request: the addresses
+ * are only compared. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -26,15 +27,21 @@ static const struct {
     const char *environment[5], *expected;
 } selections[] = {
     {S3_IDENTITY_UNKNOWN, {NULL}, "no S3 credentials"},
-    {S3_IDENTITY_UNKNOWN, {"AWS_EC2_METADATA_SERVICE_ENDPOINT=http://127.0.0.1", "GCE_METADATA_HOST=127.0.0.1"}, "no S3 credentials"},
+    {S3_IDENTITY_UNKNOWN,
+     {"AWS_EC2_METADATA_SERVICE_ENDPOINT=http://127.0.0.1", "GCE_METADATA_HOST=127.0.0.1"},
+     "no S3 credentials"},
     {S3_IDENTITY_UNKNOWN, {WEB, "AWS_ACCESS_KEY_ID=a", "AWS_SECRET_ACCESS_KEY=b"}, ""},
     {S3_IDENTITY_EC2, {"AWS_ACCESS_KEY_ID=a", "AWS_SECRET_ACCESS_KEY=b"}, ""},
     {S3_IDENTITY_UNKNOWN, {WEB, "AWS_ACCESS_KEY_ID=a"}, "credentials are incomplete"},
     {S3_IDENTITY_UNKNOWN, {WEB}, "https://sts.us-east-1.amazonaws.com/"},
     {S3_IDENTITY_UNKNOWN, {WEB, "AWS_ENDPOINT_URL=https://minio.example"}, "https://sts.us-east-1.amazonaws.com/"},
-    {S3_IDENTITY_UNKNOWN, {WEB, "AWS_ENDPOINT_URL_STS=https://sts.example", FULL "http://127.0.0.1/"}, "https://sts.example"},
+    {S3_IDENTITY_UNKNOWN,
+     {WEB, "AWS_ENDPOINT_URL_STS=https://sts.example", FULL "http://127.0.0.1/"},
+     "https://sts.example"},
     {S3_IDENTITY_UNKNOWN, {WEB, "AWS_ENDPOINT_URL_STS=sts.example"}, "AWS_ENDPOINT_URL_STS does not give a valid"},
-    {S3_IDENTITY_UNKNOWN, {WEB, "AWS_ENDPOINT_URL_STS=https://user:password@sts.example"}, "AWS_ENDPOINT_URL_STS does not give a valid"},
+    {S3_IDENTITY_UNKNOWN,
+     {WEB, "AWS_ENDPOINT_URL_STS=https://user:password@sts.example"},
+     "AWS_ENDPOINT_URL_STS does not give a valid"},
     {S3_IDENTITY_WEB, {FULL "http://127.0.0.1/"}, "eks.amazonaws.com/role-arn"},
     {S3_IDENTITY_CONTAINER, {WEB}, "Pod Identity association"},
     {S3_IDENTITY_UNKNOWN, {FULL "http://169.254.170.23/v1/credentials"}, "http://169.254.170.23/v1/credentials"},
@@ -49,7 +56,9 @@ static const struct {
     {S3_IDENTITY_UNKNOWN, {FULL "http://127.0.0.1.example/c"}, "unencrypted"},
     {S3_IDENTITY_UNKNOWN, {FULL "http://127.0.0.1:password@vault.example/c"}, "does not give a valid"},
     {S3_IDENTITY_UNKNOWN, {FULL "file:///etc/passwd"}, "does not give a valid"},
-    {S3_IDENTITY_UNKNOWN, {FULL "http://127.0.0.1/", RELATIVE "/v2/credentials/id"}, "http://169.254.170.2/v2/credentials/id"},
+    {S3_IDENTITY_UNKNOWN,
+     {FULL "http://127.0.0.1/", RELATIVE "/v2/credentials/id"},
+     "http://169.254.170.2/v2/credentials/id"},
     {S3_IDENTITY_UNKNOWN, {RELATIVE ".example/c"}, "does not start with a slash"},
     {S3_IDENTITY_EC2, {WEB}, "http://169.254.169.254/latest/"},
     {S3_IDENTITY_EC2, {"AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE=IPv6"}, "http://[fd00:ec2::254]/latest/"},
@@ -76,7 +85,8 @@ static void selects_the_service(void **state)
 
         if (read_access(&settings, selections[i].environment) != is_valid ||
             (is_valid ? strcmp(access.identity.url, expected) != 0
-                      : strstr(err.text, expected) == NULL || err.exit != USHER_EXIT_USAGE || strstr(err.text, "password") != NULL))
+                      : strstr(err.text, expected) == NULL || err.exit != USHER_EXIT_USAGE ||
+                            strstr(err.text, "password") != NULL))
             fail_msg("row %zu: %s %s", i, access.identity.url, err.text);
     }
 }
@@ -97,15 +107,17 @@ static void a_google_token_goes_to_google_over_https(void **state)
     (void)state;
     assert_true(read_access(&(struct s3_settings){.identity = S3_IDENTITY_GKE}, none));
     assert_string_equal(access.base, "https://storage.googleapis.com/backups");
-    assert_false(read_access(&(struct s3_settings){.identity = S3_IDENTITY_GKE, .endpoint = "http://storage.googleapis.com"}, none));
+    assert_false(read_access(
+        &(struct s3_settings){.identity = S3_IDENTITY_GKE, .endpoint = "http://storage.googleapis.com"}, none));
     assert_non_null(strstr(err.text, "unencrypted"));
-    assert_false(read_access(&(struct s3_settings){.identity = S3_IDENTITY_GKE, .encryption = S3_ENCRYPTION_AES256}, none));
+    assert_false(
+        read_access(&(struct s3_settings){.identity = S3_IDENTITY_GKE, .encryption = S3_ENCRYPTION_AES256}, none));
     assert_non_null(strstr(err.text, "--s3-sse"));
 }
 
-#define STS(token, expiration)                                                                                                             \
-    "<AccessKeyId>A</AccessKeyId><SecretAccessKey>S</SecretAccessKey><SessionToken>" token "</SessionToken><Expiration>" expiration        \
-    "</Expiration>"
+#define STS(token, expiration)                                                                                         \
+    "<AccessKeyId>A</AccessKeyId><SecretAccessKey>S</SecretAccessKey><SessionToken>" token                             \
+    "</SessionToken><Expiration>" expiration "</Expiration>"
 #define AWS(more) "{\"AccessKeyId\":\"A\",\"SecretAccessKey\":\"S\"" more "}"
 
 static void parses_credentials(void **state)
@@ -138,7 +150,8 @@ static void parses_credentials(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
         if (s3_identity_parse(rows[i].kind, rows[i].body, NOW_S, &credentials) != (rows[i].token != NULL) ||
-            strcmp(credentials.token, rows[i].token != NULL ? rows[i].token : "") != 0 || credentials.lifetime_s != rows[i].lifetime_s)
+            strcmp(credentials.token, rows[i].token != NULL ? rows[i].token : "") != 0 ||
+            credentials.lifetime_s != rows[i].lifetime_s)
             fail_msg("%s: %s, %lld s", rows[i].body, credentials.token, (long long)credentials.lifetime_s);
     snprintf(body, sizeof body, STS("%0*d", "2027-01-01T01:00:00Z"), S3_TOKEN_BYTES, 0);
     assert_false(s3_identity_parse(S3_IDENTITY_WEB, body, NOW_S, &credentials));
@@ -172,8 +185,9 @@ static void a_failed_renewal_keeps_valid_credentials(void **state)
     const struct store_limits limits = {.deadline = deadline_never()};
 
     (void)state;
-    access = (struct s3_access){
-        .key = "A", .identity = {.kind = S3_IDENTITY_WEB, .token_file = "/nonexistent/token"}, .expires = deadline_never()};
+    access = (struct s3_access){.key = "A",
+                                .identity = {.kind = S3_IDENTITY_WEB, .token_file = "/nonexistent/token"},
+                                .expires = deadline_never()};
     assert_true(s3_renew(&access, 1, &limits, &err));
     assert_string_equal(access.key, "A");
     assert_in_range(deadline_left_ms(access.renewal), 1, MINUTE_MS);

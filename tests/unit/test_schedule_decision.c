@@ -1,4 +1,5 @@
-/* Snapshots by a schedule: is one due, and who takes it? Row by row; then whole sets of members through weeks, by the decision alone. */
+/* Snapshots by a schedule: is one due, and who takes it? Row by row; then whole sets of members through weeks, by the
+ * decision alone. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,7 +12,14 @@
 
 #include "usher/core/sidecar/schedule_decision.h"
 
-enum { CLUSTER = 0xc1, MEMBERS = 3, HOUR_S = 3600, EVERY_MS = 8 * HOUR_S * 1000, PART_MS = EVERY_MS / SCHEDULE_PARTS, P = SCHEDULE_PARTS };
+enum {
+    CLUSTER = 0xc1,
+    MEMBERS = 3,
+    HOUR_S = 3600,
+    EVERY_MS = 8 * HOUR_S * 1000,
+    PART_MS = EVERY_MS / SCHEDULE_PARTS,
+    P = SCHEDULE_PARTS
+};
 
 static struct cluster_view *view;
 static struct set_record *record;
@@ -29,8 +37,11 @@ static int set_up(void **state)
     cluster = (struct leave_facts){.view = view, .record = record, .cluster = {CLUSTER}, .leader = {1}};
     for (size_t i = 0; i < MEMBERS; i++) {
         view->list.members[i] = (struct member){.id = {i + 1}, .client_urls.count = 1};
-        view->endpoints[i] = (struct endpoint_view){
-            .state = ENDPOINT_SERVING, .cluster = {CLUSTER}, .member = {i + 1}, .raft_index = 5000, .raft_applied_index = 5000};
+        view->endpoints[i] = (struct endpoint_view){.state = ENDPOINT_SERVING,
+                                                    .cluster = {CLUSTER},
+                                                    .member = {i + 1},
+                                                    .raft_index = 5000,
+                                                    .raft_applied_index = 5000};
         record->slots[i].id.value = i + 1;
         cluster.health.is_healthy[i] = true;
     }
@@ -45,7 +56,9 @@ static int tear_down(void **state)
     return 0;
 }
 
-/* --- is one due? --------------------------------------------------------------------------------------------------------------------------- */
+/* --- is one due?
+ * ---------------------------------------------------------------------------------------------------------------------------
+ */
 static void when_one_is_due(void **state)
 {
     static const struct {
@@ -91,13 +104,16 @@ static void what_is_news(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        const struct taken_snapshot told = {.at_s = rows[i].told_s, .cluster = {rows[i].cluster}}, known = {.at_s = rows[i].known_s};
+        const struct taken_snapshot told = {.at_s = rows[i].told_s, .cluster = {rows[i].cluster}},
+                                    known = {.at_s = rows[i].known_s};
         if (schedule_is_news(&told, &known, (struct cluster_id){CLUSTER}, EVERY_MS, 70 * HOUR_S) != rows[i].is_news)
             fail_msg("%s", rows[i].what);
     }
 }
 
-/* --- whose turn is it? --------------------------------------------------------------------------------------------------------------------- */
+/* --- whose turn is it?
+ * ---------------------------------------------------------------------------------------------------------------------
+ */
 static void nothing_is_special(void) {}
 static void second_is_silent(void) { cluster.health.is_healthy[1] = false; }
 static void second_lags(void) { view->endpoints[1].raft_applied_index = 10; }
@@ -186,7 +202,9 @@ static void a_member_that_stands_still_is_let_go(void **state)
     assert_true(schedule_must_let_go(60 * 1000));
 }
 
-/* --- weeks of it --------------------------------------------------------------------------------------------------------------------------- */
+/* --- weeks of it
+ * ---------------------------------------------------------------------------------------------------------------------------
+ */
 enum { STEP_S = 60, DAYS = 30, SEEDS = 200, TAKES_S = 90 * STEP_S /* longer than a part of the schedule */ };
 
 struct sidecar {
@@ -261,7 +279,8 @@ static void go_on(struct story *story, int64_t for_s)
 
 static struct story begin(uint64_t seed, bool has_record)
 {
-    struct story story = {.chance = seed * 0x9e3779b97f4a7c15U + 1, .now_s = 1000000 * (int64_t)STEP_S, .has_record = has_record};
+    struct story story = {
+        .chance = seed * 0x9e3779b97f4a7c15U + 1, .now_s = 1000000 * (int64_t)STEP_S, .has_record = has_record};
 
     for (size_t i = 0; i < MEMBERS; i++)
         story.sidecars[i].is_up = true;
@@ -305,7 +324,8 @@ static void a_gap_is_made_up_for_once(void **state)
             go_on(&story, STEP_S * (int64_t)(1 + draw(&story, 2)));
         }
         go_on(&story, 7 * HOUR_S);
-        assert_in_range(story.taken - before, 1, 2); /* two where who came first finds itself alone, and its snapshot is not there yet */
+        assert_in_range(story.taken - before, 1,
+                        2); /* two where who came first finds itself alone, and its snapshot is not there yet */
     }
 }
 

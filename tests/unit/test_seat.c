@@ -1,4 +1,5 @@
-/* Whose seat a member fills, which number of replicas brings a lost quorum back, and who is a learner by its own word. */
+/* Whose seat a member fills, which number of replicas brings a lost quorum back, and who is a learner by its own word.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -76,7 +77,8 @@ static void whose_seat(void **state)
 
 static void whose_seat_is_left(void **state)
 {
-    struct member third = member_at(3, "http://etcd-2.example.com:2380"), renewed = member_at(9, "http://etcd-2.example.com:2380");
+    struct member third = member_at(3, "http://etcd-2.example.com:2380"),
+                  renewed = member_at(9, "http://etcd-2.example.com:2380");
     struct member unrecorded = member_at(9, "http://etcd-5.etcd:2380");
     int64_t ordinal = -1;
 
@@ -102,7 +104,8 @@ static void whose_seat_is_left(void **state)
 /* A name like ours proves nothing, and a person can look; whom the record knows is no such guess. */
 static void whose_seat_may_be_left(void **state)
 {
-    struct member third = member_at(3, "http://etcd-2.example.com:2380"), renewed = member_at(9, "http://etcd-2.example.com:2380");
+    struct member third = member_at(3, "http://etcd-2.example.com:2380"),
+                  renewed = member_at(9, "http://etcd-2.example.com:2380");
     int64_t ordinal = -1;
 
     (void)state;
@@ -166,9 +169,10 @@ static void which_number_heals(void **state)
         for (unsigned k = 0; k < 3; k++)
             voters[k].value = rows[i].first + k;
         is_found = seat_find_missing(&book, voters, urls, rows[i].voters, &seats);
-        if (is_found != (rows[i].missing > 0) || seats.start != rows[i].heals_start || seats.replicas != rows[i].heals_replicas ||
-            seats.count != rows[i].missing)
-            fail_msg("%s: %d from %d, %d missing", rows[i].name, (int)seats.replicas, (int)seats.start, (int)seats.count);
+        if (is_found != (rows[i].missing > 0) || seats.start != rows[i].heals_start ||
+            seats.replicas != rows[i].heals_replicas || seats.count != rows[i].missing)
+            fail_msg("%s: %d from %d, %d missing", rows[i].name, (int)seats.replicas, (int)seats.start,
+                     (int)seats.count);
     }
     begin("etcd"); /* etcd-1 was brought back, and its volume is empty */
     set.replicas = 2;
@@ -221,7 +225,8 @@ static void a_wanted_seat_is_no_guess(void **state)
     assert_false(seats.is_guess);
 }
 
-/* etcd-1 is wanted and never told its member, or told a former one: its empty volume holds no voter, whoever that was. */
+/* etcd-1 is wanted and never told its member, or told a former one: its empty volume holds no voter, whoever that was.
+ */
 static void an_empty_volume_holds_no_voter(void **state)
 {
     struct missing_seats seats = {0};
@@ -250,7 +255,8 @@ static void an_empty_volume_holds_no_voter(void **state)
 static void an_old_backup_holds_no_voter(void **state)
 {
     static struct cluster_view seen;
-    const struct seat_book looked = {.record = &record, .set = &set, .peer_urls = &ours, .view = &seen, .cluster = {CLUSTER}};
+    const struct seat_book looked = {
+        .record = &record, .set = &set, .peer_urls = &ours, .view = &seen, .cluster = {CLUSTER}};
     struct missing_seats seats = {0};
     char urls[3][URL_BYTES] = {""};
     const char(*known)[URL_BYTES] = (const char(*)[URL_BYTES])urls;
@@ -260,8 +266,10 @@ static void an_old_backup_holds_no_voter(void **state)
     set.replicas = 2;
     record.slots[1].id.value = 77;
     snprintf(urls[1], URL_BYTES, "http://etcd-1.etcd.space.svc:2380");
-    assert_false(seat_find_missing(&looked, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats)); /* the record may be late */
-    seen.endpoints[seen.endpoint_count++] = (struct endpoint_view){.state = ENDPOINT_SERVING, .cluster = {CLUSTER}, .member = {77}};
+    assert_false(
+        seat_find_missing(&looked, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats)); /* the record may be late */
+    seen.endpoints[seen.endpoint_count++] =
+        (struct endpoint_view){.state = ENDPOINT_SERVING, .cluster = {CLUSTER}, .member = {77}};
     assert_true(seat_find_missing(&looked, (struct member_id[]){{1}, {2}, {3}}, known, 3, &seats));
     assert_int_equal(seats.replicas, 3);
 }
@@ -304,7 +312,8 @@ static void list(size_t at, bool is_listed_learner, enum endpoint_state state, b
 {
     view.live = LIVE_REACHABLE;
     view.cluster.value = CLUSTER;
-    view.list.members[at] = (struct member){.id = {at + 1}, .is_learner = is_listed_learner, .client_urls = {.count = 1}};
+    view.list.members[at] =
+        (struct member){.id = {at + 1}, .is_learner = is_listed_learner, .client_urls = {.count = 1}};
     view.list.count = at + 1;
     if (state == ENDPOINT_UNKNOWN)
         return;

@@ -1,4 +1,5 @@
-/* The table of docs/design.md, Generated Secrets. Each row is checked with every value of the facts that it leaves open. */
+/* The table of docs/design.md, Generated Secrets. Each row is checked with every value of the facts that it leaves
+ * open. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +9,16 @@
 
 #include "usher/core/kube/secret_decision.h"
 
-enum { EXISTS = 1, LISTED = 2, COMPLETE = 4, CERTIFICATES = 8, TRUSTED = 16, RENEWAL = 32, CURRENT_CA = 64, COMBINATIONS = 128 };
+enum {
+    EXISTS = 1,
+    LISTED = 2,
+    COMPLETE = 4,
+    CERTIFICATES = 8,
+    TRUSTED = 16,
+    RENEWAL = 32,
+    CURRENT_CA = 64,
+    COMBINATIONS = 128
+};
 
 static const struct row {
     const char *name;
@@ -51,7 +61,8 @@ static void check(enum secret_kind kind, unsigned bits)
             continue;
         matches++;
         if (secret_decide(&facts) != row->action)
-            fail_msg("%s, facts %#x: action %d, expected %d", row->name, bits, (int)secret_decide(&facts), (int)row->action);
+            fail_msg("%s, facts %#x: action %d, expected %d", row->name, bits, (int)secret_decide(&facts),
+                     (int)row->action);
     }
     assert_int_equal(matches, 1);
 }

@@ -41,8 +41,8 @@ static void on_progress(void *self, const char *text)
 static void *ask(void *self)
 {
     struct asking *asking = self;
-    asking->is_answered = control_ask(asking->plan_dir, asking->line, deadline_in_ms(asking->limit_ms), on_progress, asking,
-                                      &asking->verdict, &asking->text, &asking->err);
+    asking->is_answered = control_ask(asking->plan_dir, asking->line, deadline_in_ms(asking->limit_ms), on_progress,
+                                      asking, &asking->verdict, &asking->text, &asking->err);
     return NULL;
 }
 
@@ -86,7 +86,8 @@ static void an_order_is_followed_to_its_verdict(void **state)
         const char *line;
         enum leave_asked how;
         enum usher_exit exit;
-    } rows[] = {{CONTROL_LEAVE_ORDER, LEAVE_ASKED_ORDER, USHER_EXIT_DONE}, {CONTROL_LEAVE_HOOK, LEAVE_ASKED_HOOK, USHER_EXIT_REFUSED}};
+    } rows[] = {{CONTROL_LEAVE_ORDER, LEAVE_ASKED_ORDER, USHER_EXIT_DONE},
+                {CONTROL_LEAVE_HOOK, LEAVE_ASKED_HOOK, USHER_EXIT_REFUSED}};
     struct serve_bench *bench = *state;
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -101,7 +102,7 @@ static void an_order_is_followed_to_its_verdict(void **state)
         assert_int_equal(asking.verdict.exit, rows[i].exit);
         assert_string_equal(asking.verdict.reason, reason_name(REASON_STAY_UNPROVEN));
         assert_string_equal(bounded_text_c(&asking.text), "it stays  done 0 forged"); /* one line: nothing to forge */
-        assert_true(asking.progress_lines <= 1);                                      /* it may be overtaken by the verdict */
+        assert_true(asking.progress_lines <= 1); /* it may be overtaken by the verdict */
         if (asking.progress_lines == 1)
             assert_string_equal(asking.progress, "moving the leader");
         bounded_text_done(&asking.text);
@@ -325,7 +326,8 @@ static void a_socket_of_an_earlier_life_is_replaced(void **state)
         .listen = "", .plan_dir = NULL, .version = "v", .board = board, .leave = bench->leave, .leave_limit_ms = 1000};
     struct usher_error err = {.text = ""};
     struct serve *serve = NULL;
-    const char *plan_dir = scratch_path("%s/second", bench->plan_dir), *deep = scratch_path("%s/%0120d", bench->plan_dir, 1);
+    const char *plan_dir = scratch_path("%s/second", bench->plan_dir),
+               *deep = scratch_path("%s/%0120d", bench->plan_dir, 1);
 
     scratch_mkdir(plan_dir);
     close(listen_in(plan_dir));

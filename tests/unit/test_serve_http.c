@@ -70,7 +70,8 @@ static bool is_look_wanted(const struct serve_bench *bench)
     return poll(&poll_fd, 1, 0) == 1;
 }
 
-/* The other members are asked for people, and for scripts that want the whole; never for a probe, Prometheus, or a sidecar that asks us. */
+/* The other members are asked for people, and for scripts that want the whole; never for a probe, Prometheus, or a
+ * sidecar that asks us. */
 static void only_who_looks_costs_a_round(void **state)
 {
     static const char *const cheap[] = {"/readyz", "/readyz?verbose", "/metrics", "/version", "/status?own", "/"};
@@ -300,7 +301,8 @@ static void one_address_cannot_take_every_place(void **state)
 static void a_crowd_of_slow_clients_keeps_nobody_out(void **state)
 {
     enum { ADDRESSES = 40, EACH = 10, CROWD = ADDRESSES * EACH };
-    _Static_assert((int)CROWD > (int)HTTP_CONNECTIONS_MAX && (int)EACH < (int)HTTP_PER_ADDRESS_MAX, "all places, from addresses that may");
+    _Static_assert((int)CROWD > (int)HTTP_CONNECTIONS_MAX && (int)EACH < (int)HTTP_PER_ADDRESS_MAX,
+                   "all places, from addresses that may");
     struct serve_bench *bench = *state;
     int held[CROWD];
 
@@ -316,8 +318,8 @@ static void a_crowd_of_slow_clients_keeps_nobody_out(void **state)
     assert_reply("/readyz", 200, TEXT, "ok\n");
 }
 
-/* Many places are held by clients that send one byte at a time: each byte renews an idle timeout, so only a limit on the whole request
- * helps. */
+/* Many places are held by clients that send one byte at a time: each byte renews an idle timeout, so only a limit on
+ * the whole request helps. */
 static void slow_clients_are_cut_off(void **state)
 {
     enum { ADDRESSES = 8, EACH = 13, SLOW = ADDRESSES * EACH };
@@ -403,7 +405,8 @@ static void metrics_please_promtool(void **state)
     full->ports.client = bench->port; /* as if etcd had this one */
     for (size_t i = 0; i < MEMBERS_MAX; i++) {
         struct snapshot_member *member = &full->members[full->member_count++];
-        *member = (struct snapshot_member){.id = {i + 1}, .is_started = true, .is_healthy = TRI_YES, .db_size_bytes = 1 << 20};
+        *member = (struct snapshot_member){
+            .id = {i + 1}, .is_started = true, .is_healthy = TRI_YES, .db_size_bytes = 1 << 20};
         snprintf(member->name, sizeof member->name, "a\"b\\c\n-\xff%zu", i);
         snprintf(member->version, sizeof member->version, "3.%zu.\"\n", i);
     }
@@ -412,7 +415,8 @@ static void metrics_please_promtool(void **state)
     snapshot_board_publish(bench->board, full);
     http_get(bench, "/metrics", &reply);
     assert_reply("/metrics", 200, METRICS, "\netcd_usher_refused{reason=\"copy-lives\"} 1\n");
-    assert_reply("/metrics", 200, METRICS, "\netcd_usher_client_connections 0\n"); /* from here, that is, not from elsewhere */
+    assert_reply("/metrics", 200, METRICS,
+                 "\netcd_usher_client_connections 0\n"); /* from here, that is, not from elsewhere */
     promtool_has_nothing_to_say(reply.body, reply.body_bytes, bench->plan_dir);
     http_get(bench, "/status", &reply); /* names from etcd that are not UTF-8 cost one value, not the answer */
     assert_reply("/status", 200, JSON, "\\n-?7\"");
@@ -464,13 +468,16 @@ static void assert_side_has_quorum(struct serve_bench *bench, const char *member
     snapshot_board_publish(bench->board, cluster);
     free(cluster);
     http_get(bench, "/metrics", &reply);
-    assert_reply("/metrics", 200, METRICS, expected ? "\netcd_usher_side_has_quorum 1\n" : "\netcd_usher_side_has_quorum 0\n");
+    assert_reply("/metrics", 200, METRICS,
+                 expected ? "\netcd_usher_side_has_quorum 1\n" : "\netcd_usher_side_has_quorum 0\n");
 }
 
 static void one_side_of_several_has_the_quorum(void **state)
 {
-    static const char *const have_it[] = {"wwe", "eww", "wwwee", "wwweeE"}, *const have_none[] = {"",    "w",    "www",   "wwwE", "we",
-                                                                                                  "wen", "wwen", "wween", "wwee", "wwweee"};
+    static const char *const have_it[] = {"wwe", "eww", "wwwee", "wwweeE"}, *const have_none[] = {
+                                                                                "",     "w",     "www",  "wwwE",
+                                                                                "we",   "wen",   "wwen", "wween",
+                                                                                "wwee", "wwweee"};
 
     for (size_t i = 0; i < sizeof have_it / sizeof have_it[0]; i++)
         assert_side_has_quorum(*state, have_it[i], true);

@@ -1,4 +1,5 @@
-/* What needs no socket: the listen address, the verdicts on probes, and who is answered by which evaluation of leaving. */
+/* What needs no socket: the listen address, the verdicts on probes, and who is answered by which evaluation of leaving.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -69,7 +70,8 @@ static void fill_well(struct snapshot *snapshot, int64_t now_ms)
                                              .plan_was_written = true};
 }
 
-static void assert_text(const struct snapshot *snapshot, enum probe probe, int64_t now_ms, bool is_verbose, const char *expected)
+static void assert_text(const struct snapshot *snapshot, enum probe probe, int64_t now_ms, bool is_verbose,
+                        const char *expected)
 {
     struct bounded_text text;
     bounded_text_init(&text, 8192);
@@ -136,7 +138,8 @@ static void concurrent_callers_share_one_evaluation(void **state)
     struct leave_verdict verdict;
     enum leave_asked how = LEAVE_NOT_ASKED;
     assert_false(leave_request_pending(request, &how));
-    uint64_t first = leave_request_ask(request, LEAVE_ASKED_HTTP), second = leave_request_ask(request, LEAVE_ASKED_HOOK);
+    uint64_t first = leave_request_ask(request, LEAVE_ASKED_HTTP),
+             second = leave_request_ask(request, LEAVE_ASKED_HOOK);
     assert_false(leave_request_verdict(request, first, &verdict));
     assert_true(leave_request_pending(request, &how));
     assert_int_equal(how, LEAVE_ASKED_HOOK);

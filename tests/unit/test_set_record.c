@@ -66,7 +66,8 @@ static void adopting_fills_an_empty_or_claimed_record(void **state)
     assert_true(set_record_slot(record, "pod-0").value == 0xa0);
     assert_true(set_record_has_id(record, (struct member_id){0xa0}));
     assert_false(set_record_has_id(record, (struct member_id){0}));
-    assert_false(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-0", (struct member_id){0xa0}, NULL)); /* nothing new */
+    assert_false(
+        set_record_adopt(record, (struct cluster_id){0xc1}, "pod-0", (struct member_id){0xa0}, NULL)); /* nothing new */
     assert_true(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-0", (struct member_id){0xa9}, NULL));
     assert_int_equal(record->slot_count, 1);
     assert_true(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-1", (struct member_id){0xa1}, NULL));
@@ -181,7 +182,8 @@ static void too_many_slots_change_nothing(void **state)
 
     for (int i = 0; i < SLOTS_MAX; i++) {
         snprintf(name, sizeof name, "pod-%d", i);
-        assert_true(set_record_adopt(record, (struct cluster_id){0xc1}, name, (struct member_id){(uint64_t)i + 1}, NULL));
+        assert_true(
+            set_record_adopt(record, (struct cluster_id){0xc1}, name, (struct member_id){(uint64_t)i + 1}, NULL));
     }
     assert_false(set_record_adopt(record, (struct cluster_id){0xc1}, "one-more", (struct member_id){0xff}, NULL));
     assert_int_equal(record->slot_count, SLOTS_MAX);
@@ -242,9 +244,11 @@ static void data_is_lost_when_every_slot_says_so(void **state)
     for (int i = 0; i < 4; i++) {
         char name[16];
         snprintf(name, sizeof name, "pod-%d", i);
-        assert_true(set_record_adopt(record, (struct cluster_id){0xc1}, name, (struct member_id){0xa0 + (uint64_t)i}, NULL));
+        assert_true(
+            set_record_adopt(record, (struct cluster_id){0xc1}, name, (struct member_id){0xa0 + (uint64_t)i}, NULL));
     }
-    assert_true(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-0", (struct member_id){0xa0}, list)); /* pod-3's member left */
+    assert_true(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-0", (struct member_id){0xa0},
+                                 list)); /* pod-3's member left */
     assert_false(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-0", (struct member_id){0xa0}, list));
     assert_false(set_record_is_orphaned(record, "pod-0", &no_permits));
     assert_true(set_record_note_empty(record, "pod-1"));
@@ -254,20 +258,23 @@ static void data_is_lost_when_every_slot_says_so(void **state)
     assert_true(set_record_note_empty(record, "pod-2"));
     assert_true(set_record_is_orphaned(record, "pod-0", &no_permits));
     assert_false(set_record_is_orphaned(record, "pod-1", &no_permits)); /* pod-0 has not been seen */
-    record->endpoint_count = 4;                                         /* three members of ours, and somebody outside the set */
+    record->endpoint_count = 4; /* three members of ours, and somebody outside the set */
     assert_false(set_record_is_orphaned(record, "pod-0", &no_permits));
     record->endpoint_count = 3;
-    assert_true(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-2", (struct member_id){0xa2}, NULL)); /* the right volume again */
+    assert_true(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-2", (struct member_id){0xa2},
+                                 NULL)); /* the right volume again */
     assert_false(set_record_is_orphaned(record, "pod-0", &no_permits));
     free(list);
 }
 
-/* A set that was about to join others' cluster in an outage: none of its volumes ever held the data, and the others have it. */
+/* A set that was about to join others' cluster in an outage: none of its volumes ever held the data, and the others
+ * have it. */
 static void who_only_joins_has_lost_nothing(void **state)
 {
     static const uint64_t ids[] = {0xa0, 0xb0};
     struct set_record *record = *state;
-    struct member_list *list = list_of(ids, 2); /* a voter of the other side, and our first learner, which never started */
+    struct member_list *list =
+        list_of(ids, 2); /* a voter of the other side, and our first learner, which never started */
 
     list->members[0].client_urls.count = 1;
     snprintf(list->members[0].client_urls.url[0], URL_BYTES, "http://west:2379");
@@ -281,7 +288,8 @@ static void who_only_joins_has_lost_nothing(void **state)
     free(list);
 }
 
-/* Its pod may have joined while the record could not be written, or never: it is no member of ours whose data is lost. */
+/* Its pod may have joined while the record could not be written, or never: it is no member of ours whose data is lost.
+ */
 static void a_slot_that_never_told_its_member_can_be_empty(void **state)
 {
     static const uint64_t ids[] = {0xa0, 0xa2};
@@ -301,7 +309,8 @@ static void a_slot_that_never_told_its_member_can_be_empty(void **state)
     free(list);
 }
 
-/* Somebody emptied the record, and one of four started in the outage: the others' volumes are not in it, and may hold everything. */
+/* Somebody emptied the record, and one of four started in the outage: the others' volumes are not in it, and may hold
+ * everything. */
 static void who_starts_in_an_outage_does_not_stand_for_all(void **state)
 {
     static const uint64_t ids[] = {0xa0};
@@ -326,13 +335,15 @@ static void a_person_speaks_for_who_never_comes_back(void **state)
     for (int i = 0; i < 3; i++) {
         char name[16];
         snprintf(name, sizeof name, "pod-%d", i);
-        assert_true(set_record_adopt(record, (struct cluster_id){0xc1}, name, (struct member_id){0xa0 + (uint64_t)i}, NULL));
+        assert_true(
+            set_record_adopt(record, (struct cluster_id){0xc1}, name, (struct member_id){0xa0 + (uint64_t)i}, NULL));
     }
     record->endpoint_count = 3;
     permit_list_parse(&record->permits, "replace=a1", PERMIT_FROM_RECORD);
     assert_false(set_record_is_orphaned(record, "pod-0", &in_file));
     permit_list_parse(&in_file, "replace=a2", PERMIT_FROM_FILE);
-    assert_false(set_record_is_orphaned(record, "pod-0", &in_file)); /* each may be left over from the day when that one volume was lost */
+    assert_false(set_record_is_orphaned(
+        record, "pod-0", &in_file)); /* each may be left over from the day when that one volume was lost */
     permit_list_parse(&in_file, "forget=c1,replace=a2", PERMIT_FROM_FILE);
     assert_true(set_record_is_orphaned(record, "pod-0", &in_file));
     in_file.count = 0;
@@ -353,7 +364,8 @@ static void a_permit_to_forget_a_living_cluster_goes(void **state)
     assert_false(set_record_adopt(record, (struct cluster_id){0xc1}, "pod-0", (struct member_id){0xa0}, NULL));
 }
 
-/* A quorum came back before anything was given up: the next power cut must not take the set back to a snapshot of today. While none is there the permit waits. */
+/* A quorum came back before anything was given up: the next power cut must not take the set back to a snapshot of
+ * today. While none is there the permit waits. */
 static void a_permit_to_restore_ends_with_the_outage(void **state)
 {
     static const uint64_t ids[] = {0xa0};

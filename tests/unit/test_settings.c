@@ -28,7 +28,8 @@ static bool read_words(enum settings_command command, const char *words, const c
     argv[argc++] = name;
     for (char *word = strtok(word_text, " "); word != NULL && argc < WORDS_MAX - 1; word = strtok(NULL, " "))
         argv[argc++] = word;
-    for (char *word = strtok(variable_text, " "); word != NULL && variable_count < WORDS_MAX - 1; word = strtok(NULL, " "))
+    for (char *word = strtok(variable_text, " "); word != NULL && variable_count < WORDS_MAX - 1;
+         word = strtok(NULL, " "))
         environment[variable_count++] = word;
     memset(&settings, 0, sizeof settings);
     *err = (struct usher_error){.text = ""};
@@ -43,22 +44,23 @@ static void must_read(enum settings_command command, const char *words, const ch
     char all[4096];
     struct usher_error err;
 
-    snprintf(all, sizeof all, "%s%s", command == SETTINGS_FOR_STATUS || command == SETTINGS_FOR_LEAVE ? "" : NEEDED, words);
+    snprintf(all, sizeof all, "%s%s", command == SETTINGS_FOR_STATUS || command == SETTINGS_FOR_LEAVE ? "" : NEEDED,
+             words);
     if (!read_words(command, all, variables, &err))
         fail_msg("%s [%s]: %s", words, variables, err.text);
 }
 
-#define TEXT_ROW(flag, variable, value, field)                                                                                             \
-    {                                                                                                                                      \
-        flag, variable, value, offsetof(struct settings, field), 0, true                                                                   \
+#define TEXT_ROW(flag, variable, value, field)                                                                         \
+    {                                                                                                                  \
+        flag, variable, value, offsetof(struct settings, field), 0, true                                               \
     }
-#define LONG_ROW(flag, variable, value, field, number)                                                                                     \
-    {                                                                                                                                      \
-        flag, variable, value, offsetof(struct settings, field), number, false                                                             \
+#define LONG_ROW(flag, variable, value, field, number)                                                                 \
+    {                                                                                                                  \
+        flag, variable, value, offsetof(struct settings, field), number, false                                         \
     }
-#define INT_ROW(flag, variable, value, field, number)                                                                                      \
-    {                                                                                                                                      \
-        flag, variable, value, offsetof(struct settings, field), (number) | INT_MARK, false                                                \
+#define INT_ROW(flag, variable, value, field, number)                                                                  \
+    {                                                                                                                  \
+        flag, variable, value, offsetof(struct settings, field), (number) | INT_MARK, false                            \
     }
 #define INT_MARK ((int64_t)1 << 62)
 
@@ -238,7 +240,8 @@ static void shrink_at_is_an_alias_of_defrag_at(void **state)
     };
     static const char *const refused[][4] = {
         {NEEDED "--shrink-at=off --defrag-at=02:00-05:00", "", "--defrag-at=02:00-05:00", "--shrink-at=off"},
-        {NEEDED, "USHER_DEFRAG_AT=off USHER_SHRINK_AT=02:00-05:00", "USHER_DEFRAG_AT=off", "USHER_SHRINK_AT=02:00-05:00"},
+        {NEEDED, "USHER_DEFRAG_AT=off USHER_SHRINK_AT=02:00-05:00", "USHER_DEFRAG_AT=off",
+         "USHER_SHRINK_AT=02:00-05:00"},
         {NEEDED, "USHER_SHRINK_AT=night", "USHER_SHRINK_AT", "night"},
         {NEEDED "--shrink-a=off", "", "--shrink-a:", "--defrag-at"},
     };
@@ -251,8 +254,8 @@ static void shrink_at_is_an_alias_of_defrag_at(void **state)
         assert_int_equal(settings.shrink_at.from, 120);
     }
     for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++)
-        if (read_words(SETTINGS_FOR_SIDECAR, refused[i][0], refused[i][1], &err) || strstr(err.text, refused[i][2]) == NULL ||
-            strstr(err.text, refused[i][3]) == NULL)
+        if (read_words(SETTINGS_FOR_SIDECAR, refused[i][0], refused[i][1], &err) ||
+            strstr(err.text, refused[i][2]) == NULL || strstr(err.text, refused[i][3]) == NULL)
             fail_msg("%s [%s]: %s", refused[i][0], refused[i][1], err.text);
     assert_false(settings_is_typo("USHER_SHRINK_AT=off", meant));
     assert_true(settings_is_typo("USHER_SHRNK_AT=off", meant));
@@ -261,10 +264,11 @@ static void shrink_at_is_an_alias_of_defrag_at(void **state)
 /* The table above names every flag that --help shows, save those with tests of their own. */
 static void help_shows_every_flag(void **state)
 {
-    static const char *const others[] = {"cert",          "key",         "user",           "password-file",        "remote-cert",
-                                         "remote-key",    "remote-user", "janitor-after",  "remote-password-file", "promote-orphans",
-                                         "render-config", "with-init",   "snapshot-every", "snapshot-to",          "defrag-at",
-                                         "shrink-at",     "enable-auth"};
+    static const char *const others[] = {
+        "cert",          "key",         "user",           "password-file",        "remote-cert",
+        "remote-key",    "remote-user", "janitor-after",  "remote-password-file", "promote-orphans",
+        "render-config", "with-init",   "snapshot-every", "snapshot-to",          "defrag-at",
+        "shrink-at",     "enable-auth"};
     char *text = NULL, *line, *rest;
     size_t length = 0, shown = 0;
     FILE *memory = open_memstream(&text, &length);
@@ -321,7 +325,8 @@ static void defaults_are_as_documented(void **state)
     assert_false(settings.render_config || settings.with_init || settings.in_kubernetes);
     assert_int_equal(settings.log_level, LOG_LEVEL_INFO);
     /* What depends on other settings and on where we are. */
-    must_read(SETTINGS_FOR_SIDECAR, "--client-url=https://c:2379 --set-record=file:/shared/r", "KUBERNETES_SERVICE_HOST=10.0.0.1");
+    must_read(SETTINGS_FOR_SIDECAR, "--client-url=https://c:2379 --set-record=file:/shared/r",
+              "KUBERNETES_SERVICE_HOST=10.0.0.1");
     assert_string_equal(settings.local_endpoint, "https://127.0.0.1:2379");
     assert_int_equal(settings.leave, LEAVE_PROVEN);
     assert_int_equal(settings.join.lost_data, DATA_POLICY_ACT);
@@ -343,7 +348,8 @@ static void a_flag_beats_a_variable_and_the_last_flag_counts(void **state)
     assert_string_equal(settings.data_dir, "/two");
     must_read(SETTINGS_FOR_INIT, "--bootstrap=once:x", "");
     assert_string_equal(settings.join.bootstrap_once_name, "x");
-    must_read(SETTINGS_FOR_INIT, "--render-config", "ETCD_LISTEN_CLIENT_URLS=http://a:1 ETCD_LISTEN_PEER_URLS=http://a:2");
+    must_read(SETTINGS_FOR_INIT, "--render-config",
+              "ETCD_LISTEN_CLIENT_URLS=http://a:1 ETCD_LISTEN_PEER_URLS=http://a:2");
     assert_true(settings.render_config);
     must_read(SETTINGS_FOR_INIT, "--render-config=false", "USHER_RENDER_CONFIG=true");
     assert_false(settings.render_config);
@@ -356,7 +362,8 @@ static void a_flag_beats_a_variable_and_the_last_flag_counts(void **state)
     must_read(SETTINGS_FOR_INIT, "", "USHER_LISTEN=nonsense USHER_MIN_VOTERS=x");
     must_read(SETTINGS_FOR_STATUS, "--plan-dir=/x", "USHER_PEER_URL=nonsense");
     assert_false(read_words(SETTINGS_FOR_INIT, NEEDED, "USHER_TIMEOUT=soon", &err));
-    assert_string_equal(err.text, "USHER_TIMEOUT: invalid value \"soon\": expected a duration such as 250ms, 5s, 2m or 1h");
+    assert_string_equal(err.text,
+                        "USHER_TIMEOUT: invalid value \"soon\": expected a duration such as 250ms, 5s, 2m or 1h");
 }
 
 /* What `init` takes, and needs; to try the way to URLs it needs nothing else. */
@@ -365,8 +372,8 @@ static void preflight_takes_what_init_takes(void **state)
     struct usher_error err;
 
     (void)state;
-    must_read(SETTINGS_FOR_PREFLIGHT, "--bootstrap=never --listen-for=90s --output=json --etcd-flags=--snapshot-count=5",
-              "USHER_DATA_DIR=/d");
+    must_read(SETTINGS_FOR_PREFLIGHT,
+              "--bootstrap=never --listen-for=90s --output=json --etcd-flags=--snapshot-count=5", "USHER_DATA_DIR=/d");
     assert_string_equal(settings.data_dir, "/d");
     assert_string_equal(settings.etcd_flags, "--snapshot-count=5");
     assert_int_equal(settings.listen_for_ms, 90000);
@@ -415,7 +422,8 @@ static void each_wrong_input_is_told_exactly(void **state)
         {SETTINGS_FOR_INIT, "--usr=root:secret", "--usr: no such flag; did you mean --user?"},
         {SETTINGS_FOR_INIT, "--data_dir=/x", "--data_dir: no such flag; did you mean --data-dir?"},
         {SETTINGS_FOR_INIT, "--tiemout=5s", "--tiemout: no such flag; did you mean --timeout?"},
-        {SETTINGS_FOR_INIT, "--advertise-client-urls=http://a:1", "--advertise-client-urls: no such flag; did you mean --client-url?"},
+        {SETTINGS_FOR_INIT, "--advertise-client-urls=http://a:1",
+         "--advertise-client-urls: no such flag; did you mean --client-url?"},
         {SETTINGS_FOR_INIT, "--tiemuot=5s", "--tiemuot: no such flag (see --help)"},
         {SETTINGS_FOR_SIDECAR, "--enable-auth", "--enable-auth needs --user and --password-file"},
         {SETTINGS_FOR_INIT, "--peer=http://a:1", "--peer: no such flag; did you mean --peer-url?"},
@@ -432,59 +440,79 @@ static void each_wrong_input_is_told_exactly(void **state)
         {SETTINGS_FOR_INIT, "--peer-url=a:2380", "--peer-url: invalid value \"a:2380\": expected " URLS_HINT},
         {SETTINGS_FOR_INIT, "--peer-url=http://a", "--peer-url: invalid value \"http://a\": expected " URLS_HINT},
         {SETTINGS_FOR_INIT, "--peer-url=http://a:0", "--peer-url: invalid value \"http://a:0\": expected " URLS_HINT},
-        {SETTINGS_FOR_INIT, "--peer-url=http://u@a:1", "--peer-url: invalid value \"http://u@a:1\": expected " URLS_HINT},
-        {SETTINGS_FOR_INIT, "--peer-url=http://a:1/x", "--peer-url: invalid value \"http://a:1/x\": expected " URLS_HINT},
-        {SETTINGS_FOR_INIT, "--peer-url=http://::1:2380", "--peer-url: invalid value \"http://::1:2380\": expected " URLS_HINT},
+        {SETTINGS_FOR_INIT, "--peer-url=http://u@a:1",
+         "--peer-url: invalid value \"http://u@a:1\": expected " URLS_HINT},
+        {SETTINGS_FOR_INIT, "--peer-url=http://a:1/x",
+         "--peer-url: invalid value \"http://a:1/x\": expected " URLS_HINT},
+        {SETTINGS_FOR_INIT, "--peer-url=http://::1:2380",
+         "--peer-url: invalid value \"http://::1:2380\": expected " URLS_HINT},
         {SETTINGS_FOR_INIT, "--peer-url=", "--peer-url: invalid value \"\": expected at least one URL"},
         {SETTINGS_FOR_INIT, "--endpoints=a:2379",
-         "--endpoints: invalid value \"a:2379\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN"},
+         "--endpoints: invalid value \"a:2379\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or "
+         "srv:DOMAIN"},
         {SETTINGS_FOR_INIT, "--endpoints=dns:a",
-         "--endpoints: invalid value \"dns:a\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN"},
-        {SETTINGS_FOR_INIT, "--peer-url=http://a\t:1", "--peer-url: invalid value \"http://a\t:1\": expected " URLS_HINT},
-        {SETTINGS_FOR_INIT, "--peer-url=http://a\x7f:1", "--peer-url: invalid value \"http://a\x7f:1\": expected " URLS_HINT},
+         "--endpoints: invalid value \"dns:a\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or "
+         "srv:DOMAIN"},
+        {SETTINGS_FOR_INIT, "--peer-url=http://a\t:1",
+         "--peer-url: invalid value \"http://a\t:1\": expected " URLS_HINT},
+        {SETTINGS_FOR_INIT, "--peer-url=http://a\x7f:1",
+         "--peer-url: invalid value \"http://a\x7f:1\": expected " URLS_HINT},
         {SETTINGS_FOR_INIT, "--endpoints=dns:a\nb:2379",
-         "--endpoints: invalid value \"dns:a\nb:2379\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN"},
+         "--endpoints: invalid value \"dns:a\nb:2379\": expected entries of the form http(s)://HOST:PORT, "
+         "dns:NAME:PORT or srv:DOMAIN"},
         {SETTINGS_FOR_INIT, "--endpoints=dns::2379",
-         "--endpoints: invalid value \"dns::2379\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN"},
+         "--endpoints: invalid value \"dns::2379\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or "
+         "srv:DOMAIN"},
         {SETTINGS_FOR_INIT, "--endpoints=srv:a\rb",
-         "--endpoints: invalid value \"srv:a\rb\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN"},
+         "--endpoints: invalid value \"srv:a\rb\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or "
+         "srv:DOMAIN"},
         {SETTINGS_FOR_INIT, "--data-dir=x", "--data-dir: invalid value \"x\": expected an absolute path"},
         {SETTINGS_FOR_INIT, "--plan-dir=", "--plan-dir: invalid value \"\": expected an absolute path"},
         {SETTINGS_FOR_INIT, "--timeout=5", "--timeout: invalid value \"5\": expected " DURATION_HINT},
         {SETTINGS_FOR_INIT, "--timeout=-5s", "--timeout: invalid value \"-5s\": expected " DURATION_HINT},
         {SETTINGS_FOR_INIT, "--timeout=99999999999999999999s",
          "--timeout: invalid value \"99999999999999999999s\": expected " DURATION_HINT},
-        {SETTINGS_FOR_INIT, "--timeout=87601h", "--timeout: invalid value \"87601h\": expected a duration of at most ten years"},
-        {SETTINGS_FOR_INIT, "--keep-archives=1001", "--keep-archives: invalid value \"1001\": expected an integer from 0 to 1000"},
-        {SETTINGS_FOR_INIT, "--keep-archives=1x", "--keep-archives: invalid value \"1x\": expected an integer from 0 to 1000"},
+        {SETTINGS_FOR_INIT, "--timeout=87601h",
+         "--timeout: invalid value \"87601h\": expected a duration of at most ten years"},
+        {SETTINGS_FOR_INIT, "--keep-archives=1001",
+         "--keep-archives: invalid value \"1001\": expected an integer from 0 to 1000"},
+        {SETTINGS_FOR_INIT, "--keep-archives=1x",
+         "--keep-archives: invalid value \"1x\": expected an integer from 0 to 1000"},
         {SETTINGS_FOR_INIT, "--promote-samples=0", "--promote-samples: invalid value \"0\": expected at least 1"},
-        {SETTINGS_FOR_INIT, "--bootstrap=once:", "--bootstrap: invalid value \"once:\": expected never, record or once:NAME"},
+        {SETTINGS_FOR_INIT,
+         "--bootstrap=once:", "--bootstrap: invalid value \"once:\": expected never, record or once:NAME"},
         {SETTINGS_FOR_INIT, "--bootstrap=record",
          "--bootstrap=record needs --set-record: the record shows whether a cluster was already bootstrapped"},
         {SETTINGS_FOR_INIT, "--lost-data=replace",
          "--lost-data=replace needs --set-record: the record proves that the member to replace belongs to this pod"},
         {SETTINGS_FOR_INIT, "--expect-cluster-id=0",
          "--expect-cluster-id: invalid value \"0\": expected a cluster ID in hex, as etcdctl shows it"},
-        {SETTINGS_FOR_INIT, "--leave=maybe", "--leave: invalid value \"maybe\": expected proven, always, asked or never"},
+        {SETTINGS_FOR_INIT, "--leave=maybe",
+         "--leave: invalid value \"maybe\": expected proven, always, asked or never"},
         {SETTINGS_FOR_INIT, "--rejoin=", "--rejoin: invalid value \"\": expected at-start, always or never"},
         {SETTINGS_FOR_INIT, "--render-config=yes", "--render-config: invalid value \"yes\": expected true or false"},
         {SETTINGS_FOR_INIT, "--render-config",
-         "--render-config needs all of etcd's settings as ETCD_* variables of this container, and ETCD_LISTEN_CLIENT_URLS or "
+         "--render-config needs all of etcd's settings as ETCD_* variables of this container, and "
+         "ETCD_LISTEN_CLIENT_URLS or "
          "ETCD_LISTEN_PEER_URLS is missing"},
-        {SETTINGS_FOR_INIT, "--log-level=loud", "--log-level: invalid value \"loud\": expected debug, info, warn or error"},
+        {SETTINGS_FOR_INIT, "--log-level=loud",
+         "--log-level: invalid value \"loud\": expected debug, info, warn or error"},
         {SETTINGS_FOR_INIT, "--name=a=b",
          "--name: invalid value \"a=b\": expected a name without \"=\" or \",\", the separators of --initial-cluster"},
         {SETTINGS_FOR_INIT, "--name=\xff", "--name: invalid value \"\xff\": expected valid UTF-8"},
         {SETTINGS_FOR_INIT, "--set-record=file:r",
          "--set-record: invalid value \"file:r\": expected configmap:NAME, or file:PATH with an absolute path"},
         {SETTINGS_FOR_INIT, "--set-record=configmap:x",
-         "--set-record=configmap:x: needs the Kubernetes API (KUBERNETES_SERVICE_HOST is not set); outside Kubernetes, use file:PATH"},
+         "--set-record=configmap:x: needs the Kubernetes API (KUBERNETES_SERVICE_HOST is not set); outside Kubernetes, "
+         "use file:PATH"},
         {SETTINGS_FOR_INIT, "--set-record=file:/var/lib/etcd/r",
-         "--set-record: /var/lib/etcd/r is inside the data or WAL directory; the record must survive the loss of that volume"},
+         "--set-record: /var/lib/etcd/r is inside the data or WAL directory; the record must survive the loss of that "
+         "volume"},
         {SETTINGS_FOR_INIT, "--cert=/c", "--cert and --key must be set together"},
         {SETTINGS_FOR_INIT, "--remote-key=/c", "--remote-cert and --remote-key must be set together"},
         {SETTINGS_FOR_INIT, "--user=root", "--user needs --password-file (or ETCDCTL_PASSWORD)"},
-        {SETTINGS_FOR_INIT, "--local-endpoint=x", "--local-endpoint: invalid value \"x\": expected http(s)://HOST:PORT"},
+        {SETTINGS_FOR_INIT, "--local-endpoint=x",
+         "--local-endpoint: invalid value \"x\": expected http(s)://HOST:PORT"},
         {SETTINGS_FOR_SIDECAR, "--leader-preference=a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q",
          "--leader-preference: invalid value \"a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q\": expected at most 16 members"},
         {SETTINGS_FOR_SIDECAR, "--janitor-after=soon",
@@ -524,13 +552,14 @@ static void all_wrong_inputs_are_told_at_once(void **state)
     assert_ptr_equal(strstr(err.text, "\n--endpoints is missing"), strchr(err.text, '\n'));
     assert_ptr_equal(strrchr(err.text, '\n'), strchr(err.text, '\n'));
     assert_non_null(strchr(err.text, '\n'));
-    assert_false(
-        read_words(SETTINGS_FOR_INIT,
-                   "-q --bogus --peer-url=x --client-url=y --data-dir=d --wal-dir=w --endpoints=e --local-endpoint=l --bootstrap=b "
-                   "--set-record=s --expect-cluster-id=z --leave=l --leave-timeout=1 --rejoin=r --stale-data=s --lost-data=l "
-                   "--unreadable-data=u --keep-archives=k --promote-samples=p --timeout=t --render-config=r --log-format=f "
-                   "--log-level=l --cert=/c --name=a=b stray",
-                   "", &err));
+    assert_false(read_words(
+        SETTINGS_FOR_INIT,
+        "-q --bogus --peer-url=x --client-url=y --data-dir=d --wal-dir=w --endpoints=e --local-endpoint=l "
+        "--bootstrap=b "
+        "--set-record=s --expect-cluster-id=z --leave=l --leave-timeout=1 --rejoin=r --stale-data=s --lost-data=l "
+        "--unreadable-data=u --keep-archives=k --promote-samples=p --timeout=t --render-config=r --log-format=f "
+        "--log-level=l --cert=/c --name=a=b stray",
+        "", &err));
     assert_int_equal(lines_of(err.text), 26);
     assert_null(strstr(err.text, "is missing")); /* what was given wrongly is not missing, too */
     assert_null(strstr(err.text, "and more"));

@@ -76,7 +76,8 @@ static const char *find(char *const *variables, const char *name)
 static void flags_become_variables(void **state)
 {
     static const char *const flags[] = {"--cacert=/old", "--cacert", "/new", "--with-init", "--user=root:secret", NULL};
-    char *const environment[] = {(char *)"USHER_CACERT=/inherited", (char *)"AWS_ACCESS_KEY_ID=key", (char *)"USHER_KEY=", NULL};
+    char *const environment[] = {(char *)"USHER_CACERT=/inherited", (char *)"AWS_ACCESS_KEY_ID=key",
+                                 (char *)"USHER_KEY=", NULL};
     struct usher_error err = {0};
     char **variables;
 

@@ -14,9 +14,10 @@ static struct settings settings;
 
 static bool read_variable(const char *variable, struct usher_error *err)
 {
-    char name[] = "USHER_NAME=a", peer[] = "USHER_PEER_URL=http://a:2380", endpoints[] = "USHER_ENDPOINTS=http://b:2379", text[200],
-         program[] = "x";
-    char *environment[] = {text, name, peer, endpoints, NULL}, *argv[] = {program, NULL}; /* the first of one name counts */
+    char name[] = "USHER_NAME=a", peer[] = "USHER_PEER_URL=http://a:2380",
+         endpoints[] = "USHER_ENDPOINTS=http://b:2379", text[200], program[] = "x";
+    char *environment[] = {text, name, peer, endpoints, NULL},
+         *argv[] = {program, NULL}; /* the first of one name counts */
 
     snprintf(text, sizeof text, "%s", variable);
     memset(&settings, 0, sizeof settings);
@@ -73,8 +74,9 @@ static void what_is_for_snapshots_alone_stops_nobody(void **state)
 /* --dest-prefix that is empty is another one than none: keys lose what --prefix names. */
 static void where_keys_of_the_v2_api_go(void **state)
 {
-    char program[] = "import-v2", prefix[] = "--prefix=/old/", dest[] = "--dest-prefix=", transformer[] = "--transformer=./mine",
-         moved[] = "--writers-moved", endpoints[] = "--endpoints=http://a:2379", no_slash[] = "--prefix=old/";
+    char program[] = "import-v2", prefix[] = "--prefix=/old/",
+         dest[] = "--dest-prefix=", transformer[] = "--transformer=./mine", moved[] = "--writers-moved",
+         endpoints[] = "--endpoints=http://a:2379", no_slash[] = "--prefix=old/";
     char *argv[] = {program, endpoints, prefix, transformer, moved, dest, NULL}, *environment[] = {NULL};
     struct usher_error err = {0};
 
@@ -94,8 +96,8 @@ static void where_keys_of_the_v2_api_go(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(letter_case_does_not_matter), cmocka_unit_test(the_cause_is_named),
-                                       cmocka_unit_test(what_is_for_snapshots_alone_stops_nobody),
-                                       cmocka_unit_test(where_keys_of_the_v2_api_go)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(letter_case_does_not_matter), cmocka_unit_test(the_cause_is_named),
+        cmocka_unit_test(what_is_for_snapshots_alone_stops_nobody), cmocka_unit_test(where_keys_of_the_v2_api_go)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -60,7 +60,9 @@ static int tear_down(void **state)
     return scratch_remove(state);
 }
 
-/* --- the decision ------------------------------------------------------------------------------------------------------------------------ */
+/* --- the decision
+ * ------------------------------------------------------------------------------------------------------------------------
+ */
 enum member_state { HEALTHY = 0, LEAN, SMALL, SILENT, BEHIND, LEARNER };
 
 static void put(size_t i, enum member_state state)
@@ -108,7 +110,12 @@ static void one_after_another(void **state)
     } rows[] = {
         {"followers first", {0}, {SETTLED}, ORDER_DEFRAGMENT, REASON_SHRINK_NEXT, 2},
         {"then the next one", {0}, {SETTLED, .done_count = 1, .done = {{2}}}, ORDER_DEFRAGMENT, REASON_SHRINK_NEXT, 3},
-        {"the leader hands over", {0}, {SETTLED, .done_count = 2, .done = {{3}, {2}}}, ORDER_MOVE_LEADER, REASON_SHRINK_LEADER_LAST, 2},
+        {"the leader hands over",
+         {0},
+         {SETTLED, .done_count = 2, .done = {{3}, {2}}},
+         ORDER_MOVE_LEADER,
+         REASON_SHRINK_LEADER_LAST,
+         2},
         {"all are done", {0}, {SETTLED, .done_count = 3, .done = {{3}, {2}, {1}}}, ORDER_DONE, REASON_SHRINK_DONE, 0},
         {"most is in use", {HEALTHY, LEAN}, {SETTLED}, ORDER_LEAVE_ALONE, REASON_SHRINK_LEAN, 2},
         {"little is free", {HEALTHY, SMALL}, {SETTLED}, ORDER_LEAVE_ALONE, REASON_SHRINK_LEAN, 2},
@@ -118,7 +125,12 @@ static void one_after_another(void **state)
          ORDER_LEAVE_ALONE,
          REASON_SHRINK_LEAN,
          1},
-        {"most was in use, when it was counted", {HEALTHY, LEAN}, {.history_is_settled = true}, ORDER_RECOUNT, REASON_SHRINK_RECOUNT, 0},
+        {"most was in use, when it was counted",
+         {HEALTHY, LEAN},
+         {.history_is_settled = true},
+         ORDER_RECOUNT,
+         REASON_SHRINK_RECOUNT,
+         0},
         {"a learner", {HEALTHY, LEARNER}, {SETTLED}, ORDER_LEAVE_ALONE, REASON_SHRINK_LEARNER, 2},
         {"the only voter",
          {HEALTHY, LEARNER, LEARNER},
@@ -127,7 +139,12 @@ static void one_after_another(void **state)
          REASON_SHRINK_ALONE,
          1},
         {"a voter is silent", {HEALTHY, HEALTHY, SILENT}, {SETTLED}, ORDER_WAIT, REASON_SHRINK_NOT_FIT, 3},
-        {"who is done is not back yet", {HEALTHY, BEHIND}, {SETTLED, .done_count = 1, .done = {{2}}}, ORDER_WAIT, REASON_SHRINK_NOT_FIT, 2},
+        {"who is done is not back yet",
+         {HEALTHY, BEHIND},
+         {SETTLED, .done_count = 1, .done = {{2}}},
+         ORDER_WAIT,
+         REASON_SHRINK_NOT_FIT,
+         2},
         {"before the history is dropped, too", {HEALTHY, HEALTHY, SILENT}, {0}, ORDER_WAIT, REASON_SHRINK_NOT_FIT, 3},
         {"who did not say that it is done",
          {HEALTHY, HEALTHY, SILENT},
@@ -159,7 +176,8 @@ static void one_after_another(void **state)
         for (size_t k = 0; k < 3; k++)
             put(k, rows[i].members[k]);
         decision = decide(&(struct shrink_facts){0}, &rows[i].progress);
-        if (decision.action != rows[i].action || decision.reason != rows[i].reason || decision.target.value != rows[i].target)
+        if (decision.action != rows[i].action || decision.reason != rows[i].reason ||
+            decision.target.value != rows[i].target)
             fail_msg("%s: %d, %s, %llu", rows[i].name, (int)decision.action, reason_name(decision.reason),
                      (unsigned long long)decision.target.value);
     }
@@ -169,8 +187,10 @@ static void who_is_alone_and_silent_is_waited_for(void **state)
 {
     (void)state;
     fake->view.live = LIVE_NO_QUORUM;
-    assert_int_equal(decide(&(struct shrink_facts){0}, &(struct shrink_progress){SETTLED}).reason, REASON_ORDER_NO_QUORUM);
-    assert_int_equal(decide(&(struct shrink_facts){0}, &(struct shrink_progress){SETTLED, .open = {1}}).reason, REASON_SHRINK_OPEN);
+    assert_int_equal(decide(&(struct shrink_facts){0}, &(struct shrink_progress){SETTLED}).reason,
+                     REASON_ORDER_NO_QUORUM);
+    assert_int_equal(decide(&(struct shrink_facts){0}, &(struct shrink_progress){SETTLED, .open = {1}}).reason,
+                     REASON_SHRINK_OPEN);
 }
 
 static void the_history(void **state)
@@ -200,7 +220,8 @@ static void alarms(void **state)
     assert_int_equal(decide(&(struct shrink_facts){0}, &(struct shrink_progress){0}).reason, REASON_SHRINK_CORRUPT);
 }
 
-/* --- the order: what it does to a cluster ------------------------------------------------------------------------------------------------ */
+/* --- the order: what it does to a cluster
+ * ------------------------------------------------------------------------------------------------ */
 static void note(const char *what, uint64_t id)
 {
     size_t used = strlen(was.log);
@@ -224,14 +245,16 @@ static bool look(void *self, const struct look_request *request, struct deadline
     return true;
 }
 
-static void compact(void *self, const char *address, uint64_t revision, struct deadline deadline, struct etcd_answer *out)
+static void compact(void *self, const char *address, uint64_t revision, struct deadline deadline,
+                    struct etcd_answer *out)
 {
     (void)self;
     (void)deadline;
     note("C", index_of(address) + 1);
     assert_int_equal(revision, REVISION - order->settings->keep_revisions);
-    *out = (struct etcd_answer){
-        .outcome = was.refusal == REFUSAL_UNKNOWN ? CALL_OK : CALL_REFUSED, .refusal = was.refusal, .message = "corrupt"};
+    *out = (struct etcd_answer){.outcome = was.refusal == REFUSAL_UNKNOWN ? CALL_OK : CALL_REFUSED,
+                                .refusal = was.refusal,
+                                .message = "corrupt"};
     was.refusal = REFUSAL_NO_REVISION;
 }
 
@@ -268,7 +291,8 @@ static void defragment(void *self, const char *address, struct deadline deadline
     }
 }
 
-static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline, struct etcd_status *out, bool *known)
+static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                     struct etcd_status *out, bool *known)
 {
     (void)self;
     (void)deadline;
@@ -277,7 +301,8 @@ static void statuses(void *self, const char *const *addresses, size_t count, str
     known[0] = true;
 }
 
-static void move_leader(void *self, const char *address, struct member_id to, struct deadline deadline, struct etcd_answer *out)
+static void move_leader(void *self, const char *address, struct member_id to, struct deadline deadline,
+                        struct etcd_answer *out)
 {
     (void)self;
     (void)deadline;
@@ -309,7 +334,8 @@ static const char *change_lock(const char *path, const char *body)
     return NULL;
 }
 
-static void ask(void *self, const char *address, const char *path, const char *body, struct deadline deadline, struct plain_answer *out)
+static void ask(void *self, const char *address, const char *path, const char *body, struct deadline deadline,
+                struct plain_answer *out)
 {
     const char *error = change_lock(path, body);
 
@@ -325,7 +351,8 @@ static void ask(void *self, const char *address, const char *path, const char *b
                                         was.has_lease ? 30 : -1, was.role, was.other_role));
 }
 
-static void free_space(void *self, const struct member_list *list, struct deadline deadline, int64_t out_bytes[MEMBERS_MAX])
+static void free_space(void *self, const struct member_list *list, struct deadline deadline,
+                       int64_t out_bytes[MEMBERS_MAX])
 {
     (void)self;
     (void)deadline;
@@ -371,7 +398,8 @@ static void expect(enum usher_exit exit, const char *log, const char *words)
     struct usher_error err = {0};
     enum usher_exit result = run(&err);
 
-    if (result != exit || strcmp(was.log, log) != 0 || (strstr(was.said, words) == NULL && strstr(err.text, words) == NULL))
+    if (result != exit || strcmp(was.log, log) != 0 ||
+        (strstr(was.said, words) == NULL && strstr(err.text, words) == NULL))
         fail_msg("%d, \"%s\" instead of \"%s\"; it said:\n%s%s", (int)result, was.log, log, was.said, err.text);
     assert_string_equal(was.role, "");
     memset(&was, 0, sizeof was);
@@ -401,7 +429,8 @@ static void nobody_is_left_alone_for_what_was_counted_long_ago(void **state)
     expect(USHER_EXIT_DONE, "R0 R0 D2 D3 M2 D1", "defragmenting etcd-1 (2, http://1): 900.0 MB, 450.0 MB in use");
 }
 
-/* All of them have freed the room inside their files before the first one is written anew, and a refusal means just that. */
+/* All of them have freed the room inside their files before the first one is written anew, and a refusal means just
+ * that. */
 static void the_history_goes_first_everywhere(void **state)
 {
     (void)state;
@@ -449,7 +478,8 @@ static void a_plan_changes_nothing(void **state)
     fake->settings.is_dry_run = true;
     fake->settings.drops_history = true;
     was.free_bytes[0] = was.free_bytes[1] = was.free_bytes[2] = (int64_t)2 * FAT * MB;
-    expect(USHER_EXIT_DONE, "", with_reason("would defragment etcd-0 (1, http://0): 900.0 MB\nexpected result: ", REASON_SHRINK_DONE, ""));
+    expect(USHER_EXIT_DONE, "",
+           with_reason("would defragment etcd-0 (1, http://0): 900.0 MB\nexpected result: ", REASON_SHRINK_DONE, ""));
 }
 
 static void who_is_alone_is_told_before(void **state)

@@ -18,7 +18,8 @@ static struct sidecar sidecar;
 static struct alarm_list disarmed;
 static int64_t db_size_bytes;
 
-static void disarm(void *self, const char *address, struct alarm alarm, struct deadline deadline, struct etcd_answer *out)
+static void disarm(void *self, const char *address, struct alarm alarm, struct deadline deadline,
+                   struct etcd_answer *out)
 {
     (void)self, (void)address, (void)deadline;
     *out = fake.answer;
@@ -26,7 +27,8 @@ static void disarm(void *self, const char *address, struct alarm alarm, struct d
         disarmed.alarms[disarmed.count++] = alarm;
 }
 
-static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline, struct etcd_status *out, bool *known)
+static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                     struct etcd_status *out, bool *known)
 {
     (void)self, (void)addresses, (void)deadline;
     for (size_t i = 0; i < count; i++) {
@@ -35,7 +37,8 @@ static void statuses(void *self, const char *const *addresses, size_t count, str
     }
 }
 
-static void ask_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline, struct started_how *out)
+static void ask_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                      struct started_how *out)
 {
     (void)self, (void)addresses, (void)deadline;
     for (size_t i = 0; i < count; i++)
@@ -133,7 +136,8 @@ static void the_remedy_depends_on_the_quota(void **state)
     static const struct {
         int64_t db_size_bytes;
         enum reason reason;
-    } rows[] = {{QUOTA_BYTES, REASON_ALARM_NO_SPACE}, {QUOTA_BYTES / 4, REASON_ALARM_OUTDATED}, {0, REASON_ALARM_NO_SPACE}};
+    } rows[] = {
+        {QUOTA_BYTES, REASON_ALARM_NO_SPACE}, {QUOTA_BYTES / 4, REASON_ALARM_OUTDATED}, {0, REASON_ALARM_NO_SPACE}};
 
     (void)state;
     start_sidecar(false);

@@ -169,7 +169,8 @@ static void a_write_that_hangs_gives_way(void **state)
     assert_int_equal(sidecar_run(&sidecar, &err), USHER_EXIT_DONE);
     assert_int_equal(fake.record_swaps, 1);
     assert_int_not_equal(fake.verdicts, 0);
-    assert_in_range(monotonic_ms() - began_ms, 900, 2900); /* the question about our pod takes that, and the write nothing */
+    assert_in_range(monotonic_ms() - began_ms, 900,
+                    2900); /* the question about our pod takes that, and the write nothing */
 }
 
 static unsigned reads_before_verdict;
@@ -184,7 +185,8 @@ static void done_after_a_read(void *self, enum usher_exit exit, enum reason reas
     reads_before_verdict += fake.verdicts++ == 0 ? fake.record_reads : 0;
 }
 
-/* The end of a move, where the record tells who is outside: a read of it that was cut short is made good before the verdict. */
+/* The end of a move, where the record tells who is outside: a read of it that was cut short is made good before the
+ * verdict. */
 static void a_record_that_was_cut_short_is_read_for_who_asks(void **state)
 {
     struct usher_error err = {0};
@@ -368,7 +370,8 @@ static void a_claim_that_was_not_written_is_not_believed(void **state)
 static void a_forgetting_that_was_not_written_is_not_believed(void **state)
 {
     struct usher *usher = &sidecar.usher;
-    struct join_decision forget = {.action = JOIN_FORGET, .used_permit = {.kind = PERMIT_FORGET, .source = PERMIT_FROM_RECORD}};
+    struct join_decision forget = {.action = JOIN_FORGET,
+                                   .used_permit = {.kind = PERMIT_FORGET, .source = PERMIT_FROM_RECORD}};
     struct usher_error err = {0};
     int64_t again_in_ms = 0;
 
@@ -382,7 +385,8 @@ static void a_forgetting_that_was_not_written_is_not_believed(void **state)
 static void a_permit_is_used_once(void **state)
 {
     struct usher *usher = &sidecar.usher;
-    struct join_decision start = {.action = JOIN_START, .used_permit = {.kind = PERMIT_START, .source = PERMIT_FROM_RECORD, .name = "a0"}};
+    struct join_decision start = {.action = JOIN_START,
+                                  .used_permit = {.kind = PERMIT_START, .source = PERMIT_FROM_RECORD, .name = "a0"}};
     struct usher_error err = {0};
     int64_t again_in_ms = 0;
 
@@ -423,7 +427,8 @@ static void data_starts_within_three_seconds(void **state)
     int64_t began_ms = monotonic_ms();
 
     (void)state;
-    scratch_write(scratch_path("%s/member/wal/0000000000000000-0000000000000000.wal", fake.settings.data_dir), header, length);
+    scratch_write(scratch_path("%s/member/wal/0000000000000000-0000000000000000.wal", fake.settings.data_dir), header,
+                  length);
     scratch_write(scratch_path("%s/member/snap/db", fake.settings.data_dir), "x", 1);
     fake.api_hangs = fake.etcd_hangs = true;
     fake.record = (struct set_record){.state = RECORD_EMPTY};

@@ -18,7 +18,8 @@ static struct fake_world fake;
 static struct sidecar sidecar;
 static int64_t peer_left_s;
 
-static void certificates(void *self, const char *const *urls, size_t count, struct deadline deadline, struct certificate_times *out)
+static void certificates(void *self, const char *const *urls, size_t count, struct deadline deadline,
+                         struct certificate_times *out)
 {
     int64_t now_s = (int64_t)time(NULL);
 

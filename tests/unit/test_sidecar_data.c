@@ -1,4 +1,5 @@
-/* An etcd that should run and does not: when its data is read, and what is said about it. What follows is in test_damage_decision.c. */
+/* An etcd that should run and does not: when its data is read, and what is said about it. What follows is in
+ * test_damage_decision.c. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,7 +20,8 @@ static struct sidecar sidecar;
 static enum data_health health;
 static unsigned reads;
 
-static enum data_health read_data(const char *data_dir, const char *wal_dir, struct deadline deadline, struct usher_error *err)
+static enum data_health read_data(const char *data_dir, const char *wal_dir, struct deadline deadline,
+                                  struct usher_error *err)
 {
     (void)wal_dir;
     (void)deadline;
@@ -102,7 +104,8 @@ static void its_last_words_are_told(void **state)
 {
     (void)state;
     health = DATA_SOUND;
-    leave(ETCD_END_FILE, "{\"level\":\"fatal\",\"msg\":\"failed to create WAL\",\"error\":\"no space left on device\"}");
+    leave(ETCD_END_FILE,
+          "{\"level\":\"fatal\",\"msg\":\"failed to create WAL\",\"error\":\"no space left on device\"}");
     turns(60);
     assert_true(fake.events == 1 && sidecar.last.reason == REASON_ETCD_ENDS);
     assert_non_null(strstr(fake.last_event_text, ": failed to create WAL: no space left on device. Next: "));

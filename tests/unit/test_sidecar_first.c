@@ -1,4 +1,5 @@
-/* Who leaves beside dead colleagues, and as the last of its set: who goes first, what the record and the data say afterwards. */
+/* Who leaves beside dead colleagues, and as the last of its set: who goes first, what the record and the data say
+ * afterwards. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -164,7 +165,8 @@ static void and_not_at_all_for_one_that_comes_back(void **state)
     assert_int_equal(fake.moves, 1);
 }
 
-/* A gauge can show a dead member as connected for ever. The leader hears nothing from it, which the second read shows. */
+/* A gauge can show a dead member as connected for ever. The leader hears nothing from it, which the second read shows.
+ */
 static void a_gauge_that_leaks_hides_no_dead_one(void **state)
 {
     moved_beside_a_dead_node(state);
@@ -275,7 +277,8 @@ static void who_waits_for_a_quorum_says_which_number_brings_it(void **state)
     fake.set = (struct stateful_set_facts){.answer = API_FOUND, .name = "etcd", .replicas = 1};
     assert_non_null(strstr(advice(), " to at least 2: the volumes of etcd-1 and etcd-2 hold"));
     fake.set.start = 3;
-    assert_non_null(strstr(advice(), " to at least 3 with ordinals.start 1: the volumes of etcd-0, etcd-1 and etcd-2 hold"));
+    assert_non_null(
+        strstr(advice(), " to at least 3 with ordinals.start 1: the volumes of etcd-0, etcd-1 and etcd-2 hold"));
     fake.set.start = 0, fake.set.replicas = 2;
     assert_string_equal(advice(), "");
     fake.set.replicas = 3, fake.set.created = 1,

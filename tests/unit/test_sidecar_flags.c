@@ -16,7 +16,8 @@ static struct sidecar sidecar;
 static const char *ours, *theirs; /* command lines; NULL = it tells nothing */
 static unsigned calls;
 
-static void ask_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline, struct started_how *out)
+static void ask_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                      struct started_how *out)
 {
     (void)self, (void)addresses, (void)deadline;
     assert_int_equal(count, 3); /* our own etcd is asked at home */
@@ -62,7 +63,8 @@ static void a_difference_is_told_once(void **state)
     assert_int_equal(fake.events, 1);
     assert_string_equal(fake.last_event, "FlagsDiffer");
     assert_non_null(strstr(fake.last_event_text, " has --heartbeat-interval=150, but this member has 100; "));
-    assert_non_null(strstr(fake.last_event_text, " has --quota-backend-bytes=4294967296, but this member has 2147483648. Next: "));
+    assert_non_null(
+        strstr(fake.last_event_text, " has --quota-backend-bytes=4294967296, but this member has 2147483648. Next: "));
 }
 
 static void the_same_flags_are_no_news(void **state)

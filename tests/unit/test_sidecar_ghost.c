@@ -43,7 +43,10 @@ static void a_ghost(void)
     sidecar.usher.view.endpoint_count = 2;
 }
 
-static unsigned api_calls(void) { return fake.own_pod_reads + fake.other_pod_reads + fake.set_reads + fake.record_reads + fake.events; }
+static unsigned api_calls(void)
+{
+    return fake.own_pod_reads + fake.other_pod_reads + fake.set_reads + fake.record_reads + fake.events;
+}
 
 static void at_idle_the_api_is_not_asked(void **state)
 {
@@ -79,7 +82,8 @@ static void a_ghost_may_stand_first(void **state)
     snprintf(fake.settings.local_endpoint, URL_BYTES, "http://1");
     for (size_t i = 0; i < 3; i++)
         fake.view.endpoints[i].leader.value = 2;
-    memmove(&fake.view.endpoints[0], &fake.view.endpoints[1], --fake.view.endpoint_count * sizeof fake.view.endpoints[0]);
+    memmove(&fake.view.endpoints[0], &fake.view.endpoints[1],
+            --fake.view.endpoint_count * sizeof fake.view.endpoints[0]);
     sidecar.turn.id.value = sidecar.turn.own.leader.value = 2;
     sidecar.usher.view = fake.view;
     turn(340);
@@ -238,7 +242,8 @@ static void who_may_not_care_asks_nobody(void **state)
         NO_RECORD,
         RECORD_OF_ANOTHER,
         LIST_OF_ANOTHER
-    } ways[] = {LEARNER, NO_QUORUM, STOPPING, OTHER_CLUSTER, NO_API, NO_ANSWER, NO_RECORD, RECORD_OF_ANOTHER, LIST_OF_ANOTHER};
+    } ways[] = {LEARNER,   NO_QUORUM, STOPPING,          OTHER_CLUSTER,  NO_API,
+                NO_ANSWER, NO_RECORD, RECORD_OF_ANOTHER, LIST_OF_ANOTHER};
 
     (void)state;
     for (size_t i = 0; i < sizeof ways / sizeof ways[0]; i++) {

@@ -115,7 +115,8 @@ static void the_second_has_what_the_first_left(void **state)
     sidecar.usher.view.live = LIVE_NO_QUORUM;
     assert_in_range(answered_after_ms(LEAVE_ASKED_HOOK), 56500, 57500);
     stop();
-    assert_in_range(answered_after_ms(LEAVE_ASKED_SIGNAL), 1500, 2500); /* a last word: etcd's end may have changed something */
+    assert_in_range(answered_after_ms(LEAVE_ASKED_SIGNAL), 1500,
+                    2500); /* a last word: etcd's end may have changed something */
 }
 
 static void the_grace_period_is_read_once(void **state)

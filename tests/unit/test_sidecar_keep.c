@@ -1,4 +1,5 @@
-/* What a turn of the sidecar keeps true: notes beside the data, the plan, the set record; and the two ways in which it holds etcd back. */
+/* What a turn of the sidecar keeps true: notes beside the data, the plan, the set record; and the two ways in which it
+ * holds etcd back. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -100,8 +101,8 @@ static void a_founding_is_settled(void **state)
     assert_true(notes().was_voter);
 }
 
-/* In the life of this process: its last cluster was given up (forget=), and the record that named it is empty. Until it names the new one, that is no
- * voter of old, which would serve on beside another founding. */
+/* In the life of this process: its last cluster was given up (forget=), and the record that named it is empty. Until it
+ * names the new one, that is no voter of old, which would serve on beside another founding. */
 static void a_second_founding_is_as_unconfirmed_as_the_first(void **state)
 {
     bool is_new = false;
@@ -341,8 +342,9 @@ static void without_the_mark_nothing_turns(void **state)
     assert_true(!sidecar.turn.standing.was_removed && !plan_was_removed(&fake.settings));
 }
 
-/* Members of a cluster that was given up for a snapshot came back together, while nobody could read the record to them. They are held back, quorum or not, and while the
- * API is silent again; not the cluster that one of them joins after that. */
+/* Members of a cluster that was given up for a snapshot came back together, while nobody could read the record to them.
+ * They are held back, quorum or not, and while the API is silent again; not the cluster that one of them joins after
+ * that. */
 static void a_quorum_that_was_given_up_ends(void **state)
 {
     bool is_new = false;

@@ -1,4 +1,5 @@
-/* --leader-side=ours in the sidecar: whom it asks, when, and at whose door the leadership is fetched. What it decides: test_lead_decision.c. */
+/* --leader-side=ours in the sidecar: whom it asks, when, and at whose door the leadership is fetched. What it decides:
+ * test_lead_decision.c. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,7 +18,8 @@ static bool they_want_it, they_are_silent;
 static char moved_at[URL_BYTES];
 static uint64_t moved_to;
 
-static void told_ends(void *self, const struct member_list *list, struct deadline deadline, struct told_end out[MEMBERS_MAX])
+static void told_ends(void *self, const struct member_list *list, struct deadline deadline,
+                      struct told_end out[MEMBERS_MAX])
 {
     (void)self, (void)deadline;
     asked++;
@@ -25,7 +27,8 @@ static void told_ends(void *self, const struct member_list *list, struct deadlin
         out[i] = (struct told_end){.was_heard = i == 0 || !they_are_silent, .wants_to_lead = i == 0 || they_want_it};
 }
 
-static void move_leader(void *self, const char *address, struct member_id to, struct deadline deadline, struct etcd_answer *out)
+static void move_leader(void *self, const char *address, struct member_id to, struct deadline deadline,
+                        struct etcd_answer *out)
 {
     (void)self, (void)deadline;
     snprintf(moved_at, sizeof moved_at, "%s", address);

@@ -12,7 +12,12 @@
 #include "scratch.h"
 #include "usher/core/sidecar/reached.h"
 
-enum { OURS = 2, POLL_MS = 50, SECOND_MS = 1000, POLLS_TO_VOTER = 6 }; /* for a quarter of a second the others have to reach it */
+enum {
+    OURS = 2,
+    POLL_MS = 50,
+    SECOND_MS = 1000,
+    POLLS_TO_VOTER = 6
+}; /* for a quarter of a second the others have to reach it */
 
 static struct fake_world fake;
 static struct sidecar sidecar;
@@ -94,7 +99,8 @@ static void poll_beside_an_idle_cluster(int times, bool is_cut_off)
     }
 }
 
-/* The leader lives, and its client URL leads nowhere from here: a voter tells what is committed, and new entries tell that the leader goes on sending. */
+/* The leader lives, and its client URL leads nowhere from here: a voter tells what is committed, and new entries tell
+ * that the leader goes on sending. */
 static void a_leader_that_cannot_be_asked_holds_nobody(void **state)
 {
     (void)state;
@@ -187,7 +193,8 @@ static void a_stall_is_told_once_with_name_and_age(void **state)
     poll_own(5);
     assert_int_equal(fake.events, 1);
     assert_string_equal(fake.last_event, "LearnerStalled");
-    assert_non_null(strstr(fake.last_event_text, "learner 3 (etcd-0) has made no progress for 34 s. Seen: 40 %, 60 entries to go; "));
+    assert_non_null(strstr(fake.last_event_text,
+                           "learner 3 (etcd-0) has made no progress for 34 s. Seen: 40 %, 60 entries to go; "));
     fake.raft_index[OURS] = 41;
     poll_own(1);
     assert_false(sidecar.report.promote.is_stalled);
@@ -229,8 +236,8 @@ static void a_learner_that_never_started_is_named(void **state)
     watch_for(10);
     assert_int_equal(fake.events, 1);
     assert_string_equal(fake.last_event, "LearnerBlocks");
-    assert_non_null(
-        strstr(fake.last_event_text, "learner 3 (etcd-2, http://etcd-2.peers:2380) was added but never started, seen for 30 s"));
+    assert_non_null(strstr(fake.last_event_text,
+                           "learner 3 (etcd-2, http://etcd-2.peers:2380) was added but never started, seen for 30 s"));
     assert_non_null(strstr(fake.last_event_text, "`etcd-usher remove-member 3`"));
     sidecar.usher.record.slots[OURS].id.value = 77; /* of another set: its name is not known */
     char text[LEARNER_TEXT_BYTES];

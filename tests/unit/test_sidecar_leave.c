@@ -1,4 +1,5 @@
-/* Leaving while things go on around it: refusals that last, elections, an API that fails, pods that end before they ever joined. */
+/* Leaving while things go on around it: refusals that last, elections, an API that fails, pods that end before they
+ * ever joined. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -51,7 +52,8 @@ static void an_order_ends_at_its_deadline(void **state)
     assert_int_equal(fake.verdict, REASON_STAY_NOT_TAKEN);
 }
 
-/* The end of a move, of one member to two others: the leadership was handed on, and the next look meets the election. */
+/* The end of a move, of one member to two others: the leadership was handed on, and the next look meets the election.
+ */
 static void a_moment_without_leader_is_no_pause(void **state)
 {
     (void)state;
@@ -149,7 +151,8 @@ static void turns_after(int seconds)
         fake_world_take(&sidecar, &duty_keep);
 }
 
-/* Nobody knew whether etcd took it, and the list goes on holding us: who removes us later is somebody else, and --rejoin counts. */
+/* Nobody knew whether etcd took it, and the list goes on holding us: who removes us later is somebody else, and
+ * --rejoin counts. */
 static void nor_does_one_that_was_lost(void **state)
 {
     struct member_list *list = &sidecar.usher.view.list;
@@ -214,13 +217,15 @@ static void a_dead_member_is_removed_once_it_is_recorded(void **state)
     fake.record.slot_count = 2;
     assert_int_equal(leave_for(10), 10);
     assert_string_equal(fake.last_event, "LeaveHeld");
-    assert_non_null(strstr(fake.last_event_text, "If it was this StatefulSet's pod etcd-2, run `etcd-usher remove-member 3`"));
+    assert_non_null(
+        strstr(fake.last_event_text, "If it was this StatefulSet's pod etcd-2, run `etcd-usher remove-member 3`"));
     fake.record.slot_count = 3;
     assert_in_range(leave_for(10), 2, 6);
     assert_int_equal(fake.removed.value, 3);
 }
 
-/* The slot still has the ID of the member's predecessor in our copy, so the member looks like another site that could carry on alone. */
+/* The slot still has the ID of the member's predecessor in our copy, so the member looks like another site that could
+ * carry on alone. */
 static void a_replaced_member_does_not_turn_a_pause_into_a_migration(void **state)
 {
     (void)state;
@@ -253,9 +258,10 @@ static void a_missing_voter_is_named_with_its_node(void **state)
     fake.other_pod = (struct pod_facts){.answer = API_FOUND, .node = "worker-7"};
     assert_int_equal(leave_for(20), 20);
     assert_int_equal(fake.events, 1);
-    assert_non_null(strstr(fake.last_event_text,
-                           "waiting for etcd-1 (2), which has no DNS record for http://etcd-1.peers:2380 (pod etcd-1 on node "
-                           "worker-7); 2 of 3 voters are healthy, and 0 may fail"));
+    assert_non_null(
+        strstr(fake.last_event_text,
+               "waiting for etcd-1 (2), which has no DNS record for http://etcd-1.peers:2380 (pod etcd-1 on node "
+               "worker-7); 2 of 3 voters are healthy, and 0 may fail"));
     assert_null(strstr(fake.last_event_text, "retire"));
 }
 
@@ -266,8 +272,8 @@ static void the_last_voter_names_the_pods_that_may_join(void **state)
     sidecar.usher.view.list.count = 1;
     fake.other_pod = (struct pod_facts){.answer = API_FOUND, .node = "worker-7", .waiting_reason = "ErrImagePull"};
     assert_int_equal(leave_for(10), 10);
-    assert_non_null(
-        strstr(fake.last_event_text, "waiting for etcd-1, which has not joined yet (pod etcd-1 on node worker-7: ErrImagePull)"));
+    assert_non_null(strstr(fake.last_event_text,
+                           "waiting for etcd-1, which has not joined yet (pod etcd-1 on node worker-7: ErrImagePull)"));
 }
 
 static void the_quorum_is_lost(void)

@@ -45,7 +45,8 @@ static unsigned said_after(unsigned looks, const char *words)
     return log_bench_count(words);
 }
 
-/* The others came back from a backup of the days before we joined: no removal. Right after a real one they may be behind for a moment, too. */
+/* The others came back from a backup of the days before we joined: no removal. Right after a real one they may be
+ * behind for a moment, too. */
 static void who_knows_less_than_our_data_has_not_removed_us(void **state)
 {
     (void)state;

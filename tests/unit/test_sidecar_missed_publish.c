@@ -22,8 +22,8 @@ static struct sidecar sidecar;
 static int launcher;
 static enum { SILENT, ANSWERS, REFUSES } etcd;
 
-static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline, struct etcd_status *out_statuses,
-                     bool *out_known)
+static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                     struct etcd_status *out_statuses, bool *out_known)
 {
     (void)self, (void)addresses, (void)count, (void)out_statuses;
     *out_known = etcd == ANSWERS;

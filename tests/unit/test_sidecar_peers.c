@@ -50,7 +50,8 @@ static void turns(unsigned count)
 static enum api_answer answers[3]; /* by ordinal */
 static unsigned asked;
 
-static void read_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out, struct usher_error *err)
+static void read_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out,
+                     struct usher_error *err)
 {
     (void)self, (void)deadline, (void)err;
     *out = fake.own_pod;
@@ -109,7 +110,8 @@ static void and_only_while_a_quorum_is_missing(void **state)
 
 static void the_number_that_heals_is_told_once_an_outage(void **state)
 {
-    static const char words[] = ". Next: scale the StatefulSet to at least 2: the volumes of etcd-1 and etcd-2 hold the missing voters";
+    static const char words[] =
+        ". Next: scale the StatefulSet to at least 2: the volumes of etcd-1 and etcd-2 hold the missing voters";
 
     (void)state;
     turns(20);
@@ -166,7 +168,8 @@ static void pods_that_wait_for_us_are_told(void **state)
     assert_false(sidecar.report.peers_are_not_created);
 }
 
-/* Three pods are wanted and two are there by number, one of which is no voter: the pods of our set's other slots tell. */
+/* Three pods are wanted and two are there by number, one of which is no voter: the pods of our set's other slots tell.
+ */
 static void a_pod_that_is_no_voter_is_no_peer(void **state)
 {
     static const struct {
@@ -174,12 +177,13 @@ static void a_pod_that_is_no_voter_is_no_peer(void **state)
         uint64_t ours; /* etcd-0 has 1 */
         enum api_answer pods[3];
         bool are_not_created;
-    } rows[] = {{"one voter's pod is there", 1, {API_FOUND, API_NOT_FOUND, API_FOUND}, false},
-                {"the other one's", 1, {API_FOUND, API_FOUND, API_NOT_FOUND}, false},
-                {"none", 1, {API_FOUND, API_NOT_FOUND, API_NOT_FOUND}, true},
-                {"the API does not say", 1, {API_FOUND, API_NOT_FOUND, API_UNKNOWN}, false},
-                {"none, and we are the last", 3, {API_NOT_FOUND, API_NOT_FOUND, API_FOUND}, true},
-                {"our own pod is there, whatever the API says of it", 3, {API_FOUND, API_NOT_FOUND, API_NOT_FOUND}, false}};
+    } rows[] = {
+        {"one voter's pod is there", 1, {API_FOUND, API_NOT_FOUND, API_FOUND}, false},
+        {"the other one's", 1, {API_FOUND, API_FOUND, API_NOT_FOUND}, false},
+        {"none", 1, {API_FOUND, API_NOT_FOUND, API_NOT_FOUND}, true},
+        {"the API does not say", 1, {API_FOUND, API_NOT_FOUND, API_UNKNOWN}, false},
+        {"none, and we are the last", 3, {API_NOT_FOUND, API_NOT_FOUND, API_FOUND}, true},
+        {"our own pod is there, whatever the API says of it", 3, {API_FOUND, API_NOT_FOUND, API_NOT_FOUND}, false}};
 
     (void)state;
     fake.set.replicas = 3;

@@ -1,4 +1,5 @@
-/* Is our seat given up? How long the Kubernetes API may take to say so, when it is asked again, and what of its word stays. */
+/* Is our seat given up? How long the Kubernetes API may take to say so, when it is asked again, and what of its word
+ * stays. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -29,7 +30,8 @@ static int set_up(void **state)
 
 static void let_pass(int64_t ms) { fake.jumped_ms += ms; }
 
-static void silent_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out, struct usher_error *err)
+static void silent_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out,
+                       struct usher_error *err)
 {
     (void)self, (void)name, (void)err;
     given_ms = deadline_left_ms(deadline);
@@ -66,7 +68,8 @@ static void who_says_nothing_is_asked_soon_and_then_less_often(void **state)
         assert_int_equal(leaving->api_pause_ms, pauses_ms[i]);
         let_pass(pauses_ms[i]);
     }
-    assert_int_equal(log_bench_count("scaled down: the test's API server does not say"), sizeof pauses_ms / sizeof pauses_ms[0]);
+    assert_int_equal(log_bench_count("scaled down: the test's API server does not say"),
+                     sizeof pauses_ms / sizeof pauses_ms[0]);
     assert_int_equal(log_bench_count("Seen: the test's API server does not say"), 1);
     log_bench_end();
     fake.own_pod.again_in_ms = 600000; /* as it wants; but once more two seconds before the end */
@@ -157,7 +160,8 @@ static void nothing_is_awaited_that_the_api_does_not_know(void **state)
     assert_int_equal(fake.set_reads, 0);
 }
 
-/* A liveness restart runs the hook, too, and the next one may be the pod's end. A stop signal asks at each turn about one and the same end. */
+/* A liveness restart runs the hook, too, and the next one may be the pod's end. A stop signal asks at each turn about
+ * one and the same end. */
 static void that_our_pod_stays_holds_for_one_stop_signal(void **state)
 {
     static const struct {

@@ -20,8 +20,8 @@ static struct member_id target;
 static char asked[128];       /* whose gauges were read last, by the last letter of each address */
 static const char *who_is_up; /* whose gauges are, by the same letters; NULL = as fake.shows_connected says */
 
-static void gauges(void *self, const char *const *addresses, size_t count, struct member_id about, struct deadline deadline,
-                   struct gauge_reading *out)
+static void gauges(void *self, const char *const *addresses, size_t count, struct member_id about,
+                   struct deadline deadline, struct gauge_reading *out)
 {
     (void)self, (void)about, (void)deadline;
     asked[count] = '\0';
@@ -36,8 +36,8 @@ static void gauges(void *self, const char *const *addresses, size_t count, struc
 
 static int64_t given_ms; /* for the last question to voters */
 
-static void no_status(void *self, const char *const *addresses, size_t count, struct deadline deadline, struct etcd_status *out,
-                      bool *known)
+static void no_status(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                      struct etcd_status *out, bool *known)
 {
     (void)self, (void)addresses, (void)out;
     given_ms = deadline_left_ms(deadline);
@@ -49,7 +49,9 @@ static void reach(void *self, const char *const *urls, size_t count, struct dead
 {
     (void)self, (void)deadline;
     for (size_t i = 0; i < count; i++)
-        out[i] = strstr(urls[i], "//silent") != NULL ? REACH_SILENT : strstr(urls[i], "//refuses") != NULL ? REACH_REFUSED : REACH_ACCEPTS;
+        out[i] = strstr(urls[i], "//silent") != NULL    ? REACH_SILENT
+                 : strstr(urls[i], "//refuses") != NULL ? REACH_REFUSED
+                                                        : REACH_ACCEPTS;
 }
 
 static int set_up(void **state)
@@ -81,8 +83,9 @@ static void who_is_not_reached_says_by_how_many_it_is(void **state)
     (void)state;
     assert_int_not_equal(after(1000), TRI_YES);
     reached_describe(&reached, &sidecar.turn, REASON_UNREADY_UNREACHED, text, sizeof text);
-    assert_non_null(strstr(text, "0 of the 2 required voters can connect to http://etcd-0.peers:2380; from this pod, the "
-                                 "connection succeeds; it is unreachable from etcd-1 (http://1), "));
+    assert_non_null(strstr(text,
+                           "0 of the 2 required voters can connect to http://etcd-0.peers:2380; from this pod, the "
+                           "connection succeeds; it is unreachable from etcd-1 (http://1), "));
     fake.reach = REACH_REFUSED;
     snprintf(sidecar.usher.view.list.members[0].peer_urls.url[0], URL_BYTES, "http://moved:2380");
     assert_int_not_equal(after(1000), TRI_YES);
@@ -188,8 +191,8 @@ static void who_is_on_the_line_is_not_waited_for(void **state)
     assert_int_not_equal(after(1000), TRI_YES);
 }
 
-static void all_at_one_address(void *self, const char *const *addresses, size_t count, struct member_id about, struct deadline deadline,
-                               struct gauge_reading *out)
+static void all_at_one_address(void *self, const char *const *addresses, size_t count, struct member_id about,
+                               struct deadline deadline, struct gauge_reading *out)
 {
     gauges(self, addresses, count, about, deadline, out);
     for (size_t i = 0; i < count; i++)
@@ -235,7 +238,8 @@ static void a_learner_beside_one_voter(void **state)
     assert_int_equal(reached.reached_count, 1);
 }
 
-/* etcd 3.6 can list voters as learners that 3.5 promoted: a list of learners alone does not say that nobody has to reach this one. */
+/* etcd 3.6 can list voters as learners that 3.5 promoted: a list of learners alone does not say that nobody has to
+ * reach this one. */
 static void a_list_without_voters_is_wrong(void **state)
 {
     (void)state;

@@ -70,7 +70,8 @@ static void it_waits_for_who_is_down_and_names_him(void **state)
     assert_int_equal(fake.events, 1);
     assert_non_null(strstr(fake.last_event_text, ". Seen: waiting for etcd-2 (3), which "));
     assert_non_null(
-        strstr(fake.last_event_text, "2 of 3 voters are healthy, and 0 may fail; without this member 1 would remain, and 2 are needed"));
+        strstr(fake.last_event_text,
+               "2 of 3 voters are healthy, and 0 may fail; without this member 1 would remain, and 2 are needed"));
     comes_back(2);
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
 }
@@ -214,13 +215,15 @@ static void under_ordered_ready_the_lowest_goes_first(void **state)
     (void)state;
     fake.set.is_ordered = true;
     fake.other_pod.is_deleted = true;
-    assert_in_range(seconds_until_it_goes(), 2, 4); /* we are the lowest; the others may have been let go before they saw us */
+    assert_in_range(seconds_until_it_goes(), 2,
+                    4); /* we are the lowest; the others may have been let go before they saw us */
 }
 
 /* etcd-2 is of another set, in another Kubernetes cluster: its etcd-usher tells. */
 static struct told_end far_pod;
 
-static void told_ends(void *self, const struct member_list *list, struct deadline deadline, struct told_end out[MEMBERS_MAX])
+static void told_ends(void *self, const struct member_list *list, struct deadline deadline,
+                      struct told_end out[MEMBERS_MAX])
 {
     (void)self, (void)deadline;
     assert_true(sidecar.report.end.is_ending); /* whoever asks can be seen, too */

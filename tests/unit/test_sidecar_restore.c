@@ -47,7 +47,8 @@ static int set_up(void **state)
 /* The file is too short to end in a checksum, so the request names none. */
 static void request_restore(void)
 {
-    static struct restore_request request = {.id = ID, .slot = "etcd-0", .min_revision = 5000, .accepts_newer_data = true};
+    static struct restore_request request = {
+        .id = ID, .slot = "etcd-0", .min_revision = 5000, .accepts_newer_data = true};
 
     request.replaces.value = OLD;
     assert_true(set_record_request_restore(&fake.record, &request));
@@ -143,7 +144,8 @@ static void the_staged_snapshot_is_handed_to_the_launcher(void **state)
     assert_int_equal(join(), JOIN_ARCHIVE);
     scratch_write(scratch_path("%s/" RESTORE_DONE, fake.settings.data_dir), "of an earlier request", 1);
     assert_int_equal(join(), JOIN_FOUND);
-    assert_true(plan_restores(&fake.settings) && scratch_exists(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir)));
+    assert_true(plan_restores(&fake.settings) &&
+                scratch_exists(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir)));
     assert_false(scratch_exists(scratch_path("%s/" RESTORE_DONE, fake.settings.data_dir)));
     assert_string_equal(sidecar.usher.notes.nonce, ID);
     assert_int_equal(join(), JOIN_FOUND); /* until the launcher takes it up */
@@ -156,7 +158,8 @@ static void another_file_withdraws_the_request(void **state)
     snprintf(fake.record.restore.sha256, sizeof fake.record.restore.sha256, "5ca1ab1e");
     assert_int_equal(join(), JOIN_CONFIRM_STOP);
     assert_int_equal(join(), JOIN_WITHDRAW_RESTORE);
-    assert_true(set_record_restore_phase(&fake.record) == RESTORE_PHASE_WITHDRAWN && fake.record.restore.why[0] != '\0');
+    assert_true(set_record_restore_phase(&fake.record) == RESTORE_PHASE_WITHDRAWN &&
+                fake.record.restore.why[0] != '\0');
     assert_int_equal(join(), JOIN_START);
 }
 
@@ -174,8 +177,8 @@ static void a_long_outage_names_the_command(void **state)
     assert_string_equal(sidecar.report.restore_advice, "");
     fake.jumped_ms += 20 * 1000;
     fake_world_take(&sidecar, &duty_restore);
-    assert_non_null(
-        strstr(sidecar.report.restore_advice, "`kubectl usher restore --from 'file:/it'\\''s here/one.db' -n shop --set etcd`"));
+    assert_non_null(strstr(sidecar.report.restore_advice,
+                           "`kubectl usher restore --from 'file:/it'\\''s here/one.db' -n shop --set etcd`"));
     sidecar.turn.own.has_quorum = true;
     fake_world_take(&sidecar, &duty_restore);
     assert_string_equal(sidecar.report.restore_advice, "");

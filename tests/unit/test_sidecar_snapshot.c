@@ -26,7 +26,8 @@ static uint64_t others_member; /* whom they were read from */
 
 static struct taken_snapshot taken_at(int64_t at_s)
 {
-    struct taken_snapshot taken = {.at_s = at_s, .revision = 7, .bytes = 4096, .cluster = {FAKE_CLUSTER}, .member = {1}};
+    struct taken_snapshot taken = {
+        .at_s = at_s, .revision = 7, .bytes = 4096, .cluster = {FAKE_CLUSTER}, .member = {1}};
 
     snprintf(taken.place, sizeof taken.place, "%s/%lld.db", folder, (long long)at_s);
     return taken;
@@ -58,7 +59,8 @@ static void end(void *self)
     ended++;
 }
 
-static void told_snapshots(void *self, const struct member_list *list, struct deadline deadline, struct told_snapshot out[MEMBERS_MAX])
+static void told_snapshots(void *self, const struct member_list *list, struct deadline deadline,
+                           struct told_snapshot out[MEMBERS_MAX])
 {
     (void)self;
     (void)deadline;

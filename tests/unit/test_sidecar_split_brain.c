@@ -20,12 +20,14 @@ static const char *remote_name;     /* that resolves to it */
 static struct member remote_member;
 static struct agent_identity remote_agent;
 
-static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline, struct etcd_status *out, bool *known)
+static void statuses(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                     struct etcd_status *out, bool *known)
 {
     (void)self, (void)deadline;
     fake.status_calls++;
     for (size_t i = 0; i < count; i++) {
-        out[i] = (struct etcd_status){.cluster = {url_equals(addresses[i], remote.address) ? remote.cluster.value : FAKE_CLUSTER}};
+        out[i] = (struct etcd_status){
+            .cluster = {url_equals(addresses[i], remote.address) ? remote.cluster.value : FAKE_CLUSTER}};
         known[i] = cluster_id_is_known(out[i].cluster);
     }
 }
@@ -43,8 +45,8 @@ static bool look(void *self, const struct look_request *request, struct deadline
     return true;
 }
 
-static bool own_list(void *self, const char *address, struct deadline deadline, struct cluster_id *out_cluster, struct member_id *out_from,
-                     struct member_list *out_list)
+static bool own_list(void *self, const char *address, struct deadline deadline, struct cluster_id *out_cluster,
+                     struct member_id *out_from, struct member_list *out_list)
 {
     (void)self, (void)address, (void)deadline;
     *out_cluster = remote.cluster;
@@ -53,7 +55,8 @@ static bool own_list(void *self, const char *address, struct deadline deadline, 
     return true;
 }
 
-static void identify_agent(void *self, const char *client_url, struct cluster_id ours, struct deadline deadline, struct agent_identity *out)
+static void identify_agent(void *self, const char *client_url, struct cluster_id ours, struct deadline deadline,
+                           struct agent_identity *out)
 {
     (void)self, (void)client_url, (void)ours, (void)deadline;
     *out = remote_agent;
@@ -71,7 +74,8 @@ static int set_up(void **state)
     fake.world.identify_agent = identify_agent;
     fake.settings.in_kubernetes = true;
     fake_world_sidecar(&fake, &sidecar);
-    remote = (struct endpoint_view){.address = "http://10.0.0.9:2379", .cluster = {OTHER}, .reach = REACH_ACCEPTS, .has_quorum = true};
+    remote = (struct endpoint_view){
+        .address = "http://10.0.0.9:2379", .cluster = {OTHER}, .reach = REACH_ACCEPTS, .has_quorum = true};
     remote_name = "dns:east:2379";
     remote_member = (struct member){.id = {9}};
     remote_agent = (struct agent_identity){0};
@@ -165,11 +169,26 @@ static void the_returning_side_tells_its_former_member_from_a_reused_ip(void **s
         struct former_clusters their_former;
         bool is_split;
     } rows[] = {
-        {"its agent replaced our cluster", "http://10.0.0.9:2380", "http://new:2380", "new", {true, 1, {{FAKE_CLUSTER}}}, true},
+        {"its agent replaced our cluster",
+         "http://10.0.0.9:2380",
+         "http://new:2380",
+         "new",
+         {true, 1, {{FAKE_CLUSTER}}},
+         true},
         {"same name and DNS name", "http://a.east:2380", "http://a.east:2380", "a", {true, 0, {{0}}}, true},
         {"same name and IP, no agent", "http://10.0.0.9:2380", "http://10.0.0.9:2380", "a", {0}, true},
-        {"same name and IP, unrelated agent", "http://10.0.0.9:2380", "http://10.0.0.9:2380", "a", {true, 1, {{0x77}}}, false},
-        {"same name and IPv6, unrelated agent", "http://[fd00::9]:2380", "http://[fd00::9]:2380", "a", {true, 0, {{0}}}, false},
+        {"same name and IP, unrelated agent",
+         "http://10.0.0.9:2380",
+         "http://10.0.0.9:2380",
+         "a",
+         {true, 1, {{0x77}}},
+         false},
+        {"same name and IPv6, unrelated agent",
+         "http://[fd00::9]:2380",
+         "http://[fd00::9]:2380",
+         "a",
+         {true, 0, {{0}}},
+         false},
         {"same IP, another name", "http://10.0.0.9:2380", "http://10.0.0.9:2380", "b", {0}, false},
         {"a stale DNS record", "http://a.east:2380", "http://a.other:2380", "a", {0}, false},
     };

@@ -101,11 +101,13 @@ static void peers_that_are_not_created_hold_from_turn_to_turn(void **state)
     sidecar.usher.notes.join_record.cluster.value = FAKE_CLUSTER;
     sidecar.usher.notes.voter_count = 3;
     turn_some_times();
-    assert_int_equal(health_judge(&last.health).ready_reason, REASON_LOOP_STUCK); /* without the time of the request: nothing */
+    assert_int_equal(health_judge(&last.health).ready_reason,
+                     REASON_LOOP_STUCK); /* without the time of the request: nothing */
     assert_int_equal(unready, 0);
 }
 
-/* Of two voters one lost its pod; the third pod is there and waits to join. The controller makes the second one only when we are ready. */
+/* Of two voters one lost its pod; the third pod is there and waits to join. The controller makes the second one only
+ * when we are ready. */
 static void pods_that_are_no_voters_carry_nothing(void **state)
 {
     (void)state;
@@ -165,11 +167,16 @@ static void silence_makes_no_voter_unready(void **state)
     assert_true(fake.status_calls >= TURNS / 2);
 }
 
-/* A look takes several ways to the others and back, a poll one: our learner is polled until it votes, by what the first look showed. */
+/* A look takes several ways to the others and back, a poll one: our learner is polled until it votes, by what the first
+ * look showed. */
 static void a_learner_is_polled_by_one_look(void **state)
 {
-    const struct endpoint_view own = {
-        .address = "http://2", .member = {3}, .cluster = {FAKE_CLUSTER}, .leader = {1}, .is_learner = true, .state = ENDPOINT_LEARNER};
+    const struct endpoint_view own = {.address = "http://2",
+                                      .member = {3},
+                                      .cluster = {FAKE_CLUSTER},
+                                      .leader = {1},
+                                      .is_learner = true,
+                                      .state = ENDPOINT_LEARNER};
 
     (void)state;
     fake.view.list.members[2].is_learner = true;
@@ -192,8 +199,8 @@ static bool stops(void *self)
     return true;
 }
 
-/* `systemctl restart etcd-usher`: nobody waits for etcd's end where nothing hangs on it. In a pod etcd's hook may still come, and --leave=always takes
- * a member out with its etcd. */
+/* `systemctl restart etcd-usher`: nobody waits for etcd's end where nothing hangs on it. In a pod etcd's hook may still
+ * come, and --leave=always takes a member out with its etcd. */
 static void a_restart_is_quick_where_nothing_hangs_on_etcd(void **state)
 {
     static const struct {

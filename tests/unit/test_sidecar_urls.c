@@ -63,8 +63,8 @@ static void only_a_stale_scheme_is_corrected_through_another_member(void **state
     sidecar.turn.own = (struct own_etcd){.port_accepts = TRI_YES};
     view->endpoint_count = 2;
     view->endpoints[0] = (struct endpoint_view){.address = "http://127.0.0.1:2379", .state = ENDPOINT_UNKNOWN};
-    view->endpoints[1] =
-        (struct endpoint_view){.address = "http://etcd-1.peers:2379", .state = ENDPOINT_SERVING, .cluster = {FAKE_CLUSTER}};
+    view->endpoints[1] = (struct endpoint_view){
+        .address = "http://etcd-1.peers:2379", .state = ENDPOINT_SERVING, .cluster = {FAKE_CLUSTER}};
     sidecar.usher.facts.etcd_lives_here = TRI_YES;
     snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "https://copy-of-etcd-0:2380");
     fake_world_take(&sidecar, &duty_urls);
@@ -92,7 +92,8 @@ static void a_url_that_nobody_reaches_is_not_written(void **state)
     assert_int_equal(fake.events, 1);
     assert_true(sidecar.report.urls_lead_nowhere);
     assert_non_null(
-        strstr(fake.last_event_text, ". Seen: registered: http://etcd-0.peers:2380; configured: https://etcd-0.peers:2380. Next: "));
+        strstr(fake.last_event_text,
+               ". Seen: registered: http://etcd-0.peers:2380; configured: https://etcd-0.peers:2380. Next: "));
     snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "http://etcd-0.peers:2380"); /* given back */
     fake_world_take(&sidecar, &duty_urls);
     assert_false(sidecar.report.urls_lead_nowhere);
@@ -135,9 +136,12 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
     static const struct CMUnitTest tests[] = {
-        TEST(a_true_entry_costs_nothing_and_is_remembered),       TEST(a_stale_entry_is_corrected_through_our_own_etcd),
-        TEST(a_url_that_nobody_reaches_is_not_written),           TEST(without_a_quorum_the_former_url_is_named),
-        TEST(without_a_quorum_and_where_we_were_nothing_is_said), TEST(only_a_stale_scheme_is_corrected_through_another_member),
+        TEST(a_true_entry_costs_nothing_and_is_remembered),
+        TEST(a_stale_entry_is_corrected_through_our_own_etcd),
+        TEST(a_url_that_nobody_reaches_is_not_written),
+        TEST(without_a_quorum_the_former_url_is_named),
+        TEST(without_a_quorum_and_where_we_were_nothing_is_said),
+        TEST(only_a_stale_scheme_is_corrected_through_another_member),
     };
     return cmocka_run_group_tests_name("sidecar_urls", tests, NULL, NULL);
 }

@@ -15,8 +15,8 @@ enum { NAMES_MAX = 8 };
 static const uint64_t FIRST_TIME = 20280228120000;
 static const int64_t FIRST_S = 1835352000;
 
-/* The series has one letter for each snapshot, an hour apart. The current cluster is 'c', and 'C' is the snapshot that was just verified. It
- * replaced 'b', which replaced 'a'; 'z' is unrelated. */
+/* The series has one letter for each snapshot, an hour apart. The current cluster is 'c', and 'C' is the snapshot that
+ * was just verified. It replaced 'b', which replaced 'a'; 'z' is unrelated. */
 struct row {
     const char *what, *series;
     uint64_t revisions[NAMES_MAX]; /* 0 = ten times its position */
@@ -29,13 +29,15 @@ static struct set_record record;
 static int set_up(void **state)
 {
     (void)state;
-    record = (struct set_record){.state = RECORD_CLUSTER, .cluster = {'c'}, .replaced_count = 2, .replaced = {{'a'}, {'b'}}};
+    record =
+        (struct set_record){.state = RECORD_CLUSTER, .cluster = {'c'}, .replaced_count = 2, .replaced = {{'a'}, {'b'}}};
     return 0;
 }
 
 static void check_at(const struct row *row, uint64_t verified_time)
 {
-    struct snapshot_retention retention = {.keep = row->keep, .verified = {FIRST_TIME + 90000, 1000, {'c'}}, .record = &record};
+    struct snapshot_retention retention = {
+        .keep = row->keep, .verified = {FIRST_TIME + 90000, 1000, {'c'}}, .record = &record};
     struct snapshot_name names[NAMES_MAX] = {0};
     size_t count = strlen(row->series);
     char found[NAMES_MAX + 1] = "";

@@ -1,4 +1,5 @@
-/* A snapshot as etcd's gateway streams it: whole, or not taken for one. First the text alone, then over a wire that breaks. */
+/* A snapshot as etcd's gateway streams it: whole, or not taken for one. First the text alone, then over a wire that
+ * breaks. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -49,7 +50,8 @@ static void add_line(const unsigned char *bytes, size_t length, size_t left)
     size_t at = strlen(text);
 
     if (left > 0)
-        at += (size_t)snprintf(text + at, sizeof text - at, "{\"result\":{\"remaining_bytes\":\"%zu\",\"blob\":\"", left);
+        at +=
+            (size_t)snprintf(text + at, sizeof text - at, "{\"result\":{\"remaining_bytes\":\"%zu\",\"blob\":\"", left);
     else
         at += (size_t)snprintf(text + at, sizeof text - at, "{\"result\":{\"blob\":\"");
     at += (size_t)EVP_EncodeBlock((unsigned char *)text + at, bytes, (int)length);
@@ -105,7 +107,8 @@ static void the_file_is_what_etcdctl_writes(void **state)
     assert_true(is_whole(text, strlen(text) - 1, 1000, &err)); /* the last newline may be missing */
 }
 
-/* Go puts a blank behind a comma or not, by the build; and a checksum may come in two pieces, or with the last of the database. */
+/* Go puts a blank behind a comma or not, by the build; and a checksum may come in two pieces, or with the last of the
+ * database. */
 static void nor_does_it_matter_how_it_is_cut_up(void **state)
 {
     struct usher_error err = {0};
@@ -153,16 +156,18 @@ static const struct bad {
     {"empty lines", "\n\n\n", "interrupted", 0},
     {"garbage", "SSH-2.0-OpenSSH_9.2\r\n", "etcd aborted", 0},
     {"zero bytes", "\0\0\0\n", "etcd aborted", 4},
-    {"an error of 3.4", "{\"error\":{\"grpc_code\":14,\"http_code\":503,\"message\":\"etcdserver: server stopped\"}}\n", "server stopped",
-     0},
-    {"an error of 3.6", "{\"error\":{\"code\":14,\"message\":\"etcdserver: server stopped\",\"details\":[]}}\n", "server stopped", 0},
+    {"an error of 3.4", "{\"error\":{\"grpc_code\":14,\"http_code\":503,\"message\":\"etcdserver: server stopped\"}}\n",
+     "server stopped", 0},
+    {"an error of 3.6", "{\"error\":{\"code\":14,\"message\":\"etcdserver: server stopped\",\"details\":[]}}\n",
+     "server stopped", 0},
     {"no base64", "{\"result\":{\"blob\":\"!!!!\"}}\n", "invalid base64", 0},
     {"half of it", "{\"result\":{\"blob\":\"QUJ\"}}\n", "invalid base64", 0},
     {"padding alone", "{\"result\":{\"blob\":\"====\"}}\n", "interrupted", 0},
     {"a number", "{\"result\":{\"blob\":17}}\n", "invalid base64", 0},
     {"no result", "{\"blob\":\"QUJD\"}\n", "etcd aborted", 0},
     {"a list", "[{\"result\":{\"blob\":\"QUJD\"}}]\n", "etcd aborted", 0},
-    {"a checksum alone", "{\"result\":{\"blob\":\"47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=\"}}\n", "interrupted", 0}, /* of nothing */
+    {"a checksum alone", "{\"result\":{\"blob\":\"47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=\"}}\n", "interrupted",
+     0}, /* of nothing */
 };
 
 static void what_else_may_come(void **state)
@@ -182,7 +187,9 @@ static void what_else_may_come(void **state)
     free(long_line);
 }
 
-/* --- over the wire ----------------------------------------------------------------------------------------------------------------------- */
+/* --- over the wire
+ * -----------------------------------------------------------------------------------------------------------------------
+ */
 struct bench {
     struct fake_server server;
     struct settings settings;
@@ -318,7 +325,8 @@ static void it_breaks_off(void **state)
     assert_string_equal(err.text, "the disk is full");
 }
 
-/* --- the hash of all keys ---------------------------------------------------------------------------------------------------------------- */
+/* --- the hash of all keys
+ * ---------------------------------------------------------------------------------------------------------------- */
 static const struct said {
     int status;
     const char *body;
@@ -332,8 +340,12 @@ static const struct said {
     {200, "{\"hash\":17}", {0}},
     {404, "Not Found", {.answer = KEYS_NOT_OFFERED}}, /* etcd 3.4 behind a proxy */
     {404, "{\"code\":5,\"message\":\"Not Found\",\"details\":[]}", {0}},
-    {400, "{\"code\":11,\"message\":\"etcdserver: mvcc: required revision has been compacted\"}", {.answer = KEYS_NO_REVISION}},
-    {400, "{\"code\":11,\"message\":\"etcdserver: mvcc: required revision is a future revision\"}", {.answer = KEYS_NO_REVISION}},
+    {400,
+     "{\"code\":11,\"message\":\"etcdserver: mvcc: required revision has been compacted\"}",
+     {.answer = KEYS_NO_REVISION}},
+    {400,
+     "{\"code\":11,\"message\":\"etcdserver: mvcc: required revision is a future revision\"}",
+     {.answer = KEYS_NO_REVISION}},
     {503, "{\"code\":14,\"message\":\"etcdserver: rpc not supported for learner\"}", {0}},
 };
 
@@ -355,10 +367,13 @@ static void what_a_member_says_of_its_keys(void **state)
         struct key_hash keys = {KEYS_HASHED, 1, 1};
         fake_server_start(&server, say, (void *)(uintptr_t)&said[i]);
         etcd_client_hash_keys(&bench->client, server.url, 70, deadline_in_ms(LONG_MS), &keys);
-        if (keys.answer != said[i].keys.answer || keys.hash != said[i].keys.hash || keys.compacted != said[i].keys.compacted)
+        if (keys.answer != said[i].keys.answer || keys.hash != said[i].keys.hash ||
+            keys.compacted != said[i].keys.compacted)
             fail_msg("%s: %d, %u, %llu", said[i].body, (int)keys.answer, keys.hash, (unsigned long long)keys.compacted);
-        /* A gateway without the call is passed by: gRPC begins with these words. Who takes that neither has said enough. */
-        assert_non_null(strstr(server.last_request, keys.answer == KEYS_NOT_OFFERED ? "PRI * HTTP/2.0" : "{\"revision\":\"70\"}"));
+        /* A gateway without the call is passed by: gRPC begins with these words. Who takes that neither has said
+         * enough. */
+        assert_non_null(
+            strstr(server.last_request, keys.answer == KEYS_NOT_OFFERED ? "PRI * HTTP/2.0" : "{\"revision\":\"70\"}"));
         fake_server_stop(&server);
     }
 }

@@ -86,7 +86,8 @@ static void a_healthy_cluster(void **state)
 
     (void)state;
     snapshot->clients = (struct tcp_clients){.was_read = true, .connections = 12, .count = 1};
-    memcpy(snapshot->clients.clients[0].address, (const uint8_t[]){0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 10, 1, 2, 3}, 16);
+    memcpy(snapshot->clients.clients[0].address,
+           (const uint8_t[]){0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 10, 1, 2, 3}, 16);
     snapshot->clients.clients[0].connections = 12;
     assert_table(snapshot, &wide,
                  "  NAME    ID                ROLE    VERSION  DB SIZE  IN USE  LAG  CLIENTS  STATE\n"
@@ -137,12 +138,12 @@ static void a_lost_quorum(void **state)
     snapshot->members[0].is_leader = false;
     snapshot->members[0].is_healthy = snapshot->members[1].is_healthy = snapshot->members[2].is_healthy = TRI_NO;
     snapshot->members[0].has_no_quorum = true; /* it runs: not the one to bring back */
-    assert_says(
-        snapshot, &wide,
-        "-  no quorum\n"
-        "  etcd-1  10000000000000a0  voter  3.6.17   12.3 MB    62 %    1        -  no answer\n"
-        "  etcd-2  20000000000000a0  voter  3.6.17   12.3 MB    62 %    2        -  no answer\n\n"
-        "quorum    LOST: 0 of 3 voters healthy, 2 needed\nnext      bring back 1 of etcd-1, etcd-2\nthis pod  etcd-0 is not ready: ");
+    assert_says(snapshot, &wide,
+                "-  no quorum\n"
+                "  etcd-1  10000000000000a0  voter  3.6.17   12.3 MB    62 %    1        -  no answer\n"
+                "  etcd-2  20000000000000a0  voter  3.6.17   12.3 MB    62 %    2        -  no answer\n\n"
+                "quorum    LOST: 0 of 3 voters healthy, 2 needed\nnext      bring back 1 of etcd-1, etcd-2\nthis pod  "
+                "etcd-0 is not ready: ");
 }
 
 static void who_is_not_asked_is_not_down(void **state)
@@ -151,7 +152,8 @@ static void who_is_not_asked_is_not_down(void **state)
 
     (void)state;
     snapshot->members[1].is_healthy = snapshot->members[2].is_healthy = TRI_UNKNOWN;
-    assert_says(snapshot, &wide, "quorum    3 voters, quorum is available, 2 not checked: failure tolerance is unknown\n");
+    assert_says(snapshot, &wide,
+                "quorum    3 voters, quorum is available, 2 not checked: failure tolerance is unknown\n");
     snapshot = scene_well();
     snapshot->members[2].is_healthy = TRI_UNKNOWN;
     assert_says(snapshot, &wide, "quorum    3 voters, 2 healthy, 1 not checked: failure tolerance is unknown\n");
@@ -168,19 +170,23 @@ static void a_pod_that_is_held_back(void **state)
     snprintf(snapshot->name, sizeof snapshot->name, "etcd-2");
     snapshot->plan = PLAN_REFUSED;
     snapshot->last_reason = REASON_COPY_LIVES;
-    snprintf(snapshot->last_text, sizeof snapshot->last_text, "an etcd elsewhere answers as our member. Next: stop that etcd");
+    snprintf(snapshot->last_text, sizeof snapshot->last_text,
+             "an etcd elsewhere answers as our member. Next: stop that etcd");
     assert_says(snapshot, &wide, "\non hold   an etcd elsewhere answers as our member\nnext      stop that etcd\n");
     snapshot = scene_nothing();
     snapshot->plan = PLAN_REFUSED;
-    snprintf(snapshot->last_text, sizeof snapshot->last_text, "it is a copy. Seen: http://b answers as it. Next: stop it");
+    snprintf(snapshot->last_text, sizeof snapshot->last_text,
+             "it is a copy. Seen: http://b answers as it. Next: stop it");
     assert_says(snapshot, &wide, "\non hold   it is a copy\nseen      http://b answers as it\nnext      stop it\n");
     snapshot = scene_nothing();
     snapshot->waiting_for = snapshot->last_reason = REASON_NO_QUORUM_WAIT;
     snapshot->waiting_since_ms = SCENE_NOW_MS - 7000;
     snprintf(snapshot->waiting_text, sizeof snapshot->waiting_text, "the cluster lives, but has no");
-    snprintf(snapshot->last_text, sizeof snapshot->last_text, "the cluster lives, but has no quorum. Next: bring its other members back");
-    assert_says(snapshot, &wide,
-                "\nwaiting   the cluster lives, but has no quorum\nnext      bring its other members back\nsince     7 s\n");
+    snprintf(snapshot->last_text, sizeof snapshot->last_text,
+             "the cluster lives, but has no quorum. Next: bring its other members back");
+    assert_says(
+        snapshot, &wide,
+        "\nwaiting   the cluster lives, but has no quorum\nnext      bring its other members back\nsince     7 s\n");
 }
 
 static void one_that_never_started_has_its_slots_name(void **state)
@@ -192,7 +198,8 @@ static void one_that_never_started_has_its_slots_name(void **state)
     snapshot->members[3].is_learner = true;
     snapshot->members[3].is_started = false;
     snprintf(snapshot->members[3].slot, NAME_BYTES, "etcd-3");
-    assert_says(snapshot, &wide, "  etcd-3  30000000000000a0  learner  -              -       -    -        -  not started\n");
+    assert_says(snapshot, &wide,
+                "  etcd-3  30000000000000a0  learner  -              -       -    -        -  not started\n");
 }
 
 static void who_keeps_others_from_joining_is_named_with_the_way_out(void **state)
@@ -202,11 +209,14 @@ static void who_keeps_others_from_joining_is_named_with_the_way_out(void **state
     (void)state;
     snapshot->other_learner.id.value = 0xa3;
     snapshot->other_learner.since_ms = SCENE_NOW_MS - 31000;
-    snprintf(snapshot->other_learner.text, sizeof snapshot->other_learner.text, "learner a3 was added but never started");
-    assert_says(snapshot, &wide, "never started\nnext      start the learner, or remove it with `etcd-usher remove-member a3`");
+    snprintf(snapshot->other_learner.text, sizeof snapshot->other_learner.text,
+             "learner a3 was added but never started");
+    assert_says(snapshot, &wide,
+                "never started\nnext      start the learner, or remove it with `etcd-usher remove-member a3`");
 }
 
-/* The sidecar of one that joins tells how far it is before its etcd answers anybody; what it told is old once the list has it as a voter. */
+/* The sidecar of one that joins tells how far it is before its etcd answers anybody; what it told is old once the list
+ * has it as a voter. */
 static void one_that_joins_is_not_down(void **state)
 {
     struct snapshot *snapshot = scene_well();
@@ -214,10 +224,11 @@ static void one_that_joins_is_not_down(void **state)
 
     (void)state;
     joiner->is_learner = true;
-    joiner->learner = (struct snapshot_learner){.is_known = true, .is_measured = true, .fraction = 0.9, .entries_to_go = 8, .left_ms = -1};
-    assert_says(
-        snapshot, &wide,
-        "  joining\n\nquorum    3 voters, 3 healthy: 1 may fail\nlearner   etcd-3: 90 % of the leader's log applied, 8 entries to go\n");
+    joiner->learner = (struct snapshot_learner){
+        .is_known = true, .is_measured = true, .fraction = 0.9, .entries_to_go = 8, .left_ms = -1};
+    assert_says(snapshot, &wide,
+                "  joining\n\nquorum    3 voters, 3 healthy: 1 may fail\nlearner   etcd-3: 90 % of the leader's log "
+                "applied, 8 entries to go\n");
     snapshot = scene_well();
     snapshot->members[2].learner = (struct snapshot_learner){.is_known = true, .left_ms = -1};
     assert_says(snapshot, &wide, "1 may fail\nthis pod");
@@ -241,8 +252,10 @@ static void snapshots_by_the_schedule(void **state)
     static const struct {
         int64_t age_s;
         const char *said;
-    } rows[] = {
-        {90, "snapshot  90 s ago"}, {600, "snapshot  10 min ago"}, {5 * 3600, "snapshot  5 h ago"}, {72 * 3600, "snapshot  3 days ago"}};
+    } rows[] = {{90, "snapshot  90 s ago"},
+                {600, "snapshot  10 min ago"},
+                {5 * 3600, "snapshot  5 h ago"},
+                {72 * 3600, "snapshot  3 days ago"}};
     struct snapshot *snapshot = scene_well();
     struct taken_snapshot last = {.revision = 4711, .bytes = 8123456, .place = "s3://backups/etcd/x.db"};
 
@@ -260,14 +273,16 @@ static void snapshots_by_the_schedule(void **state)
     snapshot = scene_well();
     snapshot->schedule = (struct snapshot_schedule){.every_ms = 3600 * 1000, .last = last};
     snapshot->members[1].snapshot_failed = true;
-    assert_says(snapshot, &wide, "warning   etcd-1 failed to take the last scheduled snapshot\nnext      run `etcd-usher status`");
+    assert_says(snapshot, &wide,
+                "warning   etcd-1 failed to take the last scheduled snapshot\nnext      run `etcd-usher status`");
 }
 
 static void nothing_known_is_said_so(void **state)
 {
     struct bounded_text table, small;
-    json_t *nothing = json_object(), *odd = json_pack("{s:{s:[i,n,s,{}]},s:i,s:[n,i],s:[],s:s,s:{s:{}}}", "cluster", "members", 1, "x",
-                                                      "name", 7, "warnings", 7, "waiting", "clients", "x", "snapshots", "last");
+    json_t *nothing = json_object(),
+           *odd = json_pack("{s:{s:[i,n,s,{}]},s:i,s:[n,i],s:[],s:s,s:{s:{}}}", "cluster", "members", 1, "x", "name", 7,
+                            "warnings", 7, "waiting", "clients", "x", "snapshots", "last");
 
     (void)state;
     assert_says(scene_nothing(), &wide, "quorum    the member list has not been read yet\n");
@@ -284,11 +299,12 @@ static void nothing_known_is_said_so(void **state)
     bounded_text_done(&small);
 }
 
-/* Names as long as etcd takes them, blanks and escapes in them, letters of two cells: the ID stays whole, and the lines hold (table_of). */
+/* Names as long as etcd takes them, blanks and escapes in them, letters of two cells: the ID stays whole, and the lines
+ * hold (table_of). */
 static void odd_names_fit(void **state)
 {
-    static const char *const names[] = {"\033[2Jetcd\r\n\t-0", "\342\200\256evil", "\xe4\xb8\xad\xe6\x96\x87", "caf\xc3\xa9", "",
-                                        "\x7f\xc2\x9b"};
+    static const char *const names[] = {
+        "\033[2Jetcd\r\n\t-0", "\342\200\256evil", "\xe4\xb8\xad\xe6\x96\x87", "caf\xc3\xa9", "", "\x7f\xc2\x9b"};
     static const struct terminal *const terminals[] = {&wide, &narrow, &utf8};
     char name[LONG_BYTES + 1];
 
@@ -368,7 +384,8 @@ static void who_does_not_reach_whom(void **state)
     assert_says(snapshot, &wide, "\nnetwork   etcd-1 (west) cannot reach etcd-2 (east)\nthis pod");
     snapshot = two_sides_new(true, false);
     for (int i = 0; i < 6; i++)
-        snprintf(snapshot->members[i].peer_url, URL_BYTES, "http://%s-%d.db.default.svc:2380", i < 3 ? "west" : "east", i % 3);
+        snprintf(snapshot->members[i].peer_url, URL_BYTES, "http://%s-%d.db.default.svc:2380", i < 3 ? "west" : "east",
+                 i % 3);
     snapshot->members[1].reaches[5] = TRI_NO;
     assert_says(snapshot, &wide, "\nnext      if pods restarted during a paused migration");
     snapshot = scene_well();
@@ -382,9 +399,9 @@ static void who_does_not_reach_whom(void **state)
     for (size_t i = 0; i < 4; i++) /* two and two */
         for (size_t k = 0; k < 4; k++)
             snapshot->members[i].reaches[k] = i / 2 == k / 2 ? snapshot->members[i].reaches[k] : TRI_NO;
-    assert_says(
-        snapshot, &wide,
-        "\nnetwork   etcd-0 and etcd-1 cannot reach etcd-2 and etcd-3\nnetwork   etcd-2 and etcd-3 cannot reach etcd-0 and etcd-1\n");
+    assert_says(snapshot, &wide,
+                "\nnetwork   etcd-0 and etcd-1 cannot reach etcd-2 and etcd-3\nnetwork   etcd-2 and etcd-3 cannot "
+                "reach etcd-0 and etcd-1\n");
 }
 
 static void the_document_has_the_whole_matrix(void **state)
@@ -399,7 +416,8 @@ static void the_document_has_the_whole_matrix(void **state)
     memset(snapshot->members[2].reaches, 0, sizeof snapshot->members[2].reaches);
     bounded_text_init(&json, 256 * 1024);
     assert_true(status_json_write(snapshot, "1.2.3", SCENE_NOW_MS, false, &json, NULL));
-    assert_non_null(strstr(bounded_text_c(&json), "\"reaches\":{\"10000000000000a0\":false,\"20000000000000a0\":null}"));
+    assert_non_null(
+        strstr(bounded_text_c(&json), "\"reaches\":{\"10000000000000a0\":false,\"20000000000000a0\":null}"));
     assert_non_null(strstr(bounded_text_c(&json), "\"reaches\":{\"a0\":true,\"20000000000000a0\":true}"));
     assert_non_null(strstr(bounded_text_c(&json), "\"reaches\":null}]"));
     bounded_text_done(&json);

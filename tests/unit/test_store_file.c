@@ -43,8 +43,8 @@ static bool write_one(struct store *store, uint64_t time, uint64_t cluster, cons
     SHA256(pages, sizeof pages, sum);
     err = (struct usher_error){0};
     is_done = store_write_begin(store, &name, sizeof pages + sizeof sum, &limits, &err) &&
-              store_write_add(store, pages, sizeof pages, &err) && store_write_add(store, sum, sizeof sum, &err) && is_kept &&
-              store_write_keep(store, &err);
+              store_write_add(store, pages, sizeof pages, &err) && store_write_add(store, sum, sizeof sum, &err) &&
+              is_kept && store_write_keep(store, &err);
     store_write_drop(store);
     return is_done;
 }
@@ -60,7 +60,8 @@ static void the_newest_comes_back(void **state)
     assert_true(write_one(store, 20261231000002, 1, "second", true));
     assert_true(write_one(store, 20261231000001, 1, "first", true));
     assert_false(write_one(store, 20261231000003, 1, "third", false));
-    assert_int_equal(scratch_mode(scratch_path("%s/etcd-20261231T000001Z-7-0000000000000001.db", (char *)*state)) & 0777, 0600);
+    assert_int_equal(
+        scratch_mode(scratch_path("%s/etcd-20261231T000001Z-7-0000000000000001.db", (char *)*state)) & 0777, 0600);
     assert_true(store_find_newest(store, &limits, found, &err));
     assert_non_null(strstr(found, "/etcd-20261231T000002Z-7-0000000000000001.db"));
     if (!store_fetch(store, &limits, copy, &err))

@@ -67,7 +67,8 @@ static void as_people_write_them(void **state)
 
 static void a_file_is_no_place(void **state)
 {
-    static const char *const files[] = {"-", "backup.db", "/backups/etcd.db", "./file:x", "s3", "files/s3:x.db", "save"};
+    static const char *const files[] = {"-",   "backup.db", "/backups/etcd.db", "./file:x", "s3", "files/s3:x.db",
+                                        "save"};
 
     (void)state;
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++)
@@ -116,16 +117,18 @@ static void names_come_back(void **state)
     assert_true(snapshot_time_now() > 20200101000000);
 }
 
-/* A letter is a snapshot of that cluster, a second after the one before; `newest` and `other` are places in the word, -1 = none. */
+/* A letter is a snapshot of that cluster, a second after the one before; `newest` and `other` are places in the word,
+ * -1 = none. */
 static const struct {
     const char *series;
     enum snapshot_newest verdict;
     int newest, other;
 } rows[] = {
-    {"", SNAPSHOT_NEWEST_UNKNOWN, -1, -1},        {"a", SNAPSHOT_NEWEST_FOUND, 0, -1},      {"aaaa", SNAPSHOT_NEWEST_FOUND, 3, -1},
-    {"aaab", SNAPSHOT_NEWEST_FOUND, 3, -1}, /* b was restored from a */
-    {"aabbcc", SNAPSHOT_NEWEST_FOUND, 5, -1},     {"aba", SNAPSHOT_NEWEST_OF_TWO, 2, 1},    {"abab", SNAPSHOT_NEWEST_OF_TWO, 3, 2},
-    {"abbbbbbaaa", SNAPSHOT_NEWEST_OF_TWO, 9, 6}, {"ababcc", SNAPSHOT_NEWEST_FOUND, 5, -1}, /* c alone goes on */
+    {"", SNAPSHOT_NEWEST_UNKNOWN, -1, -1},    {"a", SNAPSHOT_NEWEST_FOUND, 0, -1},
+    {"aaaa", SNAPSHOT_NEWEST_FOUND, 3, -1},   {"aaab", SNAPSHOT_NEWEST_FOUND, 3, -1}, /* b was restored from a */
+    {"aabbcc", SNAPSHOT_NEWEST_FOUND, 5, -1}, {"aba", SNAPSHOT_NEWEST_OF_TWO, 2, 1},
+    {"abab", SNAPSHOT_NEWEST_OF_TWO, 3, 2},   {"abbbbbbaaa", SNAPSHOT_NEWEST_OF_TWO, 9, 6},
+    {"ababcc", SNAPSHOT_NEWEST_FOUND, 5, -1}, /* c alone goes on */
 };
 
 static void whose_is_the_newest(void **state)
@@ -168,7 +171,8 @@ static void whoever_lacks_writes_is_not_taken_for_the_newest(void **state)
         enum snapshot_newest verdict;
 
         for (size_t at = 0; at < count; at++)
-            names[at] = (struct snapshot_name){20261231000000 + at, cases[i].revisions[at], {(uint64_t)cases[i].series[at]}};
+            names[at] =
+                (struct snapshot_name){20261231000000 + at, cases[i].revisions[at], {(uint64_t)cases[i].series[at]}};
         verdict = snapshot_series_newest(names, count, &newest, &other);
         if (verdict != cases[i].verdict || (int)newest != cases[i].newest || (int)other != cases[i].other)
             fail_msg("%s: %d %d %d", cases[i].what, (int)verdict, (int)newest, (int)other);

@@ -1,5 +1,5 @@
-/* What the first release wrote opens, whole: usher.json 1 of a founder and of a member that left, and the set record 1 of both (tests/unit/stored,
- * written by the programs of commit 3783b3c beside etcd 3.4). */
+/* What the first release wrote opens, whole: usher.json 1 of a founder and of a member that left, and the set record 1
+ * of both (tests/unit/stored, written by the programs of commit 3783b3c beside etcd 3.4). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

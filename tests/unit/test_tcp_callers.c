@@ -1,4 +1,5 @@
-/* Who dials our peer port, and for how long: a recorded /proc/net, and connections that come, stay and are made anew. */
+/* Who dials our peer port, and for how long: a recorded /proc/net, and connections that come, stay and are made anew.
+ */
 #include <arpa/inet.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -38,8 +39,9 @@ static int set_up(void **state)
     return 0;
 }
 
-#define LINE(ours, remote, state, inode)                                                                                                   \
-    "   0: " ours " " remote " " state " 00000000:00000000 00:00000000 00000000     0        0 " inode " 1 0 20 4 30 10 -1\n"
+#define LINE(ours, remote, state, inode)                                                                               \
+    "   0: " ours " " remote " " state " 00000000:00000000 00:00000000 00000000     0        0 " inode                 \
+    " 1 0 20 4 30 10 -1\n"
 #define CALL(remote) LINE("0100090A:094C", remote, "01", "823300")
 
 /* What the kernel alone holds, for a program that has not accepted it, is nobody's yet. */

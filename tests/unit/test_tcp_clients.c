@@ -24,7 +24,8 @@ static void assert_client(const struct tcp_clients *clients, size_t place, const
     assert_int_equal(clients->clients[place].connections, connections);
 }
 
-/* Recorded on Linux, at a pod of 10.9.0.1 and fd00:9::1: two clients, a member with its agent, loopback, itself, and probes at another port. */
+/* Recorded on Linux, at a pod of 10.9.0.1 and fd00:9::1: two clients, a member with its agent, loopback, itself, and
+ * probes at another port. */
 static void recorded_clients_are_told_from_members(void **state)
 {
     struct tcp_clients clients;
@@ -49,7 +50,8 @@ static void what_cannot_be_read_is_not_none(void **state)
     assert_false(clients.was_read);
 }
 
-#define LINE(remote, state) "   0: 0100090A:094B " remote " " state " 00000000:00000000 00:00000000 00000000 0 0 1 1 0 20 4 30 10 -1\n"
+#define LINE(remote, state)                                                                                            \
+    "   0: 0100090A:094B " remote " " state " 00000000:00000000 00:00000000 00000000 0 0 1 1 0 20 4 30 10 -1\n"
 
 static void odd_text_is_skipped(void **state)
 {
@@ -103,7 +105,8 @@ static void a_byte_of_nothing_is_no_digit(void **state)
 static void an_ipv4_client_is_the_same_in_both_tables(void **state)
 {
     static const char text[] =
-        LINE("0700090A:D431", "01") "   1: 0000000000000000FFFF00000100090A:094B 0000000000000000FFFF00000700090A:D432 01 \n";
+        LINE("0700090A:D431",
+             "01") "   1: 0000000000000000FFFF00000100090A:094B 0000000000000000FFFF00000700090A:D432 01 \n";
     struct tcp_clients clients = {0};
 
     (void)state;
@@ -143,7 +146,8 @@ static void a_file_without_end_has_one(void **state)
     scratch_write(scratch_path("%s/tcp", (const char *)*state), text, sizeof text);
     net_clients_read(*state, &ports, &clients);
     assert_int_equal(clients.count, 1);
-    assert_in_range(clients.connections, NET_CLIENTS_FILE_BYTES / strlen(line) - 1, (NET_CLIENTS_FILE_BYTES + 16 * 1024) / strlen(line));
+    assert_in_range(clients.connections, NET_CLIENTS_FILE_BYTES / strlen(line) - 1,
+                    (NET_CLIENTS_FILE_BYTES + 16 * 1024) / strlen(line));
 }
 
 static void they_are_counted_once_a_second(void **state)

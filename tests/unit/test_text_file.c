@@ -142,8 +142,9 @@ static void removing_what_is_absent_is_done(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        ROW(unreadable_is_never_absent),           ROW(only_regular_files_are_read),     ROW(a_write_is_whole_and_has_its_mode),
-        ROW(a_failed_write_leaves_nothing_behind), ROW(removing_what_is_absent_is_done), ROW(trying_a_write_leaves_nothing_behind),
+        ROW(unreadable_is_never_absent),          ROW(only_regular_files_are_read),
+        ROW(a_write_is_whole_and_has_its_mode),   ROW(a_failed_write_leaves_nothing_behind),
+        ROW(removing_what_is_absent_is_done),     ROW(trying_a_write_leaves_nothing_behind),
         ROW(a_write_that_would_not_fit_is_known),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

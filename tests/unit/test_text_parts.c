@@ -95,20 +95,22 @@ static void a_terminal_gets_paragraphs_and_whole_commands(void **state)
                     "init: it waits [why]\n"
                     "    seen: data of member a0 of cluster c1; nobody answers\n"
                     "    next: bring it back\n");
-    assert_laid_out("it refuses. Next: attach the right volume. Allowing it moves this data aside. To allow it once: " COMMAND,
-                    "init: it refuses [why]\n"
-                    "    next: attach the right volume. Allowing it moves this\n"
-                    "          data aside. To allow it once:\n"
-                    "    " COMMAND "\n");
-    assert_laid_out("it waits. Next: if it is gone for good, remove it: `etcdctl member remove 9508f7c1de32426`, or wait",
-                    "init: it waits [why]\n"
-                    "    next: if it is gone for good, remove it:\n"
-                    "          `etcdctl member remove 9508f7c1de32426`, or wait\n");
     assert_laid_out(
-        "it waits. Next: `etcdctl --endpoints=http://etcd-0.etcd-headless:2379 alarm disarm`, and don`t wait any longer than that",
+        "it refuses. Next: attach the right volume. Allowing it moves this data aside. To allow it once: " COMMAND,
+        "init: it refuses [why]\n"
+        "    next: attach the right volume. Allowing it moves this\n"
+        "          data aside. To allow it once:\n"
+        "    " COMMAND "\n");
+    assert_laid_out(
+        "it waits. Next: if it is gone for good, remove it: `etcdctl member remove 9508f7c1de32426`, or wait",
         "init: it waits [why]\n"
-        "    next: `etcdctl --endpoints=http://etcd-0.etcd-headless:2379 alarm disarm`,\n"
-        "          and don`t wait any longer than that\n");
+        "    next: if it is gone for good, remove it:\n"
+        "          `etcdctl member remove 9508f7c1de32426`, or wait\n");
+    assert_laid_out("it waits. Next: `etcdctl --endpoints=http://etcd-0.etcd-headless:2379 alarm disarm`, and don`t "
+                    "wait any longer than that",
+                    "init: it waits [why]\n"
+                    "    next: `etcdctl --endpoints=http://etcd-0.etcd-headless:2379 alarm disarm`,\n"
+                    "          and don`t wait any longer than that\n");
     assert_laid_out("it waits. Seen: \033[2J", "init: it waits [why]\n    seen: ?[2J\n");
 }
 
@@ -131,8 +133,8 @@ static void each_reason_is_one_short_sentence(void **state)
         const char *sentence = reason_sentence(reason_at(i)), *remedy = reason_remedy(reason_at(i));
         char text[2048];
         if (strlen(sentence) > REASON_SENTENCE_BYTES || strstr(sentence, ". ") != NULL)
-            fail_msg("%s: %zu bytes, at most %d in one sentence: %s", reason_name(reason_at(i)), strlen(sentence), REASON_SENTENCE_BYTES,
-                     sentence);
+            fail_msg("%s: %zu bytes, at most %d in one sentence: %s", reason_name(reason_at(i)), strlen(sentence),
+                     REASON_SENTENCE_BYTES, sentence);
         snprintf(text, sizeof text, "%s" TEXT_SEEN "%s" TEXT_NEXT "%s", sentence, "something", remedy);
         log_bench_assert_parts(text);
     }

@@ -1,4 +1,5 @@
-/* Our own entry in the member list, a row a case: how the facts differ from a voter of three that has moved, whose former URL is dead. */
+/* Our own entry in the member list, a row a case: how the facts differ from a voter of three that has moved, whose
+ * former URL is dead. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -69,12 +70,18 @@ static void taken_by_one_who_lives_there(struct bench *b)
 {
     taken(b), set_url(&b->view.list.members[1].client_urls, 0, "http://OLD-1:2379");
 }
-static void taken_by_one_who_is_silent(struct bench *b) { taken_by_one_who_lives_elsewhere(b), b->facts.health.is_healthy[1] = false; }
+static void taken_by_one_who_is_silent(struct bench *b)
+{
+    taken_by_one_who_lives_elsewhere(b), b->facts.health.is_healthy[1] = false;
+}
 static void not_asked(struct bench *b) { b->facts.reach[0] = REACH_UNKNOWN; }
 static void no_name(struct bench *b) { b->facts.reach[0] = REACH_NO_NAME; }
 static void refused(struct bench *b) { b->facts.reach[0] = REACH_REFUSED; }
 static void silent(struct bench *b) { b->facts.reach[0] = REACH_SILENT; }
-static void second_silent(struct bench *b) { set_url(&b->peer_urls, 1, "http://new:1"), b->facts.reach[1] = REACH_SILENT; }
+static void second_silent(struct bench *b)
+{
+    set_url(&b->peer_urls, 1, "http://new:1"), b->facts.reach[1] = REACH_SILENT;
+}
 static void one_down(struct bench *b) { b->facts.health.is_healthy[2] = false; }
 static void both_work(struct bench *b) { b->facts.former_reach[0] = REACH_ACCEPTS; }
 static void both_work_one_down(struct bench *b) { both_work(b), one_down(b); }
@@ -83,7 +90,10 @@ static void from_localhost(struct bench *b)
     both_work_one_down(b), set_url(&b->view.list.members[0].peer_urls, 0, "http://localhost:2380");
 }
 static void to_tls_one_down(struct bench *b) { both_work_one_down(b), set_url(&b->peer_urls, 0, "https://old-0:2380"); }
-static void both_work_of_two(struct bench *b) { both_work(b), b->view.list.count = 2, b->facts.health.is_healthy[1] = false; }
+static void both_work_of_two(struct bench *b)
+{
+    both_work(b), b->view.list.count = 2, b->facts.health.is_healthy[1] = false;
+}
 static void alone(struct bench *b) { both_work(b), b->view.list.count = 1; }
 
 static const struct row {
@@ -104,7 +114,8 @@ static const struct row {
     {"no quorum", no_quorum, URL_NOTHING, REASON_UNKNOWN},
     {"another cluster's list", another_cluster, URL_NOTHING, REASON_UNKNOWN},
     {"another member has it", taken, URL_WAIT, REASON_URL_TAKEN},
-    {"another member has it, and lives where we were", taken_by_one_who_lives_elsewhere, URL_UPDATE, REASON_URL_CORRECTED},
+    {"another member has it, and lives where we were", taken_by_one_who_lives_elsewhere, URL_UPDATE,
+     REASON_URL_CORRECTED},
     {"another member has it, and lives there", taken_by_one_who_lives_there, URL_WAIT, REASON_URL_TAKEN},
     {"another member has it, and keeps silent", taken_by_one_who_is_silent, URL_WAIT, REASON_URL_TAKEN},
     {"it leads to another member", held, URL_WAIT, REASON_URL_TAKEN},
@@ -167,9 +178,15 @@ static void a_move_needs_two_known_places(void **state)
 }
 
 static void to_tls(struct bench *b) { set_url(&b->peer_urls, 0, "https://old-0:2380"); }
-static void from_tls(struct bench *b) { as_listed(b), set_url(&b->view.list.members[0].peer_urls, 0, "https://old-0:2380"); }
+static void from_tls(struct bench *b)
+{
+    as_listed(b), set_url(&b->view.list.members[0].peer_urls, 0, "https://old-0:2380");
+}
 static void to_tls_on_another_port(struct bench *b) { set_url(&b->peer_urls, 0, "https://old-0:2382"); }
-static void to_tls_with_a_second_address(struct bench *b) { to_tls(b), set_url(&b->view.list.members[0].peer_urls, 1, "http://nat:2380"); }
+static void to_tls_with_a_second_address(struct bench *b)
+{
+    to_tls(b), set_url(&b->view.list.members[0].peer_urls, 1, "http://nat:2380");
+}
 static void to_tls_without_quorum(struct bench *b) { to_tls(b), no_quorum(b); }
 
 static void only_the_scheme_is_stale(void **state)
@@ -199,6 +216,7 @@ static void only_the_scheme_is_stale(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {cmocka_unit_test(each_row), cmocka_unit_test(a_url_has_another_spelling),
-                                              cmocka_unit_test(a_move_needs_two_known_places), cmocka_unit_test(only_the_scheme_is_stale)};
+                                              cmocka_unit_test(a_move_needs_two_known_places),
+                                              cmocka_unit_test(only_the_scheme_is_stale)};
     return cmocka_run_group_tests_name("url_decision", tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* Where our peer URL leads, a row a case: against a member at 10.0.0.1:2380 and one at 10.0.0.2:2380 that has a second URL, http://outside:12380. */
+/* Where our peer URL leads, a row a case: against a member at 10.0.0.1:2380 and one at 10.0.0.2:2380 that has a second
+ * URL, http://outside:12380. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -21,7 +22,13 @@ static const struct row {
 } rows[] = {
     {"an address of its own", "http://new:2380", {"10.0.0.3:2380"}, "10.0.0.1:2380", 0, NOBODY, ""},
     {"a name that leads to a member", "http://new:2380", {"10.0.0.1:2380"}, "10.0.0.1:2380", 0, A, "10.0.0.1:2380"},
-    {"one of two addresses does", "http://new:2380", {"10.0.0.3:2380", "10.0.0.2:2380"}, "10.0.0.1:2380", 0, B, "10.0.0.2:2380"},
+    {"one of two addresses does",
+     "http://new:2380",
+     {"10.0.0.3:2380", "10.0.0.2:2380"},
+     "10.0.0.1:2380",
+     0,
+     B,
+     "10.0.0.2:2380"},
     {"a member's second URL", "http://new:12380", {"192.0.2.1:12380"}, "10.0.0.1:2380", 0, B, "192.0.2.1:12380"},
     {"behind one balancer, another port", "http://outside:12381", {"192.0.2.1:12381"}, "10.0.0.1:2380", 0, NOBODY, ""},
     {"hostNetwork, another port", "http://10.0.0.1:2381", {"10.0.0.1:2381"}, "10.0.0.1:2380", 0, NOBODY, ""},
@@ -32,7 +39,13 @@ static const struct row {
     {"localhost, beside other machines", "http://localhost:2380", {"127.0.0.1:2380"}, "10.0.0.1:2380", 0, A, ""},
     {"all addresses, beside other machines", "http://0.0.0.0:2380", {"0.0.0.0:2380"}, "10.0.0.1:2380", 0, A, ""},
     {"localhost, another port", "http://localhost:2381", {"127.0.0.1:2381"}, "10.0.0.1:2380", 0, NOBODY, ""},
-    {"our own name is 127.0.1.1 on this machine alone", "http://new:2380", {"127.0.1.1:2380"}, "10.0.0.1:2380", 0, NOBODY, ""},
+    {"our own name is 127.0.1.1 on this machine alone",
+     "http://new:2380",
+     {"127.0.1.1:2380"},
+     "10.0.0.1:2380",
+     0,
+     NOBODY,
+     ""},
 };
 
 static void set(char *out, size_t bytes, const char *text) { snprintf(out, bytes, "%s", text); }
@@ -54,7 +67,8 @@ static void a_row_holds(void **state)
     assert_true(list != NULL && places != NULL);
     list->count = 2;
     list->members[0] = (struct member){.id = {A}, .peer_urls = {.count = 1, .url = {"http://a:2380"}}};
-    list->members[1] = (struct member){.id = {B}, .peer_urls = {.count = 2, .url = {"http://b:2380", "http://outside:12380"}}};
+    list->members[1] =
+        (struct member){.id = {B}, .peer_urls = {.count = 2, .url = {"http://b:2380", "http://outside:12380"}}};
     set(urls.url[0], URL_BYTES, row->url);
     lead(&places[0], row->ours[0]);
     lead(&places[0], row->ours[1]);

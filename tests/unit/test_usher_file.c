@@ -169,15 +169,18 @@ static void unknown_keys_are_no_harm_and_size_has_an_end(void **state)
 static void a_file_of_before_opens_whole(void **state)
 {
     static const char text[] =
-        "{\n  \"version\": 1,\n  \"namespace\": \"ns\",\n  \"slot\": \"etcd-0\",\n  \"nonce-used\": true,\n  \"was-voter\": true,\n"
+        "{\n  \"version\": 1,\n  \"namespace\": \"ns\",\n  \"slot\": \"etcd-0\",\n  \"nonce-used\": true,\n  "
+        "\"was-voter\": true,\n"
         "  \"cluster-id\": \"c1\",\n  \"join-record\": {\"cluster-id\": \"c1\", \"member-id\": \"a1\"},\n"
         "  \"endpoints\": [\"http://b:2379\"],\n  \"voters\": [\"a1\", \"a2\"]\n}";
     struct usher_error err = {0};
 
     scratch_write(scratch_path("%s/usher.json", (const char *)*state), text, sizeof text - 1);
     assert_int_equal(usher_file_read(*state, &back, &err), USHER_FILE_READ);
-    assert_true(back.was_voter && back.nonce_was_used && back.cluster.value == 0xc1 && back.join_record.member.value == 0xa1);
-    assert_true(back.endpoint_count == 1 && back.voter_count == 2 && back.voters[1].value == 0xa2 && back.registered.count == 0);
+    assert_true(back.was_voter && back.nonce_was_used && back.cluster.value == 0xc1 &&
+                back.join_record.member.value == 0xa1);
+    assert_true(back.endpoint_count == 1 && back.voter_count == 2 && back.voters[1].value == 0xa2 &&
+                back.registered.count == 0);
     assert_true(back.voter_urls[0][0] == '\0' && back.voter_urls[1][0] == '\0');
     assert_string_equal(back.endpoints[0], "http://b:2379");
 }

@@ -53,15 +53,17 @@ static enum v2_stream_state split(const char *text, size_t piece_bytes, size_t m
 
 static void visits_every_node_whatever_the_pieces(void **state)
 {
-    static const char text[] = "{\"action\":\"get\",\"node\":{\"dir\":true,\"nodes\":[{\"value\":\"}]{[\\\"\\\\\"} ,\n"
-                               "{\"ttl\":9,\"nodes\":[{\"value\":\"\\ufffd \\\\ufffd \xef\xbf\xbd\"}],\"modifiedIndex\":5}]}}\n";
+    static const char text[] =
+        "{\"action\":\"get\",\"node\":{\"dir\":true,\"nodes\":[{\"value\":\"}]{[\\\"\\\\\"} ,\n"
+        "{\"ttl\":9,\"nodes\":[{\"value\":\"\\ufffd \\\\ufffd \xef\xbf\xbd\"}],\"modifiedIndex\":5}]}}\n";
 
     (void)state;
     for (size_t piece_bytes = 1; piece_bytes < sizeof text; piece_bytes++) {
         assert_int_equal(split(text, piece_bytes, 128), V2_STREAM_COMPLETE);
-        assert_string_equal(events,
-                            "enter{\"dir\":true} leaf{\"value\":\"}]{[\\\"\\\\\"} enter{\"ttl\":9} "
-                            "leaf{\"value\":\"\\uFFFF \\\\ufffd \\uFFFD\"} leave{\"ttl\":9,\"modifiedIndex\":5} leave{\"dir\":true} ");
+        assert_string_equal(
+            events,
+            "enter{\"dir\":true} leaf{\"value\":\"}]{[\\\"\\\\\"} enter{\"ttl\":9} "
+            "leaf{\"value\":\"\\uFFFF \\\\ufffd \\uFFFD\"} leave{\"ttl\":9,\"modifiedIndex\":5} leave{\"dir\":true} ");
     }
 }
 
@@ -88,7 +90,8 @@ static void only_a_whole_response_is_complete(void **state)
         {"{\"node\":{\"nodes\":[1]}}", V2_STREAM_MALFORMED},
         {"{\"node\":{\"nodes\":[{\"key\":}]}}", V2_STREAM_MALFORMED},
         {"{\"node\":{\"nodes\":[{\"stop\":1},{}]}}", V2_STREAM_STOPPED},
-        {"{\"node\":{\"value\":\"0123456789012345678901234567890123456789012345678901234567890123\"}}", V2_STREAM_TOO_LARGE},
+        {"{\"node\":{\"value\":\"0123456789012345678901234567890123456789012345678901234567890123\"}}",
+         V2_STREAM_TOO_LARGE},
     };
 
     (void)state;

@@ -103,8 +103,8 @@ static void each_meeting_is_judged(void **state)
         for (size_t k = 0; k < 3 && rows[i].members[k] != NULL; k++)
             version_range_add(&members, version_parse(rows[i].members[k]));
         if (version_judge_join(ours, &members) != rows[i].join || version_judge_start(ours, &members) != rows[i].start)
-            fail_msg("%s beside %s ...: join %s, start %s", rows[i].ours, rows[i].members[0], word(version_judge_join(ours, &members)),
-                     word(version_judge_start(ours, &members)));
+            fail_msg("%s beside %s ...: join %s, start %s", rows[i].ours, rows[i].members[0],
+                     word(version_judge_join(ours, &members)), word(version_judge_start(ours, &members)));
     }
 }
 
@@ -114,20 +114,39 @@ static void each_skill_has_its_first_release(void **state)
         enum etcd_skill skill;
         const char *before, *from; /* "" = none */
     } rows[] = {
-        {ETCD_HAS_LEARNERS, "3.3.27", "3.4.0"},     {ETCD_COUNTS_PEERS, "3.2.32", "3.4.0"},     {ETCD_TELLS_DOWNGRADE, "3.5.33", "3.6.0"},
-        {ETCD_NEEDS_V3, "3.5.33", "3.6.0"},         {ETCD_NEEDS_V3_MEMBERS, "3.6.14", "3.7.0"}, {ETCD_TELLS_ROLES, "3.5.25", "3.5.26"},
-        {ETCD_TELLS_ROLES, "3.4.44", "3.6.0"},      {ETCD_ADDS_BY_QUORUM, "3.5.29", "3.5.30"},  {ETCD_ADDS_BY_QUORUM, "3.6.10", "3.6.11"},
-        {ETCD_ADDS_BY_QUORUM, "3.4.44", "3.7.0"},   {ETCD_READY_FOR_NEXT, "3.5.31", "3.5.32"},  {ETCD_READY_FOR_NEXT, "3.6.10", "3.6.11"},
-        {ETCD_READY_FOR_NEXT, "", "3.4.0"},         {ETCD_READS_ALIKE, "3.6.14", "3.7.0"},      {ETCD_TELLS_ROLES, "", "3.5"},
-        {ETCD_READY_FOR_NEXT, "", "3.2.0"},         {ETCD_READY_FOR_NEXT, "", "3.3.0"},         {ETCD_READY_FOR_NEXT, "", "3.7.0"},
-        {ETCD_RAISES_REVISIONS, "3.5.9", "3.5.10"}, {ETCD_RAISES_REVISIONS, "3.4.44", "3.6.0"}, {ETCD_TELLS_APPLIED, "3.3.27", "3.4.0"},
-        {ETCD_LISTS_BY_QUORUM, "3.4.45", "3.7.0"},  {ETCD_LISTS_BY_QUORUM, "3.5.29", "3.5.30"}, {ETCD_LISTS_BY_QUORUM, "3.6.9", "3.6.10"},
-        {ETCD_READS_ALIKE, "3.6", "3.8.0"},         {ETCD_MOVES_LEADER, "3.2.32", "3.3.0"},     {ETCD_HASHES_KEYS, "3.1.20", "3.3.0"},
+        {ETCD_HAS_LEARNERS, "3.3.27", "3.4.0"},
+        {ETCD_COUNTS_PEERS, "3.2.32", "3.4.0"},
+        {ETCD_TELLS_DOWNGRADE, "3.5.33", "3.6.0"},
+        {ETCD_NEEDS_V3, "3.5.33", "3.6.0"},
+        {ETCD_NEEDS_V3_MEMBERS, "3.6.14", "3.7.0"},
+        {ETCD_TELLS_ROLES, "3.5.25", "3.5.26"},
+        {ETCD_TELLS_ROLES, "3.4.44", "3.6.0"},
+        {ETCD_ADDS_BY_QUORUM, "3.5.29", "3.5.30"},
+        {ETCD_ADDS_BY_QUORUM, "3.6.10", "3.6.11"},
+        {ETCD_ADDS_BY_QUORUM, "3.4.44", "3.7.0"},
+        {ETCD_READY_FOR_NEXT, "3.5.31", "3.5.32"},
+        {ETCD_READY_FOR_NEXT, "3.6.10", "3.6.11"},
+        {ETCD_READY_FOR_NEXT, "", "3.4.0"},
+        {ETCD_READS_ALIKE, "3.6.14", "3.7.0"},
+        {ETCD_TELLS_ROLES, "", "3.5"},
+        {ETCD_READY_FOR_NEXT, "", "3.2.0"},
+        {ETCD_READY_FOR_NEXT, "", "3.3.0"},
+        {ETCD_READY_FOR_NEXT, "", "3.7.0"},
+        {ETCD_RAISES_REVISIONS, "3.5.9", "3.5.10"},
+        {ETCD_RAISES_REVISIONS, "3.4.44", "3.6.0"},
+        {ETCD_TELLS_APPLIED, "3.3.27", "3.4.0"},
+        {ETCD_LISTS_BY_QUORUM, "3.4.45", "3.7.0"},
+        {ETCD_LISTS_BY_QUORUM, "3.5.29", "3.5.30"},
+        {ETCD_LISTS_BY_QUORUM, "3.6.9", "3.6.10"},
+        {ETCD_READS_ALIKE, "3.6", "3.8.0"},
+        {ETCD_MOVES_LEADER, "3.2.32", "3.3.0"},
+        {ETCD_HASHES_KEYS, "3.1.20", "3.3.0"},
     };
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
-        if (etcd_has(version_parse(rows[i].before), rows[i].skill) || !etcd_has(version_parse(rows[i].from), rows[i].skill))
+        if (etcd_has(version_parse(rows[i].before), rows[i].skill) ||
+            !etcd_has(version_parse(rows[i].from), rows[i].skill))
             fail_msg("skill %d: not %s, but %s", (int)rows[i].skill, rows[i].before, rows[i].from);
 }
 
@@ -146,7 +165,8 @@ static void what_a_minor_has_from_its_first_release_on_stays(void **state)
     }
 }
 
-/* "3.5.30, 3.6.11, 3.7.0": the first release of each minor that has it, up to the first minor that has always had it. */
+/* "3.5.30, 3.6.11, 3.7.0": the first release of each minor that has it, up to the first minor that has always had it.
+ */
 static void releases_with(enum etcd_skill skill, char *out, size_t out_bytes)
 {
     bool was_always_there = false;
@@ -164,7 +184,8 @@ static void releases_with(enum etcd_skill skill, char *out, size_t out_bytes)
 
 static void the_manual_names_the_same_releases(void **state)
 {
-    static const enum etcd_skill told[] = {ETCD_TELLS_ROLES, ETCD_ADDS_BY_QUORUM, ETCD_READY_FOR_NEXT, ETCD_READS_ALIKE};
+    static const enum etcd_skill told[] = {ETCD_TELLS_ROLES, ETCD_ADDS_BY_QUORUM, ETCD_READY_FOR_NEXT,
+                                           ETCD_READS_ALIKE};
     static char manual[256 * 1024];
 
     (void)state;

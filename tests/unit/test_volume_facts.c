@@ -1,4 +1,5 @@
-/* What the notes beside the data say of this volume: whose it was, and whether it has a past. Each row changes one thing of a volume that is ours. */
+/* What the notes beside the data say of this volume: whose it was, and whether it has a past. Each row changes one
+ * thing of a volume that is ours. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,13 +23,22 @@ static void of_a_former_name(struct usher_file *notes)
     of_another_slot(notes), notes->registered.count = 1;
     snprintf(notes->registered.url[0], URL_BYTES, "http://etcd-0.peers:2380"); /* ours */
 }
-static void of_our_namespace(struct usher_file *notes) { snprintf(notes->pod_namespace, sizeof notes->pod_namespace, "ours"); }
-static void of_another_namespace(struct usher_file *notes) { snprintf(notes->pod_namespace, sizeof notes->pod_namespace, "theirs"); }
+static void of_our_namespace(struct usher_file *notes)
+{
+    snprintf(notes->pod_namespace, sizeof notes->pod_namespace, "ours");
+}
+static void of_another_namespace(struct usher_file *notes)
+{
+    snprintf(notes->pod_namespace, sizeof notes->pod_namespace, "theirs");
+}
 static void that_was_added(struct usher_file *notes)
 {
     notes->join_record.member.value = 7, notes->join_record.cluster.value = FAKE_CLUSTER;
 }
-static void that_was_left(struct usher_file *notes) { notes->left.member.value = 7, notes->left.cluster.value = FAKE_CLUSTER; }
+static void that_was_left(struct usher_file *notes)
+{
+    notes->left.member.value = 7, notes->left.cluster.value = FAKE_CLUSTER;
+}
 static void with_a_nonce(struct usher_file *notes) { snprintf(notes->nonce, sizeof notes->nonce, "0123"); }
 static void that_founded(struct usher_file *notes) { with_a_nonce(notes), notes->nonce_was_used = true; }
 
@@ -109,6 +119,7 @@ static void notes_that_cannot_be_read_say_nothing(void **state)
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, scratch_make, scratch_remove)
-    static const struct CMUnitTest tests[] = {TEST(each_note_says_its_part), TEST(notes_that_cannot_be_read_say_nothing)};
+    static const struct CMUnitTest tests[] = {TEST(each_note_says_its_part),
+                                              TEST(notes_that_cannot_be_read_say_nothing)};
     return cmocka_run_group_tests_name("volume_facts", tests, NULL, NULL);
 }

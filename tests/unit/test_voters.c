@@ -42,8 +42,8 @@ static const char *voters(void)
     memset(&found, 0, sizeof found);
     voters_read(&sidecar.turn, &found);
     assert_int_equal(found.count, 2);
-    snprintf(text, sizeof text, "%llu %llu at %s", (unsigned long long)found.ids[0].value, (unsigned long long)found.ids[1].value,
-             found.peer_urls[1]);
+    snprintf(text, sizeof text, "%llu %llu at %s", (unsigned long long)found.ids[0].value,
+             (unsigned long long)found.ids[1].value, found.peer_urls[1]);
     return text;
 }
 
@@ -78,7 +78,8 @@ static void a_learner_says_so_itself(void **state)
 
 int main(void)
 {
-    static const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(whose_word_counts, set_up, scratch_remove),
-                                              cmocka_unit_test_setup_teardown(a_learner_says_so_itself, set_up, scratch_remove)};
+    static const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(whose_word_counts, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_learner_says_so_itself, set_up, scratch_remove)};
     return cmocka_run_group_tests_name("voters", tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
-/* Who wrote a WAL: headers by real etcd 3.4 to 3.7 (wal-headers/, made by make-wal-headers), torn and hostile ones; what a directory is
- * called. */
+/* Who wrote a WAL: headers by real etcd 3.4 to 3.7 (wal-headers/, made by make-wal-headers), torn and hostile ones;
+ * what a directory is called. */
 #include <dirent.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -166,7 +166,8 @@ static void assert_state(const char *data_dir, const char *wal_dir, enum wal_sta
     wal_header_read(data_dir, wal_dir, &facts, &err);
     if (facts.state != expected || strstr(err.text, words) == NULL)
         fail_msg("state %d instead of %d: \"%s\"", (int)facts.state, (int)expected, err.text);
-    if (expected != WAL_IDS && strstr(err.text, "belongs to a member, but") == NULL) /* whose log it is, is known without a database */
+    if (expected != WAL_IDS &&
+        strstr(err.text, "belongs to a member, but") == NULL) /* whose log it is, is known without a database */
         assert_true(facts.cluster.value == 0 && facts.member.value == 0);
     assert_null(strstr(err.text, "Success"));
 }
@@ -195,7 +196,8 @@ static void a_directory_is_called_what_it_is(void **state)
     assert_state(data_dir, "", WAL_UNREADABLE, "belongs to a member, but");
     lay_db(data_dir);
     scratch_write(scratch_path("%s/member/wal/0000000000000000-0000000000000000.wal", data_dir), "", 0);
-    assert_state(data_dir, "", WAL_TORN, "0000000000000000-0000000000000000.wal: the WAL does not start with a checksum record");
+    assert_state(data_dir, "", WAL_TORN,
+                 "0000000000000000-0000000000000000.wal: the WAL does not start with a checksum record");
 }
 
 /* Where the first three records end: checksum, metadata, the empty snapshot. */
@@ -211,7 +213,8 @@ static size_t end_of_creation(const uint8_t *bytes)
     return at;
 }
 
-/* etcd died right after it made its WAL: nothing was voted or saved, and started on it a founder would wait for ever. */
+/* etcd died right after it made its WAL: nothing was voted or saved, and started on it a founder would wait for ever.
+ */
 static void a_wal_that_was_never_written_to_is_remains(void **state)
 {
     const char *data_dir = *state;
@@ -232,7 +235,8 @@ static void a_wal_that_was_never_written_to_is_remains(void **state)
 
 static void a_separate_wal_directory_is_read(void **state)
 {
-    const char *data_dir = scratch_path("%s/data", (const char *)*state), *wal_dir = scratch_path("%s/wal", (const char *)*state);
+    const char *data_dir = scratch_path("%s/data", (const char *)*state),
+               *wal_dir = scratch_path("%s/wal", (const char *)*state);
 
     scratch_write(scratch_path("%s/0.wal", wal_dir), headers[0].bytes, headers[0].length);
     assert_state(data_dir, wal_dir, WAL_UNREADABLE, "/data/member/snap/db is missing");
@@ -244,7 +248,8 @@ static void a_separate_wal_directory_is_read(void **state)
 /* Root reads everything, so what cannot be looked into is made by links and by files where folders should be. */
 static void unreadable_is_never_none(void **state)
 {
-    const char *data_dir = *state, *wal = scratch_path("%s/member/wal", data_dir), *member = scratch_path("%s/member", data_dir);
+    const char *data_dir = *state, *wal = scratch_path("%s/member/wal", data_dir),
+               *member = scratch_path("%s/member", data_dir);
 
     scratch_mkdir(scratch_path("%s/snap", member));
     assert_int_equal(symlink("wal", wal), 0); /* a loop */

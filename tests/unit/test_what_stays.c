@@ -1,4 +1,5 @@
-/* What a step leaves standing, whatever becomes of the step itself: the other permits, a used nonce, who we are, and how long we have looked. */
+/* What a step leaves standing, whatever becomes of the step itself: the other permits, a used nonce, who we are, and
+ * how long we have looked. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -42,7 +43,8 @@ static void of_two_permits_in_the_file_the_other_stays(void **state)
     assert_string_equal(text, "archive=a1");
 }
 
-/* The note cannot be written: a plan that said `existing` all the same would leave a founder whose nonce may found again. */
+/* The note cannot be written: a plan that said `existing` all the same would leave a founder whose nonce may found
+ * again. */
 static void the_plan_waits_for_the_note_that_the_nonce_is_used(void **state)
 {
     (void)state;

@@ -21,7 +21,10 @@
 /* As on NFS, which knows no nameless files: the program's own, in the place of libc's. */
 static bool is_nfs;
 
-int access(const char *path, int mode) { return is_nfs && strcmp(path, "/proc/self/fd") == 0 ? -1 : faccessat(AT_FDCWD, path, mode, 0); }
+int access(const char *path, int mode)
+{
+    return is_nfs && strcmp(path, "/proc/self/fd") == 0 ? -1 : faccessat(AT_FDCWD, path, mode, 0);
+}
 
 static void add(struct whole_file *file, const char *text)
 {
@@ -119,7 +122,8 @@ static void nor_does_what_is_killed(void **state)
     assert_int_equal(scratch_count(*state, "backup"), 0);
 }
 
-/* There it leaves a file, which goes when the next one begins. One that is slow is somebody's, and what another program left is not ours. */
+/* There it leaves a file, which goes when the next one begins. One that is slow is somebody's, and what another program
+ * left is not ours. */
 static void what_was_killed_on_nfs_goes(void **state)
 {
     const char *paths[] = {scratch_path("%s/dead.db", (char *)*state), scratch_path("%s/slow.db", (char *)*state),

@@ -1,4 +1,5 @@
-/* A learner that keeps the one place for learners, and whether it is gone: only a machine that says "nobody listens here", all the time, shows that. */
+/* A learner that keeps the one place for learners, and whether it is gone: only a machine that says "nobody listens
+ * here", all the time, shows that. */
 #include <fnmatch.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -64,9 +65,12 @@ static void each_answer_by_itself(void **state)
         int seconds;
         bool is_gone;
     } cases[] = {
-        {"refused for two minutes", REACH_REFUSED, 120, true},       {"no name for two minutes", REACH_NO_NAME, 120, true},
-        {"refused for a minute", REACH_REFUSED, 60, false},          {"silent behind a cut link", REACH_SILENT, 600, false},
-        {"nobody could try to reach it", REACH_UNKNOWN, 600, false}, {"alive", REACH_ACCEPTS, 600, false},
+        {"refused for two minutes", REACH_REFUSED, 120, true},
+        {"no name for two minutes", REACH_NO_NAME, 120, true},
+        {"refused for a minute", REACH_REFUSED, 60, false},
+        {"silent behind a cut link", REACH_SILENT, 600, false},
+        {"nobody could try to reach it", REACH_UNKNOWN, 600, false},
+        {"alive", REACH_ACCEPTS, 600, false},
     };
 
     (void)state;
@@ -115,7 +119,9 @@ static void each_of_its_urls_has_to_say_so(void **state)
     static const struct {
         enum reach ways[2];
         bool is_gone;
-    } rows[] = {{{REACH_REFUSED, REACH_NO_NAME}, true}, {{REACH_ACCEPTS, REACH_REFUSED}, false}, {{REACH_REFUSED, REACH_SILENT}, false}};
+    } rows[] = {{{REACH_REFUSED, REACH_NO_NAME}, true},
+                {{REACH_ACCEPTS, REACH_REFUSED}, false},
+                {{REACH_REFUSED, REACH_SILENT}, false}};
 
     (void)state;
     usher.view.list.members[3].peer_urls.count = 2;
@@ -204,7 +210,8 @@ static void why_it_stands_in_our_way(void **state)
     (void)state;
     snprintf(holder->url, sizeof holder->url, "http://held");
     assert_matches(described(REASON_OWN_URL_HELD, 0), "a member * http://held");
-    assert_matches(described(REASON_OWN_URL_HELD, 2), "* http://held *local host* member 2 (etcd-1, http://etcd-1.peers:2380)*");
+    assert_matches(described(REASON_OWN_URL_HELD, 2),
+                   "* http://held *local host* member 2 (etcd-1, http://etcd-1.peers:2380)*");
     fake.settings.join.peer_urls = usher.view.list.members[1].peer_urls;
     assert_matches(described(REASON_LIVE_TWIN, 2), "member 2 (etcd-1, http://etcd-1.peers:2380) * http://1 *peer URL");
     usher.facts.settings.peer_urls.count = 2;
@@ -241,8 +248,10 @@ static void who_is_away_comes_back_or_goes(void **state)
     only_the_second_answers();
     usher.view.list.members[2].client_urls.count = 0;
     whom_describe_away(&usher, "http://1", text, sizeof text);
-    assert_matches(text, "member 1 (etcd-0, http://etcd-0.peers:2380) *not respond; member 3 (etcd-2, http://etcd-2.peers:2380) *never "
-                         "started. Next: *`etcd-usher remove-member 1`, or `etcd-usher remove-member 3`");
+    assert_matches(
+        text,
+        "member 1 (etcd-0, http://etcd-0.peers:2380) *not respond; member 3 (etcd-2, http://etcd-2.peers:2380) *never "
+        "started. Next: *`etcd-usher remove-member 1`, or `etcd-usher remove-member 3`");
     fake.shows_connected = true; /* their client URLs lead nowhere from here */
     usher.view.endpoints[0].leader.value = 1;
     whom_describe_away(&usher, "http://1", text, sizeof text);
@@ -256,10 +265,11 @@ static void or_one_is_not_connected_to_the_others(void **state)
 
     (void)state;
     whom_describe_away(&usher, "http://1", text, sizeof text);
-    assert_matches(text,
-                   "member 2 (etcd-1, http://etcd-1.peers:2380) has no peer connection to member 1 (etcd-0, http://etcd-0.peers:2380); "
-                   "member 2 (etcd-1, http://etcd-1.peers:2380) has no peer connection to member 3 (etcd-2, http://etcd-2.peers:2380); "
-                   "both *. Next: *certificates*");
+    assert_matches(text, "member 2 (etcd-1, http://etcd-1.peers:2380) has no peer connection to member 1 (etcd-0, "
+                         "http://etcd-0.peers:2380); "
+                         "member 2 (etcd-1, http://etcd-1.peers:2380) has no peer connection to member 3 (etcd-2, "
+                         "http://etcd-2.peers:2380); "
+                         "both *. Next: *certificates*");
     whom_describe_away(&usher, "http://0", text, sizeof text);
     assert_non_null(strstr(text, "member 1 (etcd-0, http://etcd-0.peers:2380) has no peer connection to member 2"));
     fake.gauges_unread = true; /* unknown is no broken connection */

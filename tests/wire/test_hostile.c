@@ -1,4 +1,5 @@
-/* Every error text that etcd's sources know, in the bodies of both gateways; and what no etcd ever says: nothing of it may be half believed. */
+/* Every error text that etcd's sources know, in the bodies of both gateways; and what no etcd ever says: nothing of it
+ * may be half believed. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -94,7 +95,8 @@ static void each_text_in_each_body(void **state)
 
 static void a_client_certificate_with_a_name(void **state)
 {
-    static const char body[] = "CommonName of client sending a request against gateway will be ignored and not used as expected";
+    static const char body[] =
+        "CommonName of client sending a request against gateway will be ignored and not used as expected";
     char message[PROBLEM_BYTES];
 
     (void)state;
@@ -105,8 +107,8 @@ static void a_client_certificate_with_a_name(void **state)
 static void the_list_of_a_grpc_proxy(void **state)
 {
     static const char proxys[] = "{\"members\":[{\"name\":\"host\",\"clientURLs\":[\"10.0.0.1:23790\"]}]}";
-    static const char *const others[] = {"{" HEADER ",\"members\":[" MEMBER("\"1\"") "]}", "{" HEADER ",\"members\":[]}", "{}", "[]",
-                                         "<html>"};
+    static const char *const others[] = {"{" HEADER ",\"members\":[" MEMBER("\"1\"") "]}",
+                                         "{" HEADER ",\"members\":[]}", "{}", "[]", "<html>"};
 
     (void)state;
     assert_true(etcd_wire_is_proxys_list(proxys, sizeof proxys - 1));
@@ -118,7 +120,8 @@ static void the_list_of_a_grpc_proxy(void **state)
 static void a_page_with_the_words_of_etcd(void **state)
 {
     static const char *const pages[] = {"<html>403: permission denied</html>", "member not found",
-                                        "{\"reason\":\"Peer URLs already exists\"}", "<p>502: the request timed out</p>"};
+                                        "{\"reason\":\"Peer URLs already exists\"}",
+                                        "<p>502: the request timed out</p>"};
     char message[PROBLEM_BYTES];
 
     (void)state;
@@ -160,7 +163,8 @@ static void assert_rejected(const char *what, const char *text, size_t bytes)
         fail_msg("%s: taken as a reply to member add", what);
     if (etcd_wire_read_token(copy, bytes, token, sizeof token, &err))
         fail_msg("%s: taken as a token", what);
-    assert_true(header.cluster.value == 77 && header.member.value == 78 && status.raft_index == 79 && added.value == 80);
+    assert_true(header.cluster.value == 77 && header.member.value == 78 && status.raft_index == 79 &&
+                added.value == 80);
     assert_string_equal(token, "untouched");
     free(list);
     free(copy);
@@ -182,9 +186,11 @@ static void what_no_etcd_says(void **state)
         {"header of a wrong kind", "{\"header\":\"x\",\"members\":[" MEMBER("\"1\"") "]}"},
         {"no cluster", "{\"header\":{\"member_id\":\"1\"},\"members\":[" MEMBER("\"1\"") "]}"},
         {"cluster 0", "{\"header\":{\"cluster_id\":\"0\",\"member_id\":\"1\"},\"members\":[" MEMBER("\"1\"") "]}"},
-        {"cluster as a number", "{\"header\":{\"cluster_id\":9,\"member_id\":\"1\"},\"members\":[" MEMBER("\"1\"") "]}"},
+        {"cluster as a number",
+         "{\"header\":{\"cluster_id\":9,\"member_id\":\"1\"},\"members\":[" MEMBER("\"1\"") "]}"},
         {"a cluster of 2^64",
-         "{\"header\":{\"cluster_id\":\"18446744073709551616\",\"member_id\":\"1\"},\"members\":[" MEMBER("\"1\"") "]}"},
+         "{\"header\":{\"cluster_id\":\"18446744073709551616\",\"member_id\":\"1\"},\"members\":[" MEMBER(
+             "\"1\"") "]}"},
         {"two headers", "{" HEADER "," HEADER ",\"members\":[" MEMBER("\"1\"") "]}"},
         {"invalid UTF-8", "{" HEADER ",\"members\":[" MEMBER("\"1\"") "],\"token\":\"\xff\"}"},
         {"a zero byte", "{" HEADER ",\"token\":\"a\\u0000b\"}"},
@@ -218,7 +224,8 @@ static void lists_that_lie(void **state)
         {"peer URLs as text", LIST("{\"ID\":\"1\",\"peerURLs\":\"http://a:2380\"}")},
         {"a peer URL with a line's end", LIST("{\"ID\":\"1\",\"peerURLs\":[\"http://a:2380\\nstate=start\"]}")},
         {"a peer URL with a blank", LIST("{\"ID\":\"1\",\"peerURLs\":[\"http://a :2380\"]}")},
-        {"a client URL with a delete", LIST("{\"ID\":\"1\",\"peerURLs\":[\"http://a:2380\"],\"clientURLs\":[\"http://a\\u007f:1\"]}")},
+        {"a client URL with a delete",
+         LIST("{\"ID\":\"1\",\"peerURLs\":[\"http://a:2380\"],\"clientURLs\":[\"http://a\\u007f:1\"]}")},
         {"client URLs of a wrong kind", LIST("{\"ID\":\"1\",\"peerURLs\":[\"http://a:2380\"],\"clientURLs\":7}")},
         {"learner as text", LIST("{\"ID\":\"1\",\"peerURLs\":[\"http://a:2380\"],\"isLearner\":\"true\"}")},
         {"learner as a number", LIST("{\"ID\":\"1\",\"peerURLs\":[\"http://a:2380\"],\"isLearner\":1}")},
@@ -229,13 +236,15 @@ static void lists_that_lie(void **state)
         struct member_list list = {.count = 5};
         struct etcd_header header = {{77}, {78}};
         struct usher_error err = {0};
-        if (etcd_wire_read_list(rows[i].text, strlen(rows[i].text), &header, &list, &err) || list.count != 5 || header.cluster.value != 77)
+        if (etcd_wire_read_list(rows[i].text, strlen(rows[i].text), &header, &list, &err) || list.count != 5 ||
+            header.cluster.value != 77)
             fail_msg("%s: taken, or touched", rows[i].what);
         assert_true(err.text[0] != '\0');
     }
 }
 
-/* etcd takes a comma in a member add by hand. The list stays readable: all members live by it, and the odd one can be named and removed. */
+/* etcd takes a comma in a member add by hand. The list stays readable: all members live by it, and the odd one can be
+ * named and removed. */
 static void a_comma_in_a_peer_url(void **state)
 {
     static const char text[] = LIST("{\"ID\":\"1\",\"peerURLs\":[\"http://a,b:2380\"],\"isLearner\":true}");
@@ -290,7 +299,8 @@ static void deep_nesting(void **state)
     repeat(&text, "]", 1000 * 1000);
     assert_true(bounded_text_add_c(&text, "}"));
     assert_rejected("a million brackets, closed", bounded_text_c(&text), text.length_bytes);
-    assert_int_equal(etcd_wire_read_refusal(bounded_text_c(&text), text.length_bytes, message, sizeof message), REFUSAL_UNKNOWN);
+    assert_int_equal(etcd_wire_read_refusal(bounded_text_c(&text), text.length_bytes, message, sizeof message),
+                     REFUSAL_UNKNOWN);
     bounded_text_done(&text);
 }
 
@@ -354,7 +364,8 @@ static void statuses_that_lie(void **state)
         "{" HEADER ",\"dbSize\":\"-1\"}",
         "{" HEADER ",\"dbSize\":\"18446744073709551615\"}",
         "{" HEADER ",\"version\":3}",
-        "{" HEADER ",\"version\":\"3.5.0-with-a-very-long-name-that-goes-on-and-on-and-on-and-on-and-on-and-on-and-on-and-on-and-on\"}",
+        "{" HEADER ",\"version\":\"3.5.0-with-a-very-long-name-that-goes-on-and-on-and-on-and-on-and-on-and-on-and-on-"
+        "and-on-and-on\"}",
     };
     struct etcd_status status = {.raft_index = 79};
 
@@ -364,7 +375,8 @@ static void statuses_that_lie(void **state)
             fail_msg("taken, or touched: %s", rows[i]);
 }
 
-/* Refusals of any length: the message is cut, nothing behind the body is read, control characters do not reach a log. */
+/* Refusals of any length: the message is cut, nothing behind the body is read, control characters do not reach a log.
+ */
 static void refusals_that_are_no_json(void **state)
 {
     char body[600], message[PROBLEM_BYTES], small[8];
@@ -392,21 +404,32 @@ static void gauges_that_lie(void **state)
         {"empty", "", false, false, false},
         {"HTML", "<html>\n</html>\n", false, false, false},
         {"another server's", "process_cpu_seconds_total 1\n", false, false, false},
-        {"connected", "etcd_network_active_peers{Local=\"1\",Remote=\"ab\"} 1\netcd_server_has_leader 1\n", true, true, false},
-        {"no newline at the end", "etcd_server_has_leader 1\netcd_network_active_peers{Local=\"1\",Remote=\"ab\"} 1", true, true, false},
-        {"0", "etcd_server_has_leader 1\netcd_network_active_peers{Local=\"1\",Remote=\"ab\"} 0\n", true, false, false},
-        {"another", "etcd_server_has_leader 1\netcd_network_active_peers{Local=\"ab\",Remote=\"cab\"} 1\n", true, false, false},
-        {"a longer ID", "etcd_server_has_leader 1\netcd_network_active_peers{Local=\"1\",Remote=\"abc\"} 1\n", true, false, false},
-        {"received", "etcd_server_has_leader 1\netcd_network_peer_received_bytes_total{From=\"ab\"} 1.5e+06\n", true, false, true},
-        {"no value", "etcd_server_has_leader 1\netcd_network_active_peers{Remote=\"ab\"}\n", false, false, false},
-        {"a blank for a value", "etcd_server_has_leader 1\netcd_network_active_peers{Remote=\"ab\"} \n", false, false, false},
-        {"a word for a value", "etcd_server_has_leader 1\netcd_network_active_peers{Remote=\"ab\"} none\n", false, false, false},
-        {"not a number", "etcd_server_has_leader 1\netcd_network_active_peers{Remote=\"ab\"} NaN\n", false, false, false},
-        {"less than none", "etcd_server_has_leader 1\netcd_network_active_peers{Remote=\"ab\"} -1\n", false, false, false},
-        {"another's is a word", "etcd_server_has_leader 1\netcd_network_active_peers{Remote=\"c\"} none\n", true, false, false},
-        {"bytes that are a word", "etcd_server_has_leader 1\netcd_network_peer_received_bytes_total{From=\"ab\"} many\n", true, false,
+        {"connected", "etcd_network_active_peers{Local=\"1\",Remote=\"ab\"} 1\netcd_server_has_leader 1\n", true, true,
          false},
-        {"bytes beyond all", "etcd_server_has_leader 1\netcd_network_peer_received_bytes_total{From=\"ab\"} +Inf\n", true, false, false},
+        {"no newline at the end", "etcd_server_has_leader 1\netcd_network_active_peers{Local=\"1\",Remote=\"ab\"} 1",
+         true, true, false},
+        {"0", "etcd_server_has_leader 1\netcd_network_active_peers{Local=\"1\",Remote=\"ab\"} 0\n", true, false, false},
+        {"another", "etcd_server_has_leader 1\netcd_network_active_peers{Local=\"ab\",Remote=\"cab\"} 1\n", true, false,
+         false},
+        {"a longer ID", "etcd_server_has_leader 1\netcd_network_active_peers{Local=\"1\",Remote=\"abc\"} 1\n", true,
+         false, false},
+        {"received", "etcd_server_has_leader 1\netcd_network_peer_received_bytes_total{From=\"ab\"} 1.5e+06\n", true,
+         false, true},
+        {"no value", "etcd_server_has_leader 1\netcd_network_active_peers{Remote=\"ab\"}\n", false, false, false},
+        {"a blank for a value", "etcd_server_has_leader 1\netcd_network_active_peers{Remote=\"ab\"} \n", false, false,
+         false},
+        {"a word for a value", "etcd_server_has_leader 1\netcd_network_active_peers{Remote=\"ab\"} none\n", false,
+         false, false},
+        {"not a number", "etcd_server_has_leader 1\netcd_network_active_peers{Remote=\"ab\"} NaN\n", false, false,
+         false},
+        {"less than none", "etcd_server_has_leader 1\netcd_network_active_peers{Remote=\"ab\"} -1\n", false, false,
+         false},
+        {"another's is a word", "etcd_server_has_leader 1\netcd_network_active_peers{Remote=\"c\"} none\n", true, false,
+         false},
+        {"bytes that are a word",
+         "etcd_server_has_leader 1\netcd_network_peer_received_bytes_total{From=\"ab\"} many\n", true, false, false},
+        {"bytes beyond all", "etcd_server_has_leader 1\netcd_network_peer_received_bytes_total{From=\"ab\"} +Inf\n",
+         true, false, false},
     };
     struct bounded_text text;
     struct gauge_reading reading = {0};
@@ -429,8 +452,9 @@ static void gauges_that_lie(void **state)
         assert_int_equal(reading.is_from_leader, leads);
     }
     bounded_text_init(&text, 1024 * 1024);
-    repeat(&text, "etcd_network_active_peers{Remote=\"ab\"", 2000);         /* one endless line */
-    assert_true(bounded_text_add_c(&text, "\netcd_server_has_leader 1\n")); /* etcd's, but who knows what the line said */
+    repeat(&text, "etcd_network_active_peers{Remote=\"ab\"", 2000); /* one endless line */
+    assert_true(
+        bounded_text_add_c(&text, "\netcd_server_has_leader 1\n")); /* etcd's, but who knows what the line said */
     reading = (struct gauge_reading){0};
     etcd_wire_read_gauges(bounded_text_c(&text), text.length_bytes, (struct member_id){0xab}, &reading);
     assert_false(reading.was_read || reading.shows_connected);
@@ -445,7 +469,10 @@ static void links_that_lie(void **state)
         int count; /* -1 = not read */
     } rows[] = {
         {"none", "# HELP x\netcd_server_has_leader 1\n", 0},
-        {"two", "#\netcd_network_active_peers{Local=\"1\",Remote=\"ab\"} 1\netcd_network_active_peers{Local=\"1\",Remote=\"ac\"} 0\n", 2},
+        {"two",
+         "#\netcd_network_active_peers{Local=\"1\",Remote=\"ab\"} "
+         "1\netcd_network_active_peers{Local=\"1\",Remote=\"ac\"} 0\n",
+         2},
         {"cut off", "#\netcd_network_active_peers{Local=\"1\",Remote=\"ab\"} 1", -1},
         {"no remote", "#\netcd_network_active_peers{Local=\"1\"} 1\n", -1},
         {"no member", "#\netcd_network_active_peers{Remote=\"0\"} 1\n", -1},
@@ -476,8 +503,8 @@ static void links_that_lie(void **state)
     bounded_text_done(&text);
 }
 
-#define WAY(sum, count)                                                                                                                    \
-    "#\netcd_network_peer_round_trip_time_seconds_sum{To=\"ab\"} " sum                                                                     \
+#define WAY(sum, count)                                                                                                \
+    "#\netcd_network_peer_round_trip_time_seconds_sum{To=\"ab\"} " sum                                                 \
     "\netcd_network_peer_round_trip_time_seconds_count{To=\"ab\"} " count "\n"
 
 /* What cannot be read is no way of 0 ms. */
@@ -498,7 +525,9 @@ static void ways_that_lie(void **state)
         {WAY("1", ""), 0},
         {WAY("1", "x"), 0},
         {"#\netcd_network_peer_round_trip_time_seconds_sum{To=\"ab\"} 1\n", 0},
-        {"#\netcd_network_peer_round_trip_time_seconds_sum{To=\"0\"} 1\netcd_network_peer_round_trip_time_seconds_count{To=\"0\"} 1\n", 0},
+        {"#\netcd_network_peer_round_trip_time_seconds_sum{To=\"0\"} "
+         "1\netcd_network_peer_round_trip_time_seconds_count{To=\"0\"} 1\n",
+         0},
         {"#\netcd_network_peer_round_trip_time_seconds_sum{To=\"ab", 0},
     };
     struct member_ways ways;
@@ -508,7 +537,8 @@ static void ways_that_lie(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char *copy = exact_copy(rows[i].text, strlen(rows[i].text));
         etcd_wire_read_ways(copy, strlen(rows[i].text), &ways);
-        if (ways.count != (rows[i].round_trip_ms > 0 ? 1 : 0) || (ways.count > 0 && ways.of[0].round_trip_ms != rows[i].round_trip_ms))
+        if (ways.count != (rows[i].round_trip_ms > 0 ? 1 : 0) ||
+            (ways.count > 0 && ways.of[0].round_trip_ms != rows[i].round_trip_ms))
             fail_msg("%s", rows[i].text);
         free(copy);
     }
@@ -544,7 +574,8 @@ static void own_metrics_that_lie(void **state)
         assert_int_equal(etcd_wire_read_own_metrics(copy, bytes, &status, &sees_leader), bytes == sizeof whole - 1);
         free(copy);
     }
-    assert_true(sees_leader && status.member.value == 0xab && status.raft_applied_index == 1234 && status.raft_index == 1240);
+    assert_true(sees_leader && status.member.value == 0xab && status.raft_applied_index == 1234 &&
+                status.raft_index == 1240);
     for (size_t i = 0; i < sizeof lies / sizeof lies[0]; i++)
         assert_false(etcd_wire_read_own_metrics(lies[i], strlen(lies[i]), &status, &sees_leader));
 }
@@ -572,7 +603,8 @@ static void alarms_in_a_status(void **state)
         int length = snprintf(text, sizeof text, "{" HEADER ",\"errors\":%s}", rows[i].errors);
         if (!etcd_wire_read_status(text, (size_t)length, &status, NULL) || status.is_corrupt != rows[i].is_corrupt ||
             status.corrupt_member.value != rows[i].about)
-            fail_msg("%s: %d, %llu", rows[i].errors, status.is_corrupt, (unsigned long long)status.corrupt_member.value);
+            fail_msg("%s: %d, %llu", rows[i].errors, status.is_corrupt,
+                     (unsigned long long)status.corrupt_member.value);
     }
 }
 

@@ -1,4 +1,5 @@
-/* What a real Kubernetes API server answered (kube/, made by record_kube.py in a lab), each through the reader that is for it. */
+/* What a real Kubernetes API server answered (kube/, made by record_kube.py in a lab), each through the reader that is
+ * for it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -83,10 +84,12 @@ static void pods(void **state)
 
 static void stateful_sets(void **state)
 {
-    struct stateful_set_facts facts = set("statefulset"), scaled = set("statefulset-scaled"), deleted = set("statefulset-deleted");
+    struct stateful_set_facts facts = set("statefulset"), scaled = set("statefulset-scaled"),
+                              deleted = set("statefulset-deleted");
 
     (void)state;
-    assert_true(facts.answer == API_FOUND && !facts.is_deleted && facts.replicas == 2 && facts.created == 2 && facts.start == 0);
+    assert_true(facts.answer == API_FOUND && !facts.is_deleted && facts.replicas == 2 && facts.created == 2 &&
+                facts.start == 0);
     assert_true(scaled.answer == API_FOUND && scaled.replicas == 1 && scaled.created == 2);
     assert_true(deleted.answer == API_FOUND && deleted.is_deleted);
 }
@@ -94,7 +97,8 @@ static void stateful_sets(void **state)
 static void what_they_prove(void **state)
 {
     struct pod_facts facts = pod("pod"), ending = pod("pod-terminating"), orphan = pod("pod-orphaned");
-    struct stateful_set_facts before = set("statefulset"), scaled = set("statefulset-scaled"), deleted = set("statefulset-deleted");
+    struct stateful_set_facts before = set("statefulset"), scaled = set("statefulset-scaled"),
+                              deleted = set("statefulset-deleted");
 
     (void)state;
     assert_int_equal(leave_prove(&facts, &scaled, facts.uid), PROOF_NONE);
@@ -122,7 +126,8 @@ static void records(void **state)
 
     (void)state;
     assert_true(record("configmap-empty", &out) && out.state == RECORD_EMPTY);
-    assert_true(record("configmap", &out) && out.state == RECORD_CLUSTER && out.slot_count == 2 && out.endpoint_count == 2);
+    assert_true(record("configmap", &out) && out.state == RECORD_CLUSTER && out.slot_count == 2 &&
+                out.endpoint_count == 2);
     assert_true(member_id_is_known(set_record_slot(&out, "etcd-1")));
     assert_true(record("configmap-written", &written) && written.state == RECORD_CLUSTER);
     assert_string_not_equal(out.version, written.version);
@@ -132,8 +137,9 @@ static void records(void **state)
 static void everything_else_says_nothing(void **state)
 {
     static const char *const names[] = {
-        "configmap-missing", "configmap-conflict", "pod-missing",  "pod-gone", "pods",         "statefulset-missing", "no-such-resource",
-        "no-such-namespace", "forbidden",          "unauthorized", "event",    "event-exists", "event-elsewhere"};
+        "configmap-missing", "configmap-conflict", "pod-missing", "pod-gone",     "pods",  "statefulset-missing",
+        "no-such-resource",  "no-such-namespace",  "forbidden",   "unauthorized", "event", "event-exists",
+        "event-elsewhere"};
 
     (void)state;
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {

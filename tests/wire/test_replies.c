@@ -123,14 +123,16 @@ static struct etcd_status read_status(const char *version, const char *name)
     json_decref(reply.root);
     assert_int_equal(strncmp(status.version, version, strlen(version)), 0);
     assert_true(cluster_id_is_known(status.cluster) && member_id_is_known(status.member));
-    assert_true(status.raft_term > 0 && status.raft_index >= status.raft_applied_index && status.raft_applied_index > 0);
+    assert_true(status.raft_term > 0 && status.raft_index >= status.raft_applied_index &&
+                status.raft_applied_index > 0);
     assert_true(status.db_size_bytes > 0);
     return status;
 }
 
 static void statuses_are_read(void **state)
 {
-    struct etcd_status voter = read_status(version_of(state), "status-voter"), learner = read_status(version_of(state), "status-learner");
+    struct etcd_status voter = read_status(version_of(state), "status-voter"),
+                       learner = read_status(version_of(state), "status-learner");
     struct etcd_status lonely = read_status(version_of(state), "status-no-leader"), full;
 
     assert_false(voter.is_learner);
@@ -140,17 +142,20 @@ static void statuses_are_read(void **state)
     assert_false(member_id_is_known(lonely.leader));
     assert_true(voter.db_in_use_bytes > 0 && voter.db_in_use_bytes <= voter.db_size_bytes && voter.no_space.count == 0);
     full = read_status(version_of(state), "status-no-space");
-    assert_true(full.no_space.count == 1 && member_id_equals(full.no_space.members[0], full.member) && !full.is_corrupt);
+    assert_true(full.no_space.count == 1 && member_id_equals(full.no_space.members[0], full.member) &&
+                !full.is_corrupt);
     (void)read_status(version_of(state), "auth-status");
 }
 
 /* As 3.6.14 says it. */
 static void a_downgrade_is_told(void **state)
 {
-    static const char is_on[] =
-        "{\"header\":{\"cluster_id\":\"5716013975821197444\",\"member_id\":\"6598929098562179454\",\"revision\":\"1\",\"raft_term\":\"2\"},"
-        "\"version\":\"3.6.14\",\"dbSize\":\"20480\",\"leader\":\"8088786560411510159\",\"raftIndex\":\"10\",\"raftTerm\":\"2\","
-        "\"raftAppliedIndex\":\"10\",\"storageVersion\":\"3.5.0\",\"downgradeInfo\":{\"enabled\":true,\"targetVersion\":\"3.5.0\"}}";
+    static const char is_on[] = "{\"header\":{\"cluster_id\":\"5716013975821197444\",\"member_id\":"
+                                "\"6598929098562179454\",\"revision\":\"1\",\"raft_term\":\"2\"},"
+                                "\"version\":\"3.6.14\",\"dbSize\":\"20480\",\"leader\":\"8088786560411510159\","
+                                "\"raftIndex\":\"10\",\"raftTerm\":\"2\","
+                                "\"raftAppliedIndex\":\"10\",\"storageVersion\":\"3.5.0\",\"downgradeInfo\":{"
+                                "\"enabled\":true,\"targetVersion\":\"3.5.0\"}}";
     struct etcd_status status = {.db_size_bytes = -1};
 
     assert_true(etcd_wire_read_status(is_on, sizeof is_on - 1, &status, NULL));
@@ -177,7 +182,10 @@ static void writes_that_went_well(void **state)
     static const struct {
         const char *name;
         bool has_header;
-    } rows[] = {{"range", true}, {"promote-ok", true}, {"remove-ok", true}, {"transfer-ok", false}}; /* MoveLeader fills no header */
+    } rows[] = {{"range", true},
+                {"promote-ok", true},
+                {"remove-ok", true},
+                {"transfer-ok", false}}; /* MoveLeader fills no header */
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct recorded reply = load_reply(version_of(state), rows[i].name);
@@ -204,7 +212,8 @@ static void tokens_are_read(void **state)
 
 static void gauges_are_about_one_member(void **state)
 {
-    struct recorded metrics = load_reply(version_of(state), "metrics"), remote = load_reply(version_of(state), "metrics-remote");
+    struct recorded metrics = load_reply(version_of(state), "metrics"),
+                    remote = load_reply(version_of(state), "metrics-remote");
     struct member_id target = {strtoull(remote.body, NULL, 10)};
     struct gauge_reading reading = {0}, stranger = {0};
     struct etcd_links links = {0};
@@ -224,9 +233,9 @@ static void gauges_are_about_one_member(void **state)
     json_decref(remote.root);
 }
 
-#define OF_VERSION(test, version)                                                                                                          \
-    {                                                                                                                                      \
-        version " " #test, test, NULL, NULL, (void *)(uintptr_t)version                                                                    \
+#define OF_VERSION(test, version)                                                                                      \
+    {                                                                                                                  \
+        version " " #test, test, NULL, NULL, (void *)(uintptr_t)version                                                \
     }
 /* The bytes of the same answer by gRPC, as the text that is read in the place of the gateway's. */
 static void read_grpc(const struct recorded *reply, struct bounded_text *out)
@@ -249,7 +258,8 @@ static void read_grpc(const struct recorded *reply, struct bounded_text *out)
 
 static void grpc_says_the_same(void **state)
 {
-    struct recorded list = load_reply(version_of(state), "grpc-list"), status = load_reply(version_of(state), "grpc-status");
+    struct recorded list = load_reply(version_of(state), "grpc-list"),
+                    status = load_reply(version_of(state), "grpc-status");
     static struct member_list lists[2];
     struct etcd_status statuses[2];
     struct etcd_header headers[2];
@@ -267,7 +277,8 @@ static void grpc_says_the_same(void **state)
     read_grpc(&status, &text);
     assert_true(etcd_wire_read_status(status.body, status.bytes, &statuses[0], NULL));
     assert_true(etcd_wire_read_status(bounded_text_c(&text), text.length_bytes, &statuses[1], NULL));
-    assert_true(cluster_id_equals(statuses[0].cluster, statuses[1].cluster) && member_id_equals(statuses[0].member, statuses[1].member));
+    assert_true(cluster_id_equals(statuses[0].cluster, statuses[1].cluster) &&
+                member_id_equals(statuses[0].member, statuses[1].member));
     assert_true(member_id_equals(statuses[0].leader, statuses[1].leader) && member_id_is_known(statuses[0].leader));
     assert_int_equal(statuses[0].raft_applied_index, statuses[1].raft_applied_index);
     assert_int_equal(statuses[0].db_size_bytes, statuses[1].db_size_bytes);
@@ -280,12 +291,14 @@ static void grpc_says_the_same(void **state)
 /* As etcd 3.3.27 answers, by gRPC, and as its metrics are: one index, no connections, no learners. */
 static void etcd_3_3_tells_less(void **state)
 {
-    static const char status_text[] =
-        "{\"header\":{\"cluster_id\":\"13763222587404911635\",\"member_id\":\"13268734741009979368\",\"revision\":\"1\",\"raft_term\":"
-        "\"2\"},"
-        "\"version\":\"3.3.27\",\"dbSize\":\"20480\",\"leader\":\"1726716185390713526\",\"raftIndex\":\"8\",\"raftTerm\":\"2\"}";
-    static const char metrics[] = "\netcd_network_peer_received_bytes_total{From=\"17f68738da218ab6\"} 16471\netcd_server_has_leader 1\n"
-                                  "etcd_server_version{server_version=\"3.3.27\"} 1\n";
+    static const char status_text[] = "{\"header\":{\"cluster_id\":\"13763222587404911635\",\"member_id\":"
+                                      "\"13268734741009979368\",\"revision\":\"1\",\"raft_term\":"
+                                      "\"2\"},"
+                                      "\"version\":\"3.3.27\",\"dbSize\":\"20480\",\"leader\":\"1726716185390713526\","
+                                      "\"raftIndex\":\"8\",\"raftTerm\":\"2\"}";
+    static const char metrics[] =
+        "\netcd_network_peer_received_bytes_total{From=\"17f68738da218ab6\"} 16471\netcd_server_has_leader 1\n"
+        "etcd_server_version{server_version=\"3.3.27\"} 1\n";
     struct etcd_status status = {0};
     struct gauge_reading reading = {0};
     struct etcd_links links = {0};
@@ -298,11 +311,12 @@ static void etcd_3_3_tells_less(void **state)
     assert_false(etcd_wire_read_links(metrics, sizeof metrics - 1, &links));
 }
 
-#define ALL_OF(version)                                                                                                                    \
-    OF_VERSION(refusals_are_told_apart, version), OF_VERSION(lists_are_read_whole, version), OF_VERSION(statuses_are_read, version),       \
-        OF_VERSION(a_downgrade_is_told, version), OF_VERSION(added_members_are_named, version),                                            \
-        OF_VERSION(writes_that_went_well, version), OF_VERSION(tokens_are_read, version),                                                  \
-        OF_VERSION(gauges_are_about_one_member, version), OF_VERSION(grpc_says_the_same, version)
+#define ALL_OF(version)                                                                                                \
+    OF_VERSION(refusals_are_told_apart, version), OF_VERSION(lists_are_read_whole, version),                           \
+        OF_VERSION(statuses_are_read, version), OF_VERSION(a_downgrade_is_told, version),                              \
+        OF_VERSION(added_members_are_named, version), OF_VERSION(writes_that_went_well, version),                      \
+        OF_VERSION(tokens_are_read, version), OF_VERSION(gauges_are_about_one_member, version),                        \
+        OF_VERSION(grpc_says_the_same, version)
 
 int main(void)
 {

@@ -1,6 +1,7 @@
 #include "usher/core/cluster/cluster_view.h"
 
-const struct endpoint_view *cluster_view_who_answers_as(const struct cluster_view *view, struct cluster_id cluster, struct member_id id)
+const struct endpoint_view *cluster_view_who_answers_as(const struct cluster_view *view, struct cluster_id cluster,
+                                                        struct member_id id)
 {
     for (size_t i = 0; i < view->endpoint_count; i++) {
         const struct endpoint_view *endpoint = &view->endpoints[i];
@@ -48,7 +49,8 @@ bool cluster_view_is_older(const struct cluster_view *view, uint64_t applied_ind
 
     for (size_t i = 0; i < view->endpoint_count; i++) {
         const struct endpoint_view *endpoint = &view->endpoints[i];
-        if (endpoint->state == ENDPOINT_SERVING && cluster_id_equals(endpoint->cluster, view->cluster) && endpoint->raft_index > index)
+        if (endpoint->state == ENDPOINT_SERVING && cluster_id_equals(endpoint->cluster, view->cluster) &&
+            endpoint->raft_index > index)
             index = endpoint->raft_index;
     }
     return index != 0 && applied_index > index;
@@ -61,7 +63,8 @@ const struct endpoint_view *cluster_view_leader(const struct cluster_view *view)
     for (size_t i = 0; i < view->endpoint_count; i++) {
         const struct endpoint_view *endpoint = &view->endpoints[i];
         if (cluster_id_equals(endpoint->cluster, view->cluster) && member_id_is_known(endpoint->member) &&
-            member_id_equals(endpoint->member, endpoint->leader) && (leader == NULL || endpoint->raft_term > leader->raft_term))
+            member_id_equals(endpoint->member, endpoint->leader) &&
+            (leader == NULL || endpoint->raft_term > leader->raft_term))
             leader = endpoint;
     }
     return leader;
@@ -71,8 +74,8 @@ bool cluster_view_was_restored(const struct cluster_view *view)
 {
     for (size_t i = 0; view->live == LIVE_REACHABLE && i < view->endpoint_count; i++) {
         const struct endpoint_view *endpoint = &view->endpoints[i];
-        if (cluster_id_equals(endpoint->cluster, view->cluster) && endpoint->state == ENDPOINT_SERVING && endpoint->raft_index > 0 &&
-            endpoint->revision > endpoint->raft_index + 1)
+        if (cluster_id_equals(endpoint->cluster, view->cluster) && endpoint->state == ENDPOINT_SERVING &&
+            endpoint->raft_index > 0 && endpoint->revision > endpoint->raft_index + 1)
             return true;
     }
     return false;

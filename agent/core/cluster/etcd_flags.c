@@ -47,7 +47,8 @@ void etcd_flags_take(struct etcd_flags *flags, const char *word, const char *nex
     }
 }
 
-/* "ETCD_HEARTBEAT_INTERVAL=150" as "--heartbeat-interval=150", cut where it is too long. False: it is none of etcd's. */
+/* "ETCD_HEARTBEAT_INTERVAL=150" as "--heartbeat-interval=150", cut where it is too long. False: it is none of etcd's.
+ */
 static bool make_word(const char *variable, char out[WORD_BYTES])
 {
     size_t at = 2, rest;
@@ -56,7 +57,9 @@ static bool make_word(const char *variable, char out[WORD_BYTES])
         return false;
     out[0] = out[1] = '-';
     for (variable += sizeof prefix - 1; *variable != '\0' && *variable != '=' && at < WORD_BYTES - 1; variable++)
-        out[at++] = *variable == '_' ? '-' : *variable >= 'A' && *variable <= 'Z' ? (char)(*variable - 'A' + 'a') : *variable;
+        out[at++] = *variable == '_'                       ? '-'
+                    : *variable >= 'A' && *variable <= 'Z' ? (char)(*variable - 'A' + 'a')
+                                                           : *variable;
     rest = strnlen(variable, WORD_BYTES - 1 - at);
     memcpy(out + at, variable, rest);
     out[at + rest] = '\0';
@@ -114,7 +117,8 @@ bool etcd_config_is_planned(const char *path, const char *plan_dir)
 
     while (length > 1 && plan_dir[length - 1] == '/')
         length--;
-    return strncmp(path, plan_dir, length) == 0 && strcmp(path + length + strspn(path + length, "/") - 1, "/" ETCD_CONFIG_NAME) == 0;
+    return strncmp(path, plan_dir, length) == 0 &&
+           strcmp(path + length + strspn(path + length, "/") - 1, "/" ETCD_CONFIG_NAME) == 0;
 }
 
 void etcd_flags_take_text(struct etcd_flags *flags, const char *text)

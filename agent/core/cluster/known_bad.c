@@ -3,7 +3,8 @@
 #include "usher/core/cluster/etcd_releases.h"
 #include "usher/core/cluster/version.h"
 
-/* All that stands below is mended there, and etcd's guides want no newer one before the next minor version: nobody shall upgrade twice. */
+/* All that stands below is mended there, and etcd's guides want no newer one before the next minor version: nobody
+ * shall upgrade twice. */
 #define USE_3_4 ". Next: use " ETCD_3_4 " or later"
 #define USE_3_5 ". Next: use " ETCD_3_5 " or later"
 #define USE_3_6 ". Next: use " ETCD_3_6 " or later"
@@ -13,7 +14,8 @@
 #define AUTH_DIFFERS "with authentication enabled, members may diverge after one receives a snapshot (etcd PR 14648)"
 #define DEFRAG_CORRUPTS "defragmentation while a member joins may corrupt its data (etcd PR 20653)"
 #define SNAPSHOT_LOST "a member that has just joined may fail to restart after a power loss (etcd PR 22401)"
-#define STALE_READS "a linearizable read may return stale data after a process pause or a leader change (etcd issue 20418)"
+#define STALE_READS                                                                                                    \
+    "a linearizable read may return stale data after a process pause or a leader change (etcd issue 20418)"
 
 struct range {
     unsigned minor, last; /* from its first release to this one, which is included */
@@ -31,7 +33,8 @@ static const struct range ranges[] = {
     {4, 37, DEFRAG_CORRUPTS USE_3_4},
     {5, 22, DEFRAG_CORRUPTS USE_3_5},
     {6, 4, DEFRAG_CORRUPTS USE_3_6},
-    {5, 25, "an upgrade to 3.6 may mistake voters for learners and bring back removed members (etcd issue 19557)" USE_3_5},
+    {5, 25,
+     "an upgrade to 3.6 may mistake voters for learners and bring back removed members (etcd issue 19557)" USE_3_5},
     {4, 41, STALE_READS USE_3_4},
     {5, 27, STALE_READS USE_3_5},
     {6, 8, STALE_READS USE_3_6},
@@ -56,6 +59,7 @@ const char *known_caution_etcd(const char *text)
 
     return !version_is_known(version) || etcd_has(version, ETCD_READS_ALIKE)
                ? NULL
-               : "a transaction that reads at a compacted revision may leave members with inconsistent data (etcd issue 18667). Next: do "
+               : "a transaction that reads at a compacted revision may leave members with inconsistent data (etcd "
+                 "issue 18667). Next: do "
                  "not set a revision on reads inside transactions, or upgrade to etcd 3.7";
 }

@@ -32,7 +32,8 @@ bool url_has_host_of(const char *a, const char *b)
     const char *host_a = strstr(a, "://"), *host_b = strstr(b, "://");
     size_t length = host_a == NULL ? 0 : strcspn(host_a + 3, ":/[");
 
-    return length > 0 && host_b != NULL && strcspn(host_b + 3, ":/[") == length && is_same(host_a + 3, host_b + 3, length);
+    return length > 0 && host_b != NULL && strcspn(host_b + 3, ":/[") == length &&
+           is_same(host_a + 3, host_b + 3, length);
 }
 
 uint16_t url_port(const char *url)

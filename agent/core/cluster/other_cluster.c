@@ -29,13 +29,14 @@ static bool has_ip_host(const char *url)
     return host[0] == '[' || host[strspn(host, "0123456789.")] == ':';
 }
 
-/* The same name and peer URL identify a member, except for a pod IP: any namespace can have an etcd-0. There the other agent's set record decides,
- * if it is known. */
+/* The same name and peer URL identify a member, except for a pod IP: any namespace can have an etcd-0. There the other
+ * agent's set record decides, if it is known. */
 static bool replaces_our_member(const struct other_cluster_facts *facts)
 {
     const struct member *ours = facts->our_entry, *theirs = facts->their_entry;
 
-    if (ours == NULL || theirs == NULL || strcmp(ours->name, theirs->name) != 0 || !url_list_overlaps(&ours->peer_urls, &theirs->peer_urls))
+    if (ours == NULL || theirs == NULL || strcmp(ours->name, theirs->name) != 0 ||
+        !url_list_overlaps(&ours->peer_urls, &theirs->peer_urls))
         return false;
     return !(facts->ips_are_reused && has_ip_host(ours->peer_urls.url[0]) && facts->their_former.is_known);
 }

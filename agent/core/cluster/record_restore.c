@@ -8,13 +8,15 @@ static void copy_cut(char *out, size_t out_bytes, const char *text)
 {
     size_t length = strnlen(text, out_bytes - 1);
 
-    while (length > 0 && ((unsigned char)text[length] & 0xc0) == 0x80) /* half a UTF-8 character could not be stored as JSON */
+    while (length > 0 &&
+           ((unsigned char)text[length] & 0xc0) == 0x80) /* half a UTF-8 character could not be stored as JSON */
         length--;
     memcpy(out, text, length);
     out[length] = '\0';
 }
 
-/* The claim ties the recorded cluster to the request: agents that do not know requests record the new cluster too, and keep the claim. */
+/* The claim ties the recorded cluster to the request: agents that do not know requests record the new cluster too, and
+ * keep the claim. */
 enum restore_phase set_record_restore_phase(const struct set_record *record)
 {
     const struct restore_request *request;
@@ -31,7 +33,9 @@ enum restore_phase set_record_restore_phase(const struct set_record *record)
     case REQUEST_WITHDRAWN:
         return is_old ? RESTORE_PHASE_WITHDRAWN : RESTORE_PHASE_NONE;
     case REQUEST_STARTED:
-        return !is_claimed ? RESTORE_PHASE_NONE : record->state == RECORD_CLUSTER ? RESTORE_PHASE_JOINING : RESTORE_PHASE_BOOTSTRAPPING;
+        return !is_claimed                       ? RESTORE_PHASE_NONE
+               : record->state == RECORD_CLUSTER ? RESTORE_PHASE_JOINING
+                                                 : RESTORE_PHASE_BOOTSTRAPPING;
     case REQUEST_VERIFIED:
         return is_claimed && record->state == RECORD_CLUSTER ? RESTORE_PHASE_COMPLETE : RESTORE_PHASE_NONE;
     case REQUEST_NONE:
@@ -78,13 +82,16 @@ const char *set_record_restore_awaited(const struct set_record *record)
     return NULL;
 }
 
-bool set_record_has_superseded(const struct set_record *record, const char *slot, const char *nonce, struct cluster_id cluster)
+bool set_record_has_superseded(const struct set_record *record, const char *slot, const char *nonce,
+                               struct cluster_id cluster)
 {
     enum restore_phase phase = set_record_restore_phase(record);
 
-    return (phase == RESTORE_PHASE_BOOTSTRAPPING || phase == RESTORE_PHASE_JOINING || phase == RESTORE_PHASE_COMPLETE) &&
-           nonce[0] != '\0' && strcmp(nonce, record->restore.id) != 0 && restore_request_find(&record->restore, slot) != NULL &&
-           !cluster_id_equals(cluster, record->cluster) && !set_record_forgot(record, cluster);
+    return (phase == RESTORE_PHASE_BOOTSTRAPPING || phase == RESTORE_PHASE_JOINING ||
+            phase == RESTORE_PHASE_COMPLETE) &&
+           nonce[0] != '\0' && strcmp(nonce, record->restore.id) != 0 &&
+           restore_request_find(&record->restore, slot) != NULL && !cluster_id_equals(cluster, record->cluster) &&
+           !set_record_forgot(record, cluster);
 }
 
 struct cluster_id set_record_successor(const struct set_record *record, struct cluster_id expected)
@@ -108,8 +115,8 @@ bool set_record_request_restore(struct set_record *record, const struct restore_
 {
     const struct restore_member *requester = restore_request_find(request, record->restore.slot);
 
-    if (record->state != RECORD_CLUSTER || !cluster_id_equals(record->cluster, request->replaces) || request->id[0] == '\0' ||
-        (set_record_is_restoring(record) && (requester == NULL || !requester->is_lost)))
+    if (record->state != RECORD_CLUSTER || !cluster_id_equals(record->cluster, request->replaces) ||
+        request->id[0] == '\0' || (set_record_is_restoring(record) && (requester == NULL || !requester->is_lost)))
         return false;
     store(record, request, REQUEST_PENDING);
     return true;
@@ -119,7 +126,8 @@ static void claim(struct set_record *record)
 {
     const struct restore_request *request = &record->restore;
 
-    copy_cut(record->claim.slot, sizeof record->claim.slot, restore_request_joins(request) ? "another-site" : request->slot);
+    copy_cut(record->claim.slot, sizeof record->claim.slot,
+             restore_request_joins(request) ? "another-site" : request->slot);
     memcpy(record->claim.nonce, request->id, sizeof record->claim.nonce);
     record->claim.time[0] = '\0';
     record->restore.state = REQUEST_STARTED;
@@ -184,7 +192,8 @@ bool set_record_begin_restore(struct set_record *record, uint64_t bump)
 {
     struct restore_request *request = &record->restore;
 
-    if (set_record_restore_phase(record) != RESTORE_PHASE_STOPPING || restore_request_joins(request) || !give_up(record))
+    if (set_record_restore_phase(record) != RESTORE_PHASE_STOPPING || restore_request_joins(request) ||
+        !give_up(record))
         return false;
     request->min_revision = higher(request->min_revision, restore_request_highest_stopped(request) + bump);
     claim(record);
@@ -201,7 +210,8 @@ bool set_record_note_replaced(struct set_record *record, struct cluster_id clust
     return true;
 }
 
-/* The other sites join at their old addresses. Until a member of ours reads the new member list, a later restore must ask them there. */
+/* The other sites join at their old addresses. Until a member of ours reads the new member list, a later restore must
+ * ask them there. */
 static void remember_after_join(struct set_record *record, const char *address)
 {
     const struct restore_request *request = &record->restore;
@@ -213,7 +223,8 @@ static void remember_after_join(struct set_record *record, const char *address)
             memcpy(record->endpoints[record->endpoint_count++], request->old_endpoints[i], URL_BYTES);
 }
 
-bool set_record_join_restored(struct set_record *record, struct cluster_id restored, const char *address, uint64_t min_revision)
+bool set_record_join_restored(struct set_record *record, struct cluster_id restored, const char *address,
+                              uint64_t min_revision)
 {
     if (set_record_restore_phase(record) != RESTORE_PHASE_STOPPING || !restore_request_joins(&record->restore) ||
         !cluster_id_differs(restored, record->cluster) || set_record_forgot(record, restored) || !give_up(record))
@@ -232,7 +243,8 @@ bool set_record_begin_permitted_restore(struct set_record *record, uint64_t high
 
     if (record->state != RECORD_CLUSTER)
         return false;
-    record->restore = (struct restore_request){.state = REQUEST_STARTED, .replaces = record->cluster, .min_revision = highest + bump};
+    record->restore =
+        (struct restore_request){.state = REQUEST_STARTED, .replaces = record->cluster, .min_revision = highest + bump};
     return give_up(record);
 }
 

@@ -42,4 +42,7 @@ uint64_t restore_request_highest_stopped(const struct restore_request *request)
     return highest;
 }
 
-bool restore_request_joins(const struct restore_request *request) { return request->id[0] != '\0' && request->slot[0] == '\0'; }
+bool restore_request_joins(const struct restore_request *request)
+{
+    return request->id[0] != '\0' && request->slot[0] == '\0';
+}

@@ -66,6 +66,7 @@ int64_t retry_delay_ms(enum retry_class class, unsigned attempts, uint64_t rando
 {
     int64_t base = base_ms(class, attempts);
 
-    /* 100 % to 150 %: never earlier than the base, so that waiting into the next second holds, and apart from the others' tries. */
+    /* 100 % to 150 %: never earlier than the base, so that waiting into the next second holds, and apart from the
+     * others' tries. */
     return base + (int64_t)(random % (uint64_t)(base / 2 + 1));
 }

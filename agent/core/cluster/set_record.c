@@ -52,7 +52,10 @@ const struct record_slot *set_record_find(const struct set_record *record, struc
     return NULL;
 }
 
-bool set_record_has_id(const struct set_record *record, struct member_id id) { return set_record_find(record, id) != NULL; }
+bool set_record_has_id(const struct set_record *record, struct member_id id)
+{
+    return set_record_find(record, id) != NULL;
+}
 
 static bool has_cluster(const struct cluster_id *list, size_t count, struct cluster_id cluster)
 {
@@ -79,7 +82,8 @@ bool set_record_forgot(const struct set_record *record, struct cluster_id cluste
 
 bool set_record_replaced(const struct set_record *record, struct cluster_id cluster)
 {
-    return has_cluster(record->replaced, record->replaced_count, cluster) && !cluster_id_equals(record->cluster, cluster);
+    return has_cluster(record->replaced, record->replaced_count, cluster) &&
+           !cluster_id_equals(record->cluster, cluster);
 }
 
 bool set_record_awaits_restore(const struct set_record *record)
@@ -91,7 +95,8 @@ bool set_record_awaits_restore(const struct set_record *record)
 /* As far as the record knows. */
 static bool may_hold_data(const struct record_slot *slot) { return !slot->has_left && !slot->is_empty; }
 
-static bool is_permitted(const struct set_record *record, const struct permit_list *file_permits, enum permit_kind kind, uint64_t id)
+static bool is_permitted(const struct set_record *record, const struct permit_list *file_permits, enum permit_kind kind,
+                         uint64_t id)
 {
     return permit_find(file_permits, kind, id, NULL) != NULL || permit_find(&record->permits, kind, id, NULL) != NULL;
 }
@@ -112,13 +117,15 @@ const struct record_slot *set_record_next_holder(const struct set_record *record
 
 bool set_record_names_all(const struct set_record *record) { return !record->has_others && record->endpoint_count > 0; }
 
-bool set_record_is_orphaned(const struct set_record *record, const char *our_slot, const struct permit_list *file_permits)
+bool set_record_is_orphaned(const struct set_record *record, const char *our_slot,
+                            const struct permit_list *file_permits)
 {
     size_t members = 0, at = 0;
 
     for (size_t i = 0; i < record->slot_count; i++)
         members += !record->slots[i].has_left && member_id_is_known(record->slots[i].id) ? 1 : 0;
-    /* More client URLs than members of our own: somebody outside the set, too, in a record that does not say so itself. */
+    /* More client URLs than members of our own: somebody outside the set, too, in a record that does not say so itself.
+     */
     return members > 0 && set_record_names_all(record) && record->endpoint_count <= members &&
            set_record_next_holder(record, our_slot, file_permits, &at) == NULL;
 }
@@ -182,7 +189,8 @@ static bool adopt_slot(struct set_record *record, const char *slot_name, struct 
     return true;
 }
 
-/* IDs never come back, so who is off the list stays off. One that was added a moment after the list was read says so itself, as ours does. */
+/* IDs never come back, so who is off the list stays off. One that was added a moment after the list was read says so
+ * itself, as ours does. */
 static bool note_who_left(struct set_record *record, const char *our_slot, const struct member_list *list)
 {
     bool is_changed = false;
@@ -241,7 +249,8 @@ static bool drop_permits(struct set_record *record, enum permit_kind kind, struc
     size_t before = record->permits.count;
 
     for (size_t i = before; i-- > 0;)
-        if (record->permits.permits[i].kind == kind && (!cluster_id_is_known(cluster) || record->permits.permits[i].id == cluster.value))
+        if (record->permits.permits[i].kind == kind &&
+            (!cluster_id_is_known(cluster) || record->permits.permits[i].id == cluster.value))
             remove_permit_at(&record->permits, i);
     return record->permits.count != before;
 }
@@ -251,7 +260,8 @@ bool set_record_adopt(struct set_record *record, struct cluster_id cluster, cons
 {
     bool is_told = list_or_null != NULL && list_or_null->count > 0, is_changed = false;
 
-    if (!cluster_id_is_known(cluster) || cluster_id_differs(record->cluster, cluster) || set_record_forgot(record, cluster))
+    if (!cluster_id_is_known(cluster) || cluster_id_differs(record->cluster, cluster) ||
+        set_record_forgot(record, cluster))
         return false;
     if (record->state != RECORD_EMPTY && record->state != RECORD_CLAIMED && record->state != RECORD_CLUSTER)
         return false;
@@ -338,7 +348,8 @@ bool set_record_note_snapshot(struct set_record *record, const struct taken_snap
 bool set_record_drop_permit(struct set_record *record, const struct permit *permit)
 {
     for (size_t i = 0; i < record->permits.count; i++)
-        if (record->permits.permits[i].kind == permit->kind && strcmp(record->permits.permits[i].name, permit->name) == 0) {
+        if (record->permits.permits[i].kind == permit->kind &&
+            strcmp(record->permits.permits[i].name, permit->name) == 0) {
             remove_permit_at(&record->permits, i);
             return true;
         }

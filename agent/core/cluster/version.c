@@ -107,7 +107,8 @@ static bool is_before(struct etcd_version a, struct etcd_version b)
 {
     if (a.minor != b.minor)
         return a.minor < b.minor;
-    return a.patch_and_one != VERSION_PATCH_UNKNOWN && b.patch_and_one != VERSION_PATCH_UNKNOWN && a.patch_and_one < b.patch_and_one;
+    return a.patch_and_one != VERSION_PATCH_UNKNOWN && b.patch_and_one != VERSION_PATCH_UNKNOWN &&
+           a.patch_and_one < b.patch_and_one;
 }
 
 void version_range_add(struct version_range *range, struct etcd_version version)

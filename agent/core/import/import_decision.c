@@ -51,7 +51,8 @@ struct order_decision import_awaits(const struct cluster_view *view, uint64_t *i
     if (*index == 0)
         *index = newest_index(view);
     for (size_t i = 0; i < view->list.count; i++) {
-        const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, view->cluster, view->list.members[i].id);
+        const struct endpoint_view *endpoint =
+            cluster_view_who_answers_as(view, view->cluster, view->list.members[i].id);
         bool is_silent = endpoint == NULL || endpoint->raft_index == 0;
         if (is_silent || endpoint->raft_index + 1 < *index)
             return (struct order_decision){.action = ORDER_WAIT,

@@ -1,4 +1,5 @@
-/* J16: nobody answers and this volume is empty. Who may found a cluster? A second founding destroys data, so every doubt waits. */
+/* J16: nobody answers and this volume is empty. Who may found a cluster? A second founding destroys data, so every
+ * doubt waits. */
 #include <string.h>
 
 #include "join_rows.h"
@@ -6,8 +7,8 @@
 
 static struct join_decision wait_here(enum reason reason) { return join_wait(reason, JOIN_AGAIN_MS); }
 
-/* Every endpoint was asked and nothing at all lives there. An endpoint that was not asked to its end, or that refuses us (TLS,
- * authentication, a web server), is not "nobody". */
+/* Every endpoint was asked and nothing at all lives there. An endpoint that was not asked to its end, or that refuses
+ * us (TLS, authentication, a web server), is not "nobody". */
 static bool somebody_may_live(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
@@ -16,7 +17,8 @@ static bool somebody_may_live(const struct cluster_view *view)
     return false;
 }
 
-/* Silence is no absence: a network may be cut, a machine off. Only who refuses the connection, or has no name, is not there. */
+/* Silence is no absence: a network may be cut, a machine off. Only who refuses the connection, or has no name, is not
+ * there. */
 static bool somebody_is_silent(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
@@ -25,14 +27,16 @@ static bool somebody_is_silent(const struct cluster_view *view)
     return false;
 }
 
-/* One founds, and who that is does not hang on who comes up first: the pod with the first wanted ordinal; on machines the one that stands first in
+/* One founds, and who that is does not hang on who comes up first: the pod with the first wanted ordinal; on machines
+ * the one that stands first in
  * --endpoints. once:NAME names it, and where several have that name, again the first. */
 static bool another_founds(const struct join_facts *facts)
 {
     const struct join_settings *settings = &facts->settings;
 
     if (settings->bootstrap == BOOTSTRAP_ONCE) {
-        if (strcmp(settings->bootstrap_once_name, settings->slot_name) != 0 && strcmp(settings->bootstrap_once_name, settings->name) != 0)
+        if (strcmp(settings->bootstrap_once_name, settings->slot_name) != 0 &&
+            strcmp(settings->bootstrap_once_name, settings->name) != 0)
             return true;
     } else if (facts->has_api && facts->set.answer == API_FOUND) {
         int64_t ordinal = stateful_set_ordinal(facts->set.name, settings->slot_name);
@@ -41,8 +45,9 @@ static bool another_founds(const struct join_facts *facts)
     return facts->founding.founder[0] != '\0';
 }
 
-/* What is outside this pod speaks against founding: REASON_UNKNOWN when nothing does. In Kubernetes the pods of a fresh set have no names yet, or
- * packets to them vanish; there the API's word counts, which comes another way: no pod of the set is ready. */
+/* What is outside this pod speaks against founding: REASON_UNKNOWN when nothing does. In Kubernetes the pods of a fresh
+ * set have no names yet, or packets to them vanish; there the API's word counts, which comes another way: no pod of the
+ * set is ready. */
 static enum reason outside_objection(const struct join_facts *facts)
 {
     if (cluster_id_is_known(facts->founding.remembered))
@@ -63,7 +68,8 @@ static enum reason outside_objection(const struct join_facts *facts)
     return somebody_is_silent(facts->view) ? REASON_SILENT_ENDPOINTS : REASON_UNKNOWN;
 }
 
-/* `is_sure`: nobody could regret it; only then is the permit offered. One that a person gave counts in any case (join_permits.c). */
+/* `is_sure`: nobody could regret it; only then is the permit offered. One that a person gave counts in any case
+ * (join_permits.c). */
 static struct join_decision forget_or_wait(enum reason reason, uint64_t id, const char *nonce, bool is_sure)
 {
     struct join_decision decision = wait_here(reason);
@@ -74,17 +80,19 @@ static struct join_decision forget_or_wait(enum reason reason, uint64_t id, cons
     return decision;
 }
 
-/* The recorded cluster is away. Whoever comes up first after a power cut must not be told to give up what the others still have; nor does a permit
- * that was given in another hour do so. */
+/* The recorded cluster is away. Whoever comes up first after a power cut must not be told to give up what the others
+ * still have; nor does a permit that was given in another hour do so. */
 static struct join_decision wait_for_recorded(const struct join_facts *facts)
 {
     const struct set_record *record = facts->record;
 
     if (!join_may_forget(facts))
         return join_about(wait_here(REASON_RECORD_HAS_CLUSTER), (struct member_id){0}, record->cluster);
-    /* With a recorded backup, the advice is to restore that one: forget= would bootstrap an empty cluster, or from an outdated --restore-from. */
+    /* With a recorded backup, the advice is to restore that one: forget= would bootstrap an empty cluster, or from an
+     * outdated --restore-from. */
     return forget_or_wait(REASON_RECORD_HAS_CLUSTER, record->cluster.value, NULL,
-                          record->snapshot.at_s == 0 && set_record_is_orphaned(record, facts->settings.slot_name, &facts->file_permits));
+                          record->snapshot.at_s == 0 &&
+                              set_record_is_orphaned(record, facts->settings.slot_name, &facts->file_permits));
 }
 
 /* The record's claim is this volume's own: it was about to found when it was stopped. */
@@ -92,8 +100,9 @@ static bool holds_our_claim(const struct join_facts *facts)
 {
     const struct set_record *record = facts->record;
 
-    return record != NULL && record->state == RECORD_CLAIMED && strcmp(record->claim.slot, facts->settings.slot_name) == 0 &&
-           facts->volume.nonce[0] != '\0' && strcmp(record->claim.nonce, facts->volume.nonce) == 0;
+    return record != NULL && record->state == RECORD_CLAIMED &&
+           strcmp(record->claim.slot, facts->settings.slot_name) == 0 && facts->volume.nonce[0] != '\0' &&
+           strcmp(record->claim.nonce, facts->volume.nonce) == 0;
 }
 
 /* What this volume remembers speaks against founding: REASON_UNKNOWN when nothing does. */
@@ -108,7 +117,8 @@ static enum reason volume_objection(const struct join_facts *facts)
     return REASON_UNKNOWN;
 }
 
-/* A record that is empty, or claimed by this very volume, lets us go on; any other one waits. False: *out says for what. */
+/* A record that is empty, or claimed by this very volume, lets us go on; any other one waits. False: *out says for
+ * what. */
 static bool record_lets_us_found(const struct join_facts *facts, struct join_decision *out)
 {
     const struct set_record *record = facts->record;
@@ -120,9 +130,11 @@ static bool record_lets_us_found(const struct join_facts *facts, struct join_dec
         return true;
     if (state == RECORD_CLUSTER)
         *out = wait_for_recorded(facts);
-    else if (state == RECORD_CLAIMED) /* whoever did so may be founding at this moment; ours knows that its volume is another one */
+    else if (state == RECORD_CLAIMED) /* whoever did so may be founding at this moment; ours knows that its volume is
+                                         another one */
         *out = forget_or_wait(REASON_CLAIMED_BY_OTHER, 0, record->claim.nonce,
-                              strcmp(record->claim.slot, facts->settings.slot_name) == 0 && outside_objection(facts) == REASON_UNKNOWN);
+                              strcmp(record->claim.slot, facts->settings.slot_name) == 0 &&
+                                  outside_objection(facts) == REASON_UNKNOWN);
     else
         *out = wait_here(REASON_RECORD_NOT_READABLE);
     return false;
@@ -136,8 +148,8 @@ bool founding_may_claim(const struct join_facts *facts)
     return may_found && is_free && !another_founds(facts);
 }
 
-/* All else says that this one founds. A cluster that was to hold a snapshot's keys is never founded without them, also not by a sidecar that was told less
- * than init. */
+/* All else says that this one founds. A cluster that was to hold a snapshot's keys is never founded without them, also
+ * not by a sidecar that was told less than init. */
 static struct join_decision found_now(const struct join_facts *facts)
 {
     if (!facts->settings.restores && facts->plan_restores)
@@ -175,17 +187,20 @@ static struct join_decision found(const struct join_facts *facts)
     return objection != REASON_UNKNOWN ? wait_here(objection) : found_now(facts);
 }
 
-/* A sidecar may have been told less than init was (no --bootstrap): a founding that init planned, and that nothing speaks against, stands. */
+/* A sidecar may have been told less than init was (no --bootstrap): a founding that init planned, and that nothing
+ * speaks against, stands. */
 static bool founding_is_planned(const struct join_facts *facts)
 {
     const struct set_record *record = facts->record;
     bool record_agrees = record == NULL || record->state == RECORD_NOT_CONFIGURED ||
                          (record->state == RECORD_CLAIMED && strcmp(record->claim.nonce, facts->volume.nonce) == 0);
 
-    return facts->has_plan && facts->volume.nonce[0] != '\0' && volume_objection(facts) == REASON_UNKNOWN && record_agrees;
+    return facts->has_plan && facts->volume.nonce[0] != '\0' && volume_objection(facts) == REASON_UNKNOWN &&
+           record_agrees;
 }
 
-/* We write members only beside their cluster. A key that was misspelt or taken out leaves them behind, and is no word that nobody ever founded. */
+/* We write members only beside their cluster. A key that was misspelt or taken out leaves them behind, and is no word
+ * that nobody ever founded. */
 static bool record_lacks_cluster(const struct set_record *record)
 {
     bool names_members = record != NULL && record->endpoint_count > 0;
@@ -209,5 +224,6 @@ struct join_decision founding_decide(const struct join_facts *facts)
         return found(facts);
     if (facts->record != NULL && facts->record->state == RECORD_CLUSTER)
         return wait_for_recorded(facts);
-    return founding_is_planned(facts) ? join_act(JOIN_KEEP, REASON_FOUNDING_PLANNED) : wait_here(REASON_WAIT_FOR_CLUSTER);
+    return founding_is_planned(facts) ? join_act(JOIN_KEEP, REASON_FOUNDING_PLANNED)
+                                      : wait_here(REASON_WAIT_FOR_CLUSTER);
 }

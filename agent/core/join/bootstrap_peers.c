@@ -32,17 +32,20 @@ static bool is_called(const struct neighbour *neighbour, const char *name)
 }
 
 /* Would it found as we do, whatever its list says of us? A set record that both read lets one of them, and no more. */
-static enum tri is_rival(const struct join_facts *facts, const struct record_readers *readers, const struct neighbour *neighbour)
+static enum tri is_rival(const struct join_facts *facts, const struct record_readers *readers,
+                         const struct neighbour *neighbour)
 {
     const struct join_settings *settings = &facts->settings;
 
-    if ((neighbour->word != NEIGHBOUR_EMPTY && neighbour->word != NEIGHBOUR_NO_CLUSTER) || neighbour->stands_first == TRI_NO)
+    if ((neighbour->word != NEIGHBOUR_EMPTY && neighbour->word != NEIGHBOUR_NO_CLUSTER) ||
+        neighbour->stands_first == TRI_NO)
         return TRI_NO;
     if (readers != NULL && (!readers->know_ours || neighbour->stands_first == TRI_UNKNOWN))
         return TRI_UNKNOWN;
     if (neighbour->reader[0] != '\0')
         return readers != NULL && strstr(readers->ids, neighbour->reader) != NULL ? TRI_NO : TRI_YES;
-    if (settings->bootstrap == BOOTSTRAP_ONCE && !settings->has_set_record && is_called(neighbour, settings->bootstrap_once_name))
+    if (settings->bootstrap == BOOTSTRAP_ONCE && !settings->has_set_record &&
+        is_called(neighbour, settings->bootstrap_once_name))
         return neighbour->stands_first;
     return TRI_NO;
 }
@@ -53,14 +56,16 @@ static bool has_another_name(const struct join_facts *facts, const struct neighb
     const struct cluster_view *view = facts->view;
     const char *founder = facts->settings.bootstrap_once_name;
 
-    for (size_t i = 0; neighbours != NULL && facts->settings.bootstrap == BOOTSTRAP_ONCE && i < view->endpoint_count; i++)
+    for (size_t i = 0; neighbours != NULL && facts->settings.bootstrap == BOOTSTRAP_ONCE && i < view->endpoint_count;
+         i++)
         if (url_equals(view->endpoints[i].address, url))
             return neighbours[i].name[0] != '\0' && !is_called(&neighbours[i], founder);
     return false;
 }
 
 struct founding_facts founding_hear(const struct join_facts *facts, const struct neighbour *neighbours_or_null,
-                                    const struct record_readers *readers_or_null, const char *const *before_us, size_t before_us_count)
+                                    const struct record_readers *readers_or_null, const char *const *before_us,
+                                    size_t before_us_count)
 {
     const struct cluster_view *view = facts->view;
     struct founding_facts heard = {0};
@@ -75,7 +80,8 @@ struct founding_facts founding_hear(const struct join_facts *facts, const struct
             memcpy(heard.rival, view->endpoints[i].address, sizeof heard.rival);
         if ((view->endpoints[i].reach == REACH_REFUSED && neighbour->word == NEIGHBOUR_UNKNOWN) || rival == TRI_UNKNOWN)
             memcpy(heard.silent, view->endpoints[i].address, sizeof heard.silent);
-        if (neighbour->word == NEIGHBOUR_OF_CLUSTER && (facts->record == NULL || !set_record_forgot(facts->record, neighbour->cluster)))
+        if (neighbour->word == NEIGHBOUR_OF_CLUSTER &&
+            (facts->record == NULL || !set_record_forgot(facts->record, neighbour->cluster)))
             heard.remembered = neighbour->cluster;
     }
     return heard;
@@ -84,7 +90,8 @@ struct founding_facts founding_hear(const struct join_facts *facts, const struct
 static bool has_spoken(const struct join_facts *facts, const struct neighbour *neighbours, int64_t ordinal)
 {
     for (size_t i = 0; neighbours != NULL && i < facts->view->endpoint_count; i++)
-        if (neighbours[i].word >= NEIGHBOUR_NO_CLUSTER && stateful_set_ordinal(facts->set.name, neighbours[i].slot) == ordinal)
+        if (neighbours[i].word >= NEIGHBOUR_NO_CLUSTER &&
+            stateful_set_ordinal(facts->set.name, neighbours[i].slot) == ordinal)
             return true;
     return false;
 }

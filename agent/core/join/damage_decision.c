@@ -9,10 +9,12 @@ static bool others_can_spare_it(const struct join_facts *facts)
            member_list_find(&facts->view->list, facts->wal.member) != NULL;
 }
 
-/* A copy of this volume that runs elsewhere is the member; whose data is thrown away then is for the join table to say. */
+/* A copy of this volume that runs elsewhere is the member; whose data is thrown away then is for the join table to say.
+ */
 static bool is_ours_to_judge(const struct join_facts *facts)
 {
-    return facts->etcd_lives_here == TRI_NO && facts->wal.state == WAL_IDS && (facts->view == NULL || !join_copy_answers(facts));
+    return facts->etcd_lives_here == TRI_NO && facts->wal.state == WAL_IDS &&
+           (facts->view == NULL || !join_copy_answers(facts));
 }
 
 struct join_decision damage_decide(const struct join_facts *facts, enum data_health health)
@@ -22,18 +24,19 @@ struct join_decision damage_decide(const struct join_facts *facts, enum data_hea
     if (!is_ours_to_judge(facts))
         return (struct join_decision){0};
     if (!others_can_spare_it(facts))
-        return health == DATA_DAMAGED
-                   ? join_about(join_wait(REASON_DATA_DAMAGED_WAIT, JOIN_AGAIN_MS), facts->wal.member, facts->wal.cluster)
-                   : (struct join_decision){0};
+        return health == DATA_DAMAGED ? join_about(join_wait(REASON_DATA_DAMAGED_WAIT, JOIN_AGAIN_MS),
+                                                   facts->wal.member, facts->wal.cluster)
+                                      : (struct join_decision){0};
     if (health == DATA_DAMAGED && facts->settings.lost_data == DATA_POLICY_ACT)
         decision = join_set_aside(facts, REASON_ARCHIVE_DAMAGED);
-    else if (health == DATA_SOUND && join_cluster_is_older(facts)) /* raft ends such an etcd; what it has is the newest that there is */
+    else if (health == DATA_SOUND &&
+             join_cluster_is_older(facts)) /* raft ends such an etcd; what it has is the newest that there is */
         decision = join_refuse(REASON_CLUSTER_IS_OLDER);
     else if (health == DATA_SOUND && join_log_problem(facts) != REASON_UNKNOWN)
         decision = join_refuse(join_log_problem(facts));
     else
-        decision = join_with_help(join_refuse(health == DATA_DAMAGED ? REASON_DATA_DAMAGED : REASON_ETCD_NOT_UP), PERMIT_ARCHIVE,
-                                  facts->wal.member.value, NULL);
+        decision = join_with_help(join_refuse(health == DATA_DAMAGED ? REASON_DATA_DAMAGED : REASON_ETCD_NOT_UP),
+                                  PERMIT_ARCHIVE, facts->wal.member.value, NULL);
     decision = join_ask_permits(facts, join_about(decision, facts->wal.member, facts->wal.cluster));
     if (health == DATA_HEALTH_UNKNOWN && decision.action == JOIN_REFUSE)
         return (struct join_decision){0}; /* a person may know what could not be read; we have nothing to say */

@@ -2,10 +2,13 @@
 
 #include <string.h>
 
-/* The set record's permits are read by every pod: only what names our data, our slot or what this decision speaks of is ours to answer for. */
-static bool is_about_us(const struct join_facts *facts, const struct join_decision *decision, const struct permit *permit)
+/* The set record's permits are read by every pod: only what names our data, our slot or what this decision speaks of is
+ * ours to answer for. */
+static bool is_about_us(const struct join_facts *facts, const struct join_decision *decision,
+                        const struct permit *permit)
 {
-    if (permit->source == PERMIT_FROM_FILE || permit->kind == PERMIT_RESCUE || strcmp(permit->name, facts->settings.slot_name) == 0)
+    if (permit->source == PERMIT_FROM_FILE || permit->kind == PERMIT_RESCUE ||
+        strcmp(permit->name, facts->settings.slot_name) == 0)
         return true;
     if (permit->kind == PERMIT_FORGET && permit->id != 0)
         return permit->id == decision->cluster.value;
@@ -17,7 +20,8 @@ static bool is_used(const struct join_decision *decision, const struct permit *p
     return permit->kind == decision->used_permit.kind && strcmp(permit->name, decision->used_permit.name) == 0;
 }
 
-static const struct permit *first_idle(const struct join_facts *facts, const struct join_decision *decision, const struct permit_list *list)
+static const struct permit *first_idle(const struct join_facts *facts, const struct join_decision *decision,
+                                       const struct permit_list *list)
 {
     for (size_t i = 0; i < list->count; i++)
         if (is_about_us(facts, decision, &list->permits[i]) && !is_used(decision, &list->permits[i]))

@@ -46,7 +46,8 @@ static bool finish(struct text *text)
 /* No hex key with this prefix can be our own name: the name would have to start with it. */
 static const char *prefix_beside(const char *our_name) { return strncmp(our_name, "m-", 2) == 0 ? "member-" : "m-"; }
 
-bool initial_cluster_render(const struct member_list *list, struct member_id ours, const char *our_name, char *out_text, size_t out_bytes)
+bool initial_cluster_render(const struct member_list *list, struct member_id ours, const char *our_name, char *out_text,
+                            size_t out_bytes)
 {
     struct text text = {.out = out_text, .bytes = out_bytes};
     const char *prefix = prefix_beside(our_name);
@@ -71,7 +72,8 @@ bool initial_cluster_render(const struct member_list *list, struct member_id our
     return finish(&text);
 }
 
-bool initial_cluster_render_alone(const char *our_name, const struct url_list *peer_urls, char *out_text, size_t out_bytes)
+bool initial_cluster_render_alone(const char *our_name, const struct url_list *peer_urls, char *out_text,
+                                  size_t out_bytes)
 {
     struct text text = {.out = out_text, .bytes = out_bytes};
 

@@ -1,4 +1,5 @@
-/* What speaks against an ADD: a list, read from the top. Whoever waits here has no entry in the member list yet, so others pass. */
+/* What speaks against an ADD: a list, read from the top. Whoever waits here has no entry in the member list yet, so
+ * others pass. */
 #include "join_versions.h"
 #include "usher/core/cluster/member_versions.h"
 #include "usher/core/sidecar/member_owner.h"
@@ -6,10 +7,11 @@
 
 typedef bool objection(const struct join_facts *facts, struct join_decision *out);
 
-static bool wait_for(const struct join_facts *facts, const struct member *member, enum reason reason, int64_t again_in_ms,
-                     struct join_decision *out)
+static bool wait_for(const struct join_facts *facts, const struct member *member, enum reason reason,
+                     int64_t again_in_ms, struct join_decision *out)
 {
-    *out = join_about(join_wait(reason, again_in_ms), member == NULL ? (struct member_id){0} : member->id, facts->view->cluster);
+    *out = join_about(join_wait(reason, again_in_ms), member == NULL ? (struct member_id){0} : member->id,
+                      facts->view->cluster);
     return true;
 }
 
@@ -25,7 +27,8 @@ static bool we_may_not_add(const struct join_facts *facts, struct join_decision 
     return facts->view->access != REASON_UNKNOWN && wait_for(facts, NULL, facts->view->access, JOIN_AGAIN_MS, out);
 }
 
-/* etcd sets aside a file of 64 MB for its log (wal.SegmentSizeBytes) before anything else, and a second one where there is room. */
+/* etcd sets aside a file of 64 MB for its log (wal.SegmentSizeBytes) before anything else, and a second one where there
+ * is room. */
 int64_t join_room_for_database(const struct join_facts *facts)
 {
     const int64_t segment_bytes = 64 * 1000 * 1000;
@@ -54,12 +57,12 @@ bool join_may_stop_writes(const struct cluster_view *view)
     return view->live == LIVE_REACHABLE;
 }
 
-/* The first write that its etcd applies would raise the alarm NOSPACE, which stops the writes of the whole cluster (etcd compares the size of the file,
- * storage/quota.go). Where it stands already, one more member changes nothing. */
+/* The first write that its etcd applies would raise the alarm NOSPACE, which stops the writes of the whole cluster
+ * (etcd compares the size of the file, storage/quota.go). Where it stands already, one more member changes nothing. */
 static bool quota_is_too_small(const struct join_facts *facts, struct join_decision *out)
 {
-    return facts->quota_bytes > 0 && facts->quota_bytes <= join_size_to_come(facts->view) && join_may_stop_writes(facts->view) &&
-           wait_for(facts, NULL, REASON_QUOTA_TOO_SMALL, JOIN_AGAIN_MS, out);
+    return facts->quota_bytes > 0 && facts->quota_bytes <= join_size_to_come(facts->view) &&
+           join_may_stop_writes(facts->view) && wait_for(facts, NULL, REASON_QUOTA_TOO_SMALL, JOIN_AGAIN_MS, out);
 }
 
 static bool we_removed_just_now(const struct join_facts *facts, struct join_decision *out)
@@ -77,8 +80,9 @@ static bool is_surely_learner(const struct join_facts *facts, const struct membe
     return !member_is_started(learner) || (version_is_known(version) && !etcd_has(version, ETCD_NEEDS_V3));
 }
 
-/* Added for a pod of our own set, whose etcd never came up, or ends on what it gets: the roll-out that would mend it waits for us. It has
- * no vote, and its pod joins anew by itself. That it refuses us alone is no proof: the voters must not hear of it either. A learner of anybody else is a person's affair. */
+/* Added for a pod of our own set, whose etcd never came up, or ends on what it gets: the roll-out that would mend it
+ * waits for us. It has no vote, and its pod joins anew by itself. That it refuses us alone is no proof: the voters must
+ * not hear of it either. A learner of anybody else is a person's affair. */
 static bool is_left_behind(const struct join_facts *facts, const struct member *learner)
 {
     const struct stateful_set_facts set = stateful_set_named(facts->settings.slot_name);
@@ -109,8 +113,8 @@ bool join_adds_a_voter(const struct join_facts *facts)
     return version_is_known(members.lowest) && !etcd_has(members.lowest, ETCD_HAS_LEARNERS);
 }
 
-/* A second voter is needed for the quorum as soon as it is added. If the existing member cannot connect to it, which cannot be tested in
- * advance, there is no quorum to remove it again. */
+/* A second voter is needed for the quorum as soon as it is added. If the existing member cannot connect to it, which
+ * cannot be tested in advance, there is no quorum to remove it again. */
 static bool single_voter_has_no_learners(const struct join_facts *facts, struct join_decision *out)
 {
     if (member_list_voter_count(&facts->view->list) != 1 || !join_adds_a_voter(facts))
@@ -119,10 +123,12 @@ static bool single_voter_has_no_learners(const struct join_facts *facts, struct 
     return true;
 }
 
-/* A member that is added as a voter counts at once, and is down until its etcd has the data. The voters in sync must be a quorum without it. */
+/* A member that is added as a voter counts at once, and is down until its etcd has the data. The voters in sync must be
+ * a quorum without it. */
 static bool too_few_are_in_sync(const struct join_facts *facts, struct join_decision *out)
 {
-    return facts->sync_is_asked && facts->voters_in_sync < quorum_size(member_list_voter_count(&facts->view->list) + 1) &&
+    return facts->sync_is_asked &&
+           facts->voters_in_sync < quorum_size(member_list_voter_count(&facts->view->list) + 1) &&
            wait_for(facts, NULL, REASON_VOTER_AWAY, JOIN_AGAIN_SOON_MS, out);
 }
 
@@ -134,7 +140,8 @@ static bool some_are(const enum reach *ways, size_t count, enum reach reach)
     return false;
 }
 
-/* Nobody could dial it. That nothing listens there yet is as it should be, and a way that only others can go is theirs. */
+/* Nobody could dial it. That nothing listens there yet is as it should be, and a way that only others can go is theirs.
+ */
 static bool own_url_is_unknown(const struct join_facts *facts, struct join_decision *out)
 {
     return facts->ways.is_asked && some_are(facts->ways.ours, facts->settings.peer_urls.count, REACH_NO_NAME) &&
@@ -146,11 +153,12 @@ bool join_own_url_is_held(const struct join_facts *facts, struct join_decision *
 {
     const struct url_holder *holder = &facts->ways.holder;
 
-    return holder->is_held &&
-           wait_for(facts, member_list_find(&facts->view->list, holder->member), REASON_OWN_URL_HELD, JOIN_AGAIN_SOON_MS, out);
+    return holder->is_held && wait_for(facts, member_list_find(&facts->view->list, holder->member), REASON_OWN_URL_HELD,
+                                       JOIN_AGAIN_SOON_MS, out);
 }
 
-/* etcd resolves the names of --initial-cluster to compare them, and spends its 30 s on one that does not exist: again at each start. */
+/* etcd resolves the names of --initial-cluster to compare them, and spends its 30 s on one that does not exist: again
+ * at each start. */
 static bool a_name_is_unknown(const struct join_facts *facts, struct join_decision *out)
 {
     const struct member_list *list = &facts->view->list;
@@ -161,8 +169,9 @@ static bool a_name_is_unknown(const struct join_facts *facts, struct join_decisi
     return false;
 }
 
-/* It answers clients, and no registered peer URL of it takes a connection: it has moved, and corrects its entry while it has a quorum. A joiner's
- * etcd would look for it there and end, and its entry would take that quorum away. Whoever is down is etcd's own affair. */
+/* It answers clients, and no registered peer URL of it takes a connection: it has moved, and corrects its entry while
+ * it has a quorum. A joiner's etcd would look for it there and end, and its entry would take that quorum away. Whoever
+ * is down is etcd's own affair. */
 static bool a_member_is_elsewhere(const struct join_facts *facts, struct join_decision *out)
 {
     const struct member_list *list = &facts->view->list;
@@ -208,9 +217,10 @@ bool join_object_to_etcd(const struct join_facts *facts, struct join_decision *o
 bool join_object_to_add(const struct join_facts *facts, struct join_decision *out)
 {
     static objection *const objections[] = {
-        single_voter_has_no_learners, notes_are_unreadable,   we_may_not_add,         volume_is_too_small,  quota_is_too_small,
-        we_removed_just_now,          a_learner_is_before_us, own_url_is_unknown,     join_own_url_is_held, a_name_is_unknown,
-        a_member_is_elsewhere,        names_are_unclear,      join_object_to_v2_keys, join_object_to_etcd,  too_few_are_in_sync,
+        single_voter_has_no_learners, notes_are_unreadable, we_may_not_add,         volume_is_too_small,
+        quota_is_too_small,           we_removed_just_now,  a_learner_is_before_us, own_url_is_unknown,
+        join_own_url_is_held,         a_name_is_unknown,    a_member_is_elsewhere,  names_are_unclear,
+        join_object_to_v2_keys,       join_object_to_etcd,  too_few_are_in_sync,
     };
 
     for (size_t i = 0; i < sizeof objections / sizeof objections[0]; i++)

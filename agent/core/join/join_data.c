@@ -21,8 +21,8 @@ static bool was_known(const struct database_facts *database, struct member_id id
     return false;
 }
 
-/* The volume came back from the past: a backup of the days when its member was alone. Started now it takes writes at once, and the others, whose data is
- * newer, would be none of its members. */
+/* The volume came back from the past: a backup of the days when its member was alone. Started now it takes writes at
+ * once, and the others, whose data is newer, would be none of its members. */
 static bool record_knows_more(const struct join_facts *facts)
 {
     const struct set_record *record = facts->record;
@@ -38,8 +38,8 @@ static bool record_knows_more(const struct join_facts *facts)
     return false;
 }
 
-/* J1, J2. No barrier read to be had. Start never waits for the cluster, or a full outage would never heal; data that a barrier read
- * showed as removed is dead all the same. */
+/* J1, J2. No barrier read to be had. Start never waits for the cluster, or a full outage would never heal; data that a
+ * barrier read showed as removed is dead all the same. */
 static struct join_decision start_unseen(const struct join_facts *facts)
 {
     if (join_data_is_dead(facts))
@@ -51,7 +51,10 @@ static struct join_decision start_unseen(const struct join_facts *facts)
     return about_us(facts, join_act(JOIN_START, REASON_START_UNSEEN));
 }
 
-bool join_cluster_is_older(const struct join_facts *facts) { return cluster_view_is_older(facts->view, facts->database.applied_index); }
+bool join_cluster_is_older(const struct join_facts *facts)
+{
+    return cluster_view_is_older(facts->view, facts->database.applied_index);
+}
 
 bool join_data_is_dead(const struct join_facts *facts)
 {
@@ -69,7 +72,8 @@ static struct join_decision handle_removed(const struct join_facts *facts)
     if (facts->settings.rejoin == REJOIN_NEVER)
         return about_us(facts, join_act(JOIN_HOLD_REMOVED, REASON_REJOIN_NEVER));
     if (facts->settings.stale_data != DATA_POLICY_ACT)
-        return about_us(facts, join_with_help(join_refuse(REASON_STALE_REFUSED), PERMIT_ARCHIVE, facts->wal.member.value, NULL));
+        return about_us(
+            facts, join_with_help(join_refuse(REASON_STALE_REFUSED), PERMIT_ARCHIVE, facts->wal.member.value, NULL));
     return join_set_aside(facts, REASON_ARCHIVE_STALE);
 }
 
@@ -79,13 +83,15 @@ static bool another_answers_there(const struct join_facts *facts, const struct m
     for (size_t i = 0; i < facts->view->endpoint_count; i++) {
         const struct endpoint_view *endpoint = &facts->view->endpoints[i];
         if (member_id_is_known(endpoint->member) && !member_id_equals(endpoint->member, ours->id) &&
-            cluster_id_equals(endpoint->cluster, facts->wal.cluster) && url_list_contains(&ours->client_urls, endpoint->address))
+            cluster_id_equals(endpoint->cluster, facts->wal.cluster) &&
+            url_list_contains(&ours->client_urls, endpoint->address))
             return true;
     }
     return false;
 }
 
-/* It has one of our peer URLs, and is not shown to live on another host: our etcd does not run, so it is not ours that answers. */
+/* It has one of our peer URLs, and is not shown to live on another host: our etcd does not run, so it is not ours that
+ * answers. */
 static bool holds_our_url(const struct join_facts *facts, const struct member *member)
 {
     const struct endpoint_view *answer = cluster_view_who_answers_as(facts->view, facts->wal.cluster, member->id);
@@ -94,8 +100,8 @@ static bool holds_our_url(const struct join_facts *facts, const struct member *m
            (answer == NULL || join_is_on_our_host(facts, answer->address));
 }
 
-/* J3. A permit start= has said whose slot this volume is; that a copy lives, or that the list has the member elsewhere, is another question, and no
- * permit answers it: two etcds of one ID destroy each other. */
+/* J3. A permit start= has said whose slot this volume is; that a copy lives, or that the list has the member elsewhere,
+ * is another question, and no permit answers it: two etcds of one ID destroy each other. */
 static struct join_decision start_listed(const struct join_facts *facts, const struct member *ours)
 {
     const struct member_list *list = &facts->view->list;
@@ -108,23 +114,25 @@ static struct join_decision start_listed(const struct join_facts *facts, const s
         return about_us(facts, join_refuse(REASON_ENTRY_ELSEWHERE));
     if (facts->our_id_is_heard)
         return about_us(facts, join_refuse(REASON_COPY_CONNECTED));
-    if (facts->our_gauge == GAUGE_CONNECTED && facts->looked_for_ms < JOIN_LOOK_MS) /* it may leak: by then the leader has heard, or not */
+    if (facts->our_gauge == GAUGE_CONNECTED &&
+        facts->looked_for_ms < JOIN_LOOK_MS) /* it may leak: by then the leader has heard, or not */
         return about_us(facts, join_wait(REASON_COPY_CONNECTED_WAIT, JOIN_AGAIN_SOON_MS));
     for (size_t i = 0; i < list->count; i++)
         if (!member_id_equals(list->members[i].id, ours->id) && holds_our_url(facts, &list->members[i]))
             return join_about(join_refuse(REASON_URL_HELD_BY_OTHER), list->members[i].id, facts->wal.cluster);
-    /* A voter corrects its entry itself once its new address takes connections (url_decision.h). etcd's update drops the learner flag (fixed in 3.5.31
-     * and 3.6.12 only), so a learner is taken out and joins again. */
+    /* A voter corrects its entry itself once its new address takes connections (url_decision.h). etcd's update drops
+     * the learner flag (fixed in 3.5.31 and 3.6.12 only), so a learner is taken out and joins again. */
     if (is_elsewhere && ours->is_learner)
         return about_us(facts, join_act(JOIN_REMOVE, REASON_LEARNER_URLS_CHANGED));
-    /* Volumes came back from a backup and are a quorum again. Where the terms of both logs agree, raft would go on behind what we have, and this member
-     * would serve other keys than the rest. */
+    /* Volumes came back from a backup and are a quorum again. Where the terms of both logs agree, raft would go on
+     * behind what we have, and this member would serve other keys than the rest. */
     if (join_cluster_is_older(facts))
         return about_us(facts, join_wait(REASON_CLUSTER_IS_OLDER, JOIN_AGAIN_MS));
     /* The others are a quorum without us, which this data has never heard of. */
     if (join_would_lead_alone(facts) && member_list_voter_count(list) > 2)
         return about_us(facts, join_act(JOIN_REMOVE, REASON_OLDER_THAN_CLUSTER));
-    return join_object_to_start(facts, &objection) ? objection : about_us(facts, join_act(JOIN_START, REASON_START_LISTED));
+    return join_object_to_start(facts, &objection) ? objection
+                                                   : about_us(facts, join_act(JOIN_START, REASON_START_LISTED));
 }
 
 struct join_decision join_with_ids(const struct join_facts *facts)

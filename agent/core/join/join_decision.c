@@ -85,7 +85,8 @@ static bool guard_etcd_lives(const struct join_facts *facts, struct join_decisio
     return true;
 }
 
-/* G2, the half that needs no look: this very pod was removed while it ran. (The other half stands at J4, after the left mark.) */
+/* G2, the half that needs no look: this very pod was removed while it ran. (The other half stands at J4, after the left
+ * mark.) */
 static bool guard_pod_was_removed(const struct join_facts *facts, struct join_decision *out)
 {
     if (!facts->pod_turned_removed || facts->settings.rejoin == REJOIN_ALWAYS)
@@ -134,8 +135,9 @@ static bool endpoints_disagree(const struct cluster_view *view)
     return false;
 }
 
-/* G5. The observer has left out what may be dropped; whatever still answers another cluster's ID is a reason to stop. To forget the recorded cluster, and
- * join another one, is offered only where nobody is left who could bring it back. */
+/* G5. The observer has left out what may be dropped; whatever still answers another cluster's ID is a reason to stop.
+ * To forget the recorded cluster, and join another one, is offered only where nobody is left who could bring it back.
+ */
 static bool guard_clusters(const struct join_facts *facts, struct join_decision *out)
 {
     const struct cluster_view *view = facts->view;
@@ -164,18 +166,21 @@ static bool guard_clusters(const struct join_facts *facts, struct join_decision 
     return true;
 }
 
-/* J5. Neither started nor taken as lost; a person names the slot, because such data has no ID. Of a removed member, whose data was being moved aside when the
- * power failed, its ID may be left: that is dead with a database or without. */
+/* J5. Neither started nor taken as lost; a person names the slot, because such data has no ID. Of a removed member,
+ * whose data was being moved aside when the power failed, its ID may be left: that is dead with a database or without.
+ */
 static struct join_decision join_with_unreadable(const struct join_facts *facts)
 {
     bool is_torn = facts->wal.state == WAL_TORN;
     struct join_decision decision = join_refuse(is_torn ? REASON_DATA_TORN : REASON_DATA_UNREADABLE);
 
-    if (join_data_is_dead(facts) && (join_live(facts) != LIVE_REACHABLE || member_list_find(&facts->view->list, facts->wal.member) == NULL))
+    if (join_data_is_dead(facts) &&
+        (join_live(facts) != LIVE_REACHABLE || member_list_find(&facts->view->list, facts->wal.member) == NULL))
         return join_with_ids(facts);
     if (is_torn && facts->settings.unreadable_data == DATA_POLICY_ACT)
         return join_act(JOIN_ARCHIVE, REASON_ARCHIVE_UNREADABLE);
-    /* Where no quorum lives without it, this data may be what is missing to one: the disk can perhaps be mended. And another user can read it. */
+    /* Where no quorum lives without it, this data may be what is missing to one: the disk can perhaps be mended. And
+     * another user can read it. */
     return join_live(facts) != LIVE_REACHABLE || facts->wal.is_denied
                ? decision
                : join_with_help(decision, PERMIT_ARCHIVE, 0, facts->settings.slot_name);
@@ -185,9 +190,12 @@ static struct join_decision join_with_unreadable(const struct join_facts *facts)
 static struct join_decision join_with_remains(const struct join_facts *facts)
 {
     struct our_entry entry = our_entry_find(facts);
-    bool is_own_join = entry.state == OUR_ENTRY_NOT_STARTED && member_id_equals(entry.member->id, facts->volume.join_record.member);
-    /* That the nonce is unused may only mean that nobody could write it down: a database with keys was a cluster's, and can be restored. */
-    bool is_own_founding = facts->volume.nonce[0] != '\0' && !facts->volume.nonce_was_used && facts->remains_hold_keys == TRI_NO;
+    bool is_own_join =
+        entry.state == OUR_ENTRY_NOT_STARTED && member_id_equals(entry.member->id, facts->volume.join_record.member);
+    /* That the nonce is unused may only mean that nobody could write it down: a database with keys was a cluster's, and
+     * can be restored. */
+    bool is_own_founding =
+        facts->volume.nonce[0] != '\0' && !facts->volume.nonce_was_used && facts->remains_hold_keys == TRI_NO;
 
     if (is_own_join || is_own_founding)
         return join_act(JOIN_DELETE_REMAINS, REASON_DELETE_OWN_REMAINS);
@@ -200,13 +208,15 @@ struct join_decision join_decide_by_rows(const struct join_facts *facts)
 {
     struct join_decision decision;
 
-    if (guard_etcd_lives(facts, &decision) || guard_pod_was_removed(facts, &decision) || guard_data_place(facts, &decision))
+    if (guard_etcd_lives(facts, &decision) || guard_pod_was_removed(facts, &decision) ||
+        guard_data_place(facts, &decision))
         return decision;
     if (facts->wal.state == WAL_UNKNOWN || join_live(facts) == LIVE_UNKNOWN)
         return join_wait(REASON_FACTS_INCOMPLETE, JOIN_AGAIN_SOON_MS);
     if (join_follows_restore(facts, &decision) || join_is_given_up(facts, &decision))
         return decision;
-    if (join_object_to_foreign(facts, &decision) || guard_clusters(facts, &decision) || join_object_to_return(facts, &decision))
+    if (join_object_to_foreign(facts, &decision) || guard_clusters(facts, &decision) ||
+        join_object_to_return(facts, &decision))
         return decision;
 
     switch (facts->wal.state) {

@@ -1,5 +1,6 @@
-/* G4 and the strays of G5: whose is this data, and whose are the answers? The word of the data's own cluster, read from a quorum, counts for more
- * than the set record's. No command is offered that moves data which a quorum may be missing. */
+/* G4 and the strays of G5: whose is this data, and whose are the answers? The word of the data's own cluster, read from
+ * a quorum, counts for more than the set record's. No command is offered that moves data which a quorum may be missing.
+ */
 #include <string.h>
 
 #include "join_rows.h"
@@ -16,7 +17,8 @@ static enum standing standing_of(const struct join_facts *facts)
 {
     const struct member *ours;
 
-    if (facts->wal.state != WAL_IDS || join_live(facts) != LIVE_REACHABLE || !cluster_id_equals(facts->view->cluster, facts->wal.cluster))
+    if (facts->wal.state != WAL_IDS || join_live(facts) != LIVE_REACHABLE ||
+        !cluster_id_equals(facts->view->cluster, facts->wal.cluster))
         return STANDING_UNKNOWN;
     ours = member_list_find(&facts->view->list, facts->wal.member);
     if (ours == NULL)
@@ -24,8 +26,8 @@ static enum standing standing_of(const struct join_facts *facts)
     return join_is_here(facts, ours) ? STANDING_HERE : STANDING_ELSEWHERE;
 }
 
-/* Why this data is not ours to start, REASON_UNKNOWN when nothing speaks against it. A member that its own quorum lists at our address is no
- * stranger, whatever somebody wrote into the record since. */
+/* Why this data is not ours to start, REASON_UNKNOWN when nothing speaks against it. A member that its own quorum lists
+ * at our address is no stranger, whatever somebody wrote into the record since. */
 static enum reason foreign_reason(const struct join_facts *facts)
 {
     const struct set_record *record = facts->record;
@@ -50,7 +52,8 @@ static struct join_decision refuse_foreign(const struct join_facts *facts, enum 
     uint64_t id = facts->wal.member.value;
 
     if (facts->wal.state == WAL_NONE)
-        return join_with_help(decision, PERMIT_ARCHIVE, 0, facts->settings.slot_name); /* data without an ID is named by the slot */
+        return join_with_help(decision, PERMIT_ARCHIVE, 0,
+                              facts->settings.slot_name); /* data without an ID is named by the slot */
     /* A quorum has removed its member, and where the pod goes on is known. */
     if (standing_of(facts) == STANDING_REMOVED && cluster_id_is_known(join_anchor(facts)))
         return join_with_help(decision, PERMIT_ARCHIVE, id, NULL);
@@ -77,15 +80,16 @@ struct cluster_id join_wanted_cluster(const struct join_facts *facts)
     return facts->wal.state == WAL_IDS ? facts->wal.cluster : join_anchor(facts);
 }
 
-/* With data of a cluster that the operator, the record or this very volume names as ours, or that its own quorum lists, an outage must heal whatever
- * else answers. */
+/* With data of a cluster that the operator, the record or this very volume names as ours, or that its own quorum lists,
+ * an outage must heal whatever else answers. */
 static bool data_is_surely_ours(const struct join_facts *facts)
 {
     struct cluster_id anchor = join_anchor(facts);
 
     if (facts->wal.state != WAL_IDS)
         return false;
-    if (facts->is_start_permitted || standing_of(facts) == STANDING_HERE || cluster_id_equals(facts->wal.cluster, anchor))
+    if (facts->is_start_permitted || standing_of(facts) == STANDING_HERE ||
+        cluster_id_equals(facts->wal.cluster, anchor))
         return true;
     return !cluster_id_is_known(anchor) && facts->volume.is_another_slots == TRI_NO &&
            strcmp(facts->volume.owner_slot, facts->settings.slot_name) == 0 &&
@@ -104,7 +108,8 @@ enum stray_verdict stray_judge(const struct join_facts *facts, const struct endp
     if (facts->record != NULL && facts->record->state == RECORD_CLUSTER && facts->record->restore.id[0] != '\0' &&
         set_record_replaced(facts->record, endpoint->cluster))
         return STRAY_DROP;
-    if (facts->record != NULL && facts->record->state != RECORD_UNREADABLE && set_record_forgot(facts->record, endpoint->cluster) &&
+    if (facts->record != NULL && facts->record->state != RECORD_UNREADABLE &&
+        set_record_forgot(facts->record, endpoint->cluster) &&
         !cluster_id_equals(endpoint->cluster, ours)) /* also while nothing says which one is ours: it is not that one */
         return endpoint->is_remembered ? STRAY_DROP : STRAY_REFUSE;
     if (!cluster_id_differs(endpoint->cluster, ours))

@@ -1,5 +1,6 @@
-/* A permit answers a question that was asked: no row looks for one, and only where a row says REFUSE or WAIT is the one asked that would let it pass. So a
- * permit that is left over from another day holds nothing up, and is not used up by what needs none (docs/design.md, Permits). */
+/* A permit answers a question that was asked: no row looks for one, and only where a row says REFUSE or WAIT is the one
+ * asked that would let it pass. So a permit that is left over from another day holds nothing up, and is not used up by
+ * what needs none (docs/design.md, Permits). */
 #include "join_rows.h"
 
 /* The first that fits and was given. `needs_room`: for the new data, beside what is moved aside. */
@@ -51,30 +52,36 @@ static const struct permit *find(const struct join_facts *facts, const struct jo
 {
     const struct set_record *record = facts->record;
 
-    if (kind == PERMIT_REPLACE) /* it stands for a missing record and for unreadable gauges, never against a sign of life */
+    if (kind ==
+        PERMIT_REPLACE) /* it stands for a missing record and for unreadable gauges, never against a sign of life */
         return facts->our_gauge != GAUGE_CONNECTED ? given(facts, kind, no->target.value, NULL) : NULL;
     if (kind == PERMIT_START && facts->wal.state != WAL_IDS)
         return NULL;
     if (kind != PERMIT_FORGET) /* data without an ID, or of which an ID is all that can be read, is named by the slot */
-        return given(facts, kind, facts->wal.member.value, facts->wal.state == WAL_IDS ? NULL : facts->settings.slot_name);
+        return given(facts, kind, facts->wal.member.value,
+                     facts->wal.state == WAL_IDS ? NULL : facts->settings.slot_name);
     if (no->reason == REASON_CLAIMED_BY_OTHER)
         return given(facts, kind, 0, record->claim.nonce);
-    return no->reason == REASON_MOVED_AWAY || join_may_forget(facts) ? given(facts, kind, record->cluster.value, NULL) : NULL;
+    return no->reason == REASON_MOVED_AWAY || join_may_forget(facts) ? given(facts, kind, record->cluster.value, NULL)
+                                                                     : NULL;
 }
 
-static struct join_decision carry_out(const struct join_facts *facts, const struct join_decision *no, const struct answer *answer)
+static struct join_decision carry_out(const struct join_facts *facts, const struct join_decision *no,
+                                      const struct answer *answer)
 {
     struct join_decision objection;
     struct join_facts answered;
 
-    if (answer->action == JOIN_START) { /* it says whose data this is, and that it may lead: the rows may refuse for another reason */
+    if (answer->action ==
+        JOIN_START) { /* it says whose data this is, and that it may lead: the rows may refuse for another reason */
         answered = *facts;
         answered.is_start_permitted = true;
         return join_decide_by_rows(&answered);
     }
     if (answer->needs_room)
         return join_set_aside(facts, answer->then);
-    if (answer->action == JOIN_REMOVE && join_object_to_etcd(facts, &objection)) /* else a voter fewer, and nobody in its place */
+    if (answer->action == JOIN_REMOVE &&
+        join_object_to_etcd(facts, &objection)) /* else a voter fewer, and nobody in its place */
         return objection;
     if (answer->action == JOIN_REMOVE)
         return join_about(join_act(JOIN_REMOVE, answer->then), no->target, no->cluster);
@@ -88,7 +95,8 @@ struct join_decision join_ask_permits(const struct join_facts *facts, struct joi
     /* One question may lead to the next: what is moved aside by a permit may find no room. Each row is asked once. */
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
         bool is_no = decision.action == JOIN_REFUSE || decision.action == JOIN_WAIT;
-        const struct permit *permit = is_no && decision.reason == answers[i].question ? find(facts, &decision, answers[i].kind) : NULL;
+        const struct permit *permit =
+            is_no && decision.reason == answers[i].question ? find(facts, &decision, answers[i].kind) : NULL;
         if (permit == NULL)
             continue;
         decision = carry_out(facts, &decision, &answers[i]);
@@ -98,4 +106,7 @@ struct join_decision join_ask_permits(const struct join_facts *facts, struct joi
     return decision;
 }
 
-struct join_decision join_decide(const struct join_facts *facts) { return join_ask_permits(facts, join_decide_by_rows(facts)); }
+struct join_decision join_decide(const struct join_facts *facts)
+{
+    return join_ask_permits(facts, join_decide_by_rows(facts));
+}

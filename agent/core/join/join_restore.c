@@ -1,6 +1,6 @@
-/* Rows R0 to R8 of the join table (docs/design.md, Restore): a member's part in a restore request. The request is an explicit instruction
- * that names the bootstrap member, so the bootstrap policy and the rules that protect an ordinary bootstrap do not apply. What protects it
- * instead is that every member has confirmed its stop or was declared lost. */
+/* Rows R0 to R8 of the join table (docs/design.md, Restore): a member's part in a restore request. The request is an
+ * explicit instruction that names the bootstrap member, so the bootstrap policy and the rules that protect an ordinary
+ * bootstrap do not apply. What protects it instead is that every member has confirmed its stop or was declared lost. */
 #include <string.h>
 
 #include "join_rows.h"
@@ -88,8 +88,8 @@ bool join_bootstraps_restore(const struct join_facts *facts)
            strcmp(facts->record->restore.slot, facts->settings.slot_name) == 0;
 }
 
-/* Only the record says whether a restored cluster is this set's. It may be unrecorded and about to be superseded, or be another site's. A
- * set that has no access to its record takes no part in restores. */
+/* Only the record says whether a restored cluster is this set's. It may be unrecorded and about to be superseded, or be
+ * another site's. A set that has no access to its record takes no part in restores. */
 static bool would_join_restored_cluster(const struct join_facts *facts)
 {
     return facts->wal.state == WAL_NONE && facts->is_cluster_restored && !facts->is_record_denied &&
@@ -127,5 +127,6 @@ bool join_needs_restore(const struct join_facts *facts, const struct join_decisi
 {
     return decision->reason == REASON_QUORUM_LOST ||
            (decision->reason == REASON_CLUSTERS_DISAGREE && cluster_id_is_known(facts->restored.cluster)) ||
-           (decision->reason == REASON_RECORD_HAS_CLUSTER && decision->would_help.kind == PERMIT_UNKNOWN && join_may_forget(facts));
+           (decision->reason == REASON_RECORD_HAS_CLUSTER && decision->would_help.kind == PERMIT_UNKNOWN &&
+            join_may_forget(facts));
 }

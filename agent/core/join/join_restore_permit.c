@@ -1,5 +1,7 @@
-/* B1. A set gives its cluster up for a snapshot: the permit restore=CLUSTER_ID in the set record, where --restore-from is given; a permit that is left over alone holds nobody up. It is
- * the one that is looked for, since it stops what would start by itself. Nothing is given up before the snapshot is here, and who founds by the rows of an empty set begins. */
+/* B1. A set gives its cluster up for a snapshot: the permit restore=CLUSTER_ID in the set record, where --restore-from
+ * is given; a permit that is left over alone holds nobody up. It is the one that is looked for, since it stops what
+ * would start by itself. Nothing is given up before the snapshot is here, and who founds by the rows of an empty set
+ * begins. */
 #include "join_rows.h"
 
 /* What the volume holds, or held when it could still be read. */
@@ -10,7 +12,8 @@ static struct cluster_id cluster_of_data(const struct join_facts *facts)
     return facts->wal.state == WAL_IDS ? facts->wal.cluster : facts->volume.cluster;
 }
 
-/* Data goes aside, and what the volume remembers with it. Who has none keeps its memories, but for those of a cluster that `record` forgot: they may speak against founding. */
+/* Data goes aside, and what the volume remembers with it. Who has none keeps its memories, but for those of a cluster
+ * that `record` forgot: they may speak against founding. */
 static struct volume_facts volume_upon(const struct join_facts *facts, const struct set_record *record)
 {
     struct volume_facts volume = facts->volume;
@@ -42,7 +45,8 @@ static struct join_decision wait_with(const struct join_facts *facts, const stru
         founding->reason == REASON_SNAPSHOT_TOO_NEW || founding->reason == REASON_NOTES_UNREADABLE ||
         founding->reason == REASON_VOLUME_HAS_TRACE || founding->reason == REASON_NONCE_USED)
         return *founding;
-    if (founding->reason == REASON_FOUND || founding->reason == REASON_FOUNDING_PLANNED || founding->reason == REASON_RESTORE_UNSAID)
+    if (founding->reason == REASON_FOUND || founding->reason == REASON_FOUNDING_PLANNED ||
+        founding->reason == REASON_RESTORE_UNSAID)
         reason = REASON_RESTORE_UNSAID;
     else if (founding->reason == REASON_NOT_THE_ONE || founding->reason == REASON_CLAIMED_BY_OTHER)
         reason = REASON_RESTORE_AWAITED;
@@ -74,7 +78,8 @@ static bool new_cluster_answers(const struct join_facts *facts)
     return false;
 }
 
-/* The cluster of this data has been given up. Whoever founds moves it aside first, the others when the new cluster stands. */
+/* The cluster of this data has been given up. Whoever founds moves it aside first, the others when the new cluster
+ * stands. */
 static struct join_decision make_way(const struct join_facts *facts)
 {
     struct join_decision founding = {.reason = REASON_FOUND_FROM_SNAPSHOT};
@@ -83,7 +88,8 @@ static struct join_decision make_way(const struct join_facts *facts)
         founding = found_upon(facts, facts->record);
     if (founding.reason != REASON_FOUND_FROM_SNAPSHOT && new_cluster_answers(facts))
         founding = join_wait(REASON_CLAIMED_BY_OTHER, JOIN_AGAIN_MS);
-    return founding.reason == REASON_FOUND_FROM_SNAPSHOT ? join_set_aside(facts, REASON_ARCHIVE_REPLACED) : wait_with(facts, &founding);
+    return founding.reason == REASON_FOUND_FROM_SNAPSHOT ? join_set_aside(facts, REASON_ARCHIVE_REPLACED)
+                                                         : wait_with(facts, &founding);
 }
 
 bool join_is_given_up(const struct join_facts *facts, struct join_decision *out)
@@ -104,8 +110,10 @@ bool join_is_given_up(const struct join_facts *facts, struct join_decision *out)
     }
     if (!set_record_replaced(record, ours))
         return false;
-    /* A quorum of that cluster lives, whatever the record says. After a request, that quorum is another site's half of a split brain. */
-    if (join_live(facts) == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, ours) && record->restore.id[0] == '\0')
+    /* A quorum of that cluster lives, whatever the record says. After a request, that quorum is another site's half of
+     * a split brain. */
+    if (join_live(facts) == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, ours) &&
+        record->restore.id[0] == '\0')
         return false;
     *out = make_way(facts);
     return true;

@@ -66,8 +66,8 @@ static size_t others_remembered(const struct join_facts *facts)
     return others;
 }
 
-/* Whoever is remembered and is no slot that came up empty may hold the data: one that founded or joined and could not tell the record its slot, or a
- * member of another set. */
+/* Whoever is remembered and is no slot that came up empty may hold the data: one that founded or joined and could not
+ * tell the record its slot, or a member of another set. */
 bool join_may_forget(const struct join_facts *facts)
 {
     const struct set_record *record = facts->record;
@@ -98,7 +98,10 @@ bool join_copy_answers(const struct join_facts *facts)
     return cluster_view_who_answers_as(facts->view, facts->wal.cluster, facts->wal.member) != NULL;
 }
 
-enum live_cluster join_live(const struct join_facts *facts) { return facts->view == NULL ? LIVE_UNKNOWN : facts->view->live; }
+enum live_cluster join_live(const struct join_facts *facts)
+{
+    return facts->view == NULL ? LIVE_UNKNOWN : facts->view->live;
+}
 
 int64_t join_size_to_come(const struct cluster_view *view)
 {
@@ -116,7 +119,8 @@ int64_t join_size_to_come(const struct cluster_view *view)
 
 struct join_decision join_set_aside(const struct join_facts *facts, enum reason reason)
 {
-    const char *slot = facts->wal.state == WAL_IDS ? NULL : facts->settings.slot_name; /* data without an ID is named by the slot */
+    const char *slot =
+        facts->wal.state == WAL_IDS ? NULL : facts->settings.slot_name; /* data without an ID is named by the slot */
     int64_t needed_bytes = join_size_to_come(facts->view);
     struct join_decision decision = join_act(JOIN_ARCHIVE, reason);
 

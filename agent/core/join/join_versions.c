@@ -24,7 +24,8 @@ static bool object(const struct join_facts *facts, enum version_conflict conflic
 
     if (conflict == VERSION_CONFLICT_NONE)
         return false;
-    *out = join_about(join_refuse(reason_for(conflict)), oldest != NULL ? oldest->id : (struct member_id){0}, facts->view->cluster);
+    *out = join_about(join_refuse(reason_for(conflict)), oldest != NULL ? oldest->id : (struct member_id){0},
+                      facts->view->cluster);
     return true;
 }
 
@@ -34,10 +35,12 @@ bool join_object_to_versions(const struct join_facts *facts, struct join_decisio
     enum version_conflict conflict;
     enum versions_told told;
 
-    if (join_live(facts) != LIVE_REACHABLE && !facts->has_own_list) /* without a quorum one member's own list may have to do */
+    if (join_live(facts) != LIVE_REACHABLE &&
+        !facts->has_own_list) /* without a quorum one member's own list may have to do */
         return false;
     if (facts->downgrade_to[0] != '\0') { /* nobody is taken out either for whom nobody could come */
-        *out = join_about(join_wait(REASON_DOWNGRADE_IS_ON, JOIN_AGAIN_MS), (struct member_id){0}, facts->view->cluster);
+        *out =
+            join_about(join_wait(REASON_DOWNGRADE_IS_ON, JOIN_AGAIN_MS), (struct member_id){0}, facts->view->cluster);
         return true;
     }
     told = member_versions(facts->view, &members);

@@ -4,7 +4,8 @@
 
 #include "join_rows.h"
 
-/* J10, J11, J13: may an etcd of our version become a member? True: *out says why not. Unknown versions object to nothing. */
+/* J10, J11, J13: may an etcd of our version become a member? True: *out says why not. Unknown versions object to
+ * nothing. */
 bool join_object_to_versions(const struct join_facts *facts, struct join_decision *out);
 /* J3: may our member's etcd start on its data as this version? Asked only where the others could be heard (I10). */
 bool join_object_to_start(const struct join_facts *facts, struct join_decision *out);

@@ -4,8 +4,8 @@
 
 #include "usher/core/sidecar/quorum.h"
 
-bool quorum_is_lost(const struct set_record *record, const char *empty_slot, const struct member_id *voters, size_t voter_count,
-                    size_t *out_lost)
+bool quorum_is_lost(const struct set_record *record, const char *empty_slot, const struct member_id *voters,
+                    size_t voter_count, size_t *out_lost)
 {
     size_t lost = 0;
 

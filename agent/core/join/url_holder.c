@@ -43,7 +43,10 @@ static const char *common_address(const struct url_place *a, const struct url_pl
     return NULL;
 }
 
-static bool is_each_ones_own(const char *address) { return strncmp(address, "127.0.0.1:", 10) == 0 || strncmp(address, "[::1]:", 6) == 0; }
+static bool is_each_ones_own(const char *address)
+{
+    return strncmp(address, "127.0.0.1:", 10) == 0 || strncmp(address, "[::1]:", 6) == 0;
+}
 
 bool url_places_meet(const struct url_place *a, size_t a_count, const struct url_place *b, size_t b_count)
 {
@@ -56,7 +59,8 @@ bool url_places_meet(const struct url_place *a, size_t a_count, const struct url
     return false;
 }
 
-struct members_here url_find_here(const struct url_list *urls, const struct member_list *list, const struct url_place *places)
+struct members_here url_find_here(const struct url_list *urls, const struct member_list *list,
+                                  const struct url_place *places)
 {
     const struct url_place *theirs = places + urls->count;
     struct members_here here = {0};
@@ -68,7 +72,8 @@ struct members_here url_find_here(const struct url_list *urls, const struct memb
 }
 
 /* Through which address our URL leads to that member; "" = through localhost, NULL = it does not. */
-static const char *way_to(const char *url, const struct url_place *ours, const struct member *member, const struct url_place *theirs)
+static const char *way_to(const char *url, const struct url_place *ours, const struct member *member,
+                          const struct url_place *theirs)
 {
     for (size_t i = 0; i < member->peer_urls.count; i++) {
         const char *address = common_address(ours, &theirs[i]);
@@ -86,7 +91,8 @@ static struct url_holder holder_of(const char *url, const struct url_place *ours
     struct url_holder holder = {0};
 
     for (size_t i = 0; i < list->count; theirs += list->members[i++].peer_urls.count) {
-        const char *address = member_id_equals(list->members[i].id, except) ? NULL : way_to(url, ours, &list->members[i], theirs);
+        const char *address =
+            member_id_equals(list->members[i].id, except) ? NULL : way_to(url, ours, &list->members[i], theirs);
         if (address == NULL)
             continue;
         holder.is_held = true;
@@ -98,8 +104,8 @@ static struct url_holder holder_of(const char *url, const struct url_place *ours
     return holder;
 }
 
-struct url_holder url_holder_find(const struct url_list *urls, const struct member_list *list, const struct url_place *places,
-                                  struct member_id except)
+struct url_holder url_holder_find(const struct url_list *urls, const struct member_list *list,
+                                  const struct url_place *places, struct member_id except)
 {
     struct url_holder holder = {0};
 

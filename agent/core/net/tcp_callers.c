@@ -9,7 +9,8 @@ static void take_line(struct tcp_callers *callers, uint16_t port, const char *te
     struct tcp_caller *caller = &callers->of[callers->count];
     struct tcp_line line;
 
-    if (port == 0 || callers->count == TCP_CALLERS_MAX || !tcp_line_read(text, &line) || line.ours.port != port || !line.is_taken)
+    if (port == 0 || callers->count == TCP_CALLERS_MAX || !tcp_line_read(text, &line) || line.ours.port != port ||
+        !line.is_taken)
         return;
     memcpy(caller->address, line.theirs.address, sizeof caller->address);
     caller->port = (uint16_t)line.theirs.port;

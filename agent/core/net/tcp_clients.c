@@ -6,7 +6,8 @@
 
 static bool is_of_this_machine(const struct tcp_line *line)
 {
-    static const uint8_t loopback[] = {[10] = 0xff, [11] = 0xff, [12] = 127}; /* of IPv6 there is one address, which both ends have */
+    static const uint8_t loopback[] = {
+        [10] = 0xff, [11] = 0xff, [12] = 127}; /* of IPv6 there is one address, which both ends have */
 
     return memcmp(line->ours.address, line->theirs.address, TCP_ADDRESS_BYTES) == 0 ||
            memcmp(line->theirs.address, loopback, sizeof loopback) == 0;

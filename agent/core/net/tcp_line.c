@@ -28,7 +28,8 @@ static bool read_hex(const char **at, size_t digits, uint32_t *out)
     return true;
 }
 
-/* The kernel prints each 32 bits of an address as a number of this machine, whose bytes in memory are in network order. */
+/* The kernel prints each 32 bits of an address as a number of this machine, whose bytes in memory are in network order.
+ */
 static bool read_end(const char **at, struct tcp_end *out)
 {
     static const uint8_t mapped[TCP_ADDRESS_BYTES] = {[10] = 0xff, [11] = 0xff};
@@ -61,8 +62,8 @@ bool tcp_line_read(const char *line, struct tcp_line *out)
     struct tcp_line read;
     uint32_t state;
 
-    if (!skip(&at, ':') || !skip(&at, ' ') || !read_end(&at, &read.ours) || !skip(&at, ' ') || !read_end(&at, &read.theirs) ||
-        !skip(&at, ' ') || !read_hex(&at, 2, &state) || state != ESTABLISHED)
+    if (!skip(&at, ':') || !skip(&at, ' ') || !read_end(&at, &read.ours) || !skip(&at, ' ') ||
+        !read_end(&at, &read.theirs) || !skip(&at, ' ') || !read_hex(&at, 2, &state) || state != ESTABLISHED)
         return false;
     read.is_taken = has_inode(at);
     *out = read;

@@ -16,10 +16,11 @@ static bool login_is_under_way(const struct cluster_view *view)
 struct order_decision order_objection(const struct cluster_view *view)
 {
     if (view->live != LIVE_REACHABLE) /* who lives and does not let us in has no lost quorum */
-        return (struct order_decision){.action = ORDER_WAIT,
-                                       .reason = view->access != REASON_UNKNOWN ? view->access : REASON_ORDER_NO_QUORUM};
+        return (struct order_decision){
+            .action = ORDER_WAIT, .reason = view->access != REASON_UNKNOWN ? view->access : REASON_ORDER_NO_QUORUM};
     if (view->access != REASON_UNKNOWN)
-        return (struct order_decision){.action = login_is_under_way(view) ? ORDER_WAIT : ORDER_REFUSE, .reason = view->access};
+        return (struct order_decision){.action = login_is_under_way(view) ? ORDER_WAIT : ORDER_REFUSE,
+                                       .reason = view->access};
     if (cluster_view_leader(view) == NULL)
         return (struct order_decision){.action = ORDER_WAIT, .reason = REASON_ORDER_NO_LEADER};
     return (struct order_decision){0};
@@ -29,8 +30,10 @@ struct order_decision order_move_leader(const struct cluster_view *view, enum re
 {
     const struct endpoint_view *leader = cluster_view_leader(view);
 
-    if (leader != NULL && version_is_known(version_parse(leader->version)) && !etcd_has(version_parse(leader->version), ETCD_MOVES_LEADER))
-        return (struct order_decision){.action = ORDER_REFUSE, .reason = REASON_HANDOVER_TOO_OLD, .target = leader->member};
+    if (leader != NULL && version_is_known(version_parse(leader->version)) &&
+        !etcd_has(version_parse(leader->version), ETCD_MOVES_LEADER))
+        return (struct order_decision){
+            .action = ORDER_REFUSE, .reason = REASON_HANDOVER_TOO_OLD, .target = leader->member};
     return (struct order_decision){.action = ORDER_MOVE_LEADER, .reason = reason, .target = to};
 }
 
@@ -40,7 +43,8 @@ static bool has_host(const char *url, const char *word)
     const char *host = strstr(url, "://");
     size_t length = strlen(word);
 
-    return host != NULL && length > 0 && strncmp(host + 3, word, length) == 0 && (host[3 + length] == ':' || host[3 + length] == '\0');
+    return host != NULL && length > 0 && strncmp(host + 3, word, length) == 0 &&
+           (host[3 + length] == ':' || host[3 + length] == '\0');
 }
 
 static bool lives_at(const struct member *member, const char *word)
@@ -54,9 +58,15 @@ static bool lives_at(const struct member *member, const char *word)
     return false;
 }
 
-static bool has_name(const struct member *member, const char *word) { return word[0] != '\0' && strcmp(member->name, word) == 0; }
+static bool has_name(const struct member *member, const char *word)
+{
+    return word[0] != '\0' && strcmp(member->name, word) == 0;
+}
 
-bool order_word_fits(const struct member *member, const char *word) { return lives_at(member, word) || has_name(member, word); }
+bool order_word_fits(const struct member *member, const char *word)
+{
+    return lives_at(member, word) || has_name(member, word);
+}
 
 size_t order_find_member(const struct member_list *list, const char *word, struct member_id *out_id)
 {

@@ -22,10 +22,12 @@ static bool is_done(const struct shrink_progress *progress, struct member_id id)
     return false;
 }
 
-/* Learners count, too: whoever feeds one a snapshot cannot write its own file anew before that has ended, and would stand still for so long. */
+/* Learners count, too: whoever feeds one a snapshot cannot write its own file anew before that has ended, and would
+ * stand still for so long. */
 static bool is_fit(const struct leave_facts *seen, size_t i)
 {
-    const struct endpoint_view *endpoint = cluster_view_who_answers_as(seen->view, seen->cluster, seen->view->list.members[i].id);
+    const struct endpoint_view *endpoint =
+        cluster_view_who_answers_as(seen->view, seen->cluster, seen->view->list.members[i].id);
     const struct endpoint_view *leader = cluster_view_leader(seen->view);
 
     return seen->health.is_healthy[i] && endpoint != NULL && leader != NULL &&
@@ -62,7 +64,8 @@ uint64_t shrink_compacts_to(const struct shrink_facts *facts)
 {
     const struct endpoint_view *leader = cluster_view_leader(facts->seen->view);
 
-    return facts->drops_history && leader != NULL && leader->revision > facts->keep ? leader->revision - facts->keep : 0;
+    return facts->drops_history && leader != NULL && leader->revision > facts->keep ? leader->revision - facts->keep
+                                                                                    : 0;
 }
 
 static struct order_decision settle_history(const struct shrink_facts *facts)
@@ -81,7 +84,8 @@ static const struct member *choose_next(const struct shrink_facts *facts)
     const struct member *next = member_list_find(list, facts->progress->open);
 
     for (size_t i = 0; next == NULL && i < list->count; i++)
-        if (!is_done(facts->progress, list->members[i].id) && !member_id_equals(list->members[i].id, facts->seen->leader))
+        if (!is_done(facts->progress, list->members[i].id) &&
+            !member_id_equals(list->members[i].id, facts->seen->leader))
             next = &list->members[i];
     if (next == NULL && !is_done(facts->progress, facts->seen->leader))
         next = member_list_find(list, facts->seen->leader);
@@ -108,9 +112,11 @@ int64_t shrink_needs_bytes(const struct endpoint_view *endpoint)
 enum tri shrink_has_space(const struct shrink_facts *facts, size_t index)
 {
     const struct leave_facts *seen = facts->seen;
-    const struct endpoint_view *endpoint = cluster_view_who_answers_as(seen->view, seen->cluster, seen->view->list.members[index].id);
+    const struct endpoint_view *endpoint =
+        cluster_view_who_answers_as(seen->view, seen->cluster, seen->view->list.members[index].id);
 
-    if (endpoint == NULL || shrink_needs_bytes(endpoint) == 0 || facts->free_bytes == NULL || facts->free_bytes[index] < 0)
+    if (endpoint == NULL || shrink_needs_bytes(endpoint) == 0 || facts->free_bytes == NULL ||
+        facts->free_bytes[index] < 0)
         return TRI_UNKNOWN;
     if (facts->free_bytes[index] >= shrink_needs_bytes(endpoint))
         return TRI_YES;
@@ -126,7 +132,8 @@ static struct order_decision check_space(const struct shrink_facts *facts)
         const struct member *member = &view->list.members[i];
         const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, facts->seen->cluster, member->id);
 
-        if (endpoint == NULL || member->is_learner || is_done(facts->progress, member->id) || shrink_has_space(facts, i) != TRI_NO)
+        if (endpoint == NULL || member->is_learner || is_done(facts->progress, member->id) ||
+            shrink_has_space(facts, i) != TRI_NO)
             continue;
         if (!facts->progress->is_counted && !has_alarm(view, false))
             return decided(ORDER_RECOUNT, REASON_SHRINK_RECOUNT, (struct member_id){0});
@@ -136,7 +143,8 @@ static struct order_decision check_space(const struct shrink_facts *facts)
     return (struct order_decision){0};
 }
 
-/* All others are back, or were never touched: whoever is fit has a small file already, and does not hand the office on again. */
+/* All others are back, or were never touched: whoever is fit has a small file already, and does not hand the office on
+ * again. */
 static struct order_decision hand_over(const struct leave_facts *seen)
 {
     struct leave_facts leaving = *seen;
@@ -159,14 +167,16 @@ static struct order_decision judge(const struct shrink_facts *facts, const struc
     if (endpoint != NULL && is_lean(seen->view, endpoint) && !facts->progress->is_counted)
         return decided(ORDER_RECOUNT, REASON_SHRINK_RECOUNT, (struct member_id){0});
     if (endpoint != NULL && is_lean(seen->view, endpoint))
-        return decided(ORDER_LEAVE_ALONE, is_open(facts, member->id) ? REASON_SHRINK_AFTER_ALL : REASON_SHRINK_LEAN, member->id);
+        return decided(ORDER_LEAVE_ALONE, is_open(facts, member->id) ? REASON_SHRINK_AFTER_ALL : REASON_SHRINK_LEAN,
+                       member->id);
     if (is_open(facts, member->id) && facts->progress->tries >= SHRINK_TRIES_MAX)
         return decided(ORDER_REFUSE, REASON_SHRINK_FAILED, member->id);
     switch (quorum_judge(seen->view, &seen->health, QUORUM_REMOVE, member->id)) {
     case QUORUM_ALLOWED:
         if (!facts->holds_lock) /* also for the transfer: another run may be about to pause the new leader */
             return decided(ORDER_LOCK, REASON_SHRINK_LOCK, (struct member_id){0});
-        return member_id_equals(seen->leader, member->id) ? hand_over(seen) : decided(ORDER_DEFRAGMENT, REASON_SHRINK_NEXT, member->id);
+        return member_id_equals(seen->leader, member->id) ? hand_over(seen)
+                                                          : decided(ORDER_DEFRAGMENT, REASON_SHRINK_NEXT, member->id);
     case QUORUM_LAST_VOTER:
         return decided(ORDER_DEFRAGMENT, REASON_SHRINK_ALONE, member->id);
     case QUORUM_TOO_FEW_LEFT:
@@ -183,7 +193,8 @@ struct order_decision shrink_decide(const struct shrink_facts *facts)
     struct order_decision decision = order_objection(view);
     const struct member *next;
 
-    if (decision.action == ORDER_WAIT && member_id_is_known(facts->progress->open)) /* where it is alone, there is no quorum without it */
+    if (decision.action == ORDER_WAIT &&
+        member_id_is_known(facts->progress->open)) /* where it is alone, there is no quorum without it */
         return decided(ORDER_WAIT, REASON_SHRINK_OPEN, facts->progress->open);
     if (decision.action != ORDER_UNKNOWN)
         return decision;
@@ -196,7 +207,8 @@ struct order_decision shrink_decide(const struct shrink_facts *facts)
         return settle_history(facts);
     next = choose_next(facts);
     if (next == NULL)
-        return decided(ORDER_DONE, has_alarm(view, false) ? REASON_SHRINK_DONE_ALARM : REASON_SHRINK_DONE, (struct member_id){0});
+        return decided(ORDER_DONE, has_alarm(view, false) ? REASON_SHRINK_DONE_ALARM : REASON_SHRINK_DONE,
+                       (struct member_id){0});
     decision = check_space(facts);
     return decision.action != ORDER_UNKNOWN ? decision : judge(facts, next);
 }

@@ -37,8 +37,10 @@ struct move_counts move_count(const struct move_facts *facts)
     return counts;
 }
 
-/* --- the new side is not whole yet ------------------------------------------------------------------------------------------------------- */
-/* Each pod of the new side has to be known by its ID, those beyond `whole` too: who is not known would be taken for one of the old side. */
+/* --- the new side is not whole yet
+ * ------------------------------------------------------------------------------------------------------- */
+/* Each pod of the new side has to be known by its ID, those beyond `whole` too: who is not known would be taken for one
+ * of the old side. */
 static size_t target_size(const struct move_facts *facts)
 {
     return (size_t)(facts->target.replicas > facts->target.whole ? facts->target.replicas : facts->target.whole);
@@ -69,7 +71,8 @@ static bool target_is_healthy(const struct move_facts *facts)
     return true;
 }
 
-/* --- and is: the old one goes ------------------------------------------------------------------------------------------------------------ */
+/* --- and is: the old one goes
+ * ------------------------------------------------------------------------------------------------------------ */
 static struct move_decision hand_over(const struct move_facts *facts)
 {
     const struct member_list *list = &facts->seen->view->list;
@@ -97,7 +100,8 @@ static bool url_leads_to(const char *url, const char *host, size_t length)
     return length > 0 && strncmp(at, host, length) == 0 && strchr(".:/]", at[length]) != NULL;
 }
 
-/* `pod` is NAME/ADDRESS, and ends at a comma. Members are mostly called as their pods are; else their URLs say the name, or the address. */
+/* `pod` is NAME/ADDRESS, and ends at a comma. Members are mostly called as their pods are; else their URLs say the
+ * name, or the address. */
 static bool is_of_pod(const struct member *member, const char *pod)
 {
     size_t name = strcspn(pod, "/,"), address = pod[name] == '/' ? strcspn(pod + name + 1, ",") : 0;
@@ -105,14 +109,16 @@ static bool is_of_pod(const struct member *member, const char *pod)
     if (name > 0 && strncmp(member->name, pod, name) == 0 && member->name[name] == '\0')
         return true;
     for (size_t i = 0; i < member->peer_urls.count; i++)
-        if (url_leads_to(member->peer_urls.url[i], pod, name) || url_leads_to(member->peer_urls.url[i], pod + name + 1, address))
+        if (url_leads_to(member->peer_urls.url[i], pod, name) ||
+            url_leads_to(member->peer_urls.url[i], pod + name + 1, address))
             return true;
     return false;
 }
 
 static bool has_kept_pod(const struct move_facts *facts, const struct member *member)
 {
-    for (const char *pod = facts->kept_pods; pod != NULL && *pod != '\0'; pod += strcspn(pod, ","), pod += *pod == ',' ? 1 : 0)
+    for (const char *pod = facts->kept_pods; pod != NULL && *pod != '\0';
+         pod += strcspn(pod, ","), pod += *pod == ',' ? 1 : 0)
         if (is_of_pod(member, pod))
             return true;
     return false;
@@ -171,8 +177,9 @@ static const struct member *one_of_two(const struct move_facts *facts)
     return NULL;
 }
 
-/* One member after another, each gone from the list before the next. Its pod goes first: one with an agent takes its member out by itself, and where
- * there is none, the scripts of many charts would add it anew as soon as its container starts again. */
+/* One member after another, each gone from the list before the next. Its pod goes first: one with an agent takes its
+ * member out by itself, and where there is none, the scripts of many charts would add it anew as soon as its container
+ * starts again. */
 static struct move_decision shrink(const struct move_facts *facts, const struct move_counts *counts)
 {
     const struct member *before_its_pod;
@@ -192,11 +199,13 @@ static struct move_decision objection(const struct move_facts *facts)
 {
     struct order_decision seen = order_objection(facts->seen->view);
 
-    if (facts->source.replicas < 0 || facts->target.replicas < 0 || facts->source.whole <= 0 || facts->target.whole <= 0)
+    if (facts->source.replicas < 0 || facts->target.replicas < 0 || facts->source.whole <= 0 ||
+        facts->target.whole <= 0)
         return decided(MOVE_REFUSE, REASON_MOVE_NO_NUMBER);
     if (seen.reason == REASON_ORDER_NO_QUORUM && facts->source.replicas < facts->source.whole)
         return scale(MOVE_WAIT, REASON_MOVE_SOURCE_AWAY, facts->source.whole);
-    if (seen.reason == REASON_ACCESS_LOGIN) /* logins also fail while members restart; before the first step preflight reports it */
+    if (seen.reason ==
+        REASON_ACCESS_LOGIN) /* logins also fail while members restart; before the first step preflight reports it */
         return decided(MOVE_WAIT, seen.reason);
     if (seen.action != ORDER_UNKNOWN)
         return decided(seen.action == ORDER_REFUSE ? MOVE_REFUSE : MOVE_WAIT, seen.reason);
@@ -210,7 +219,8 @@ static struct move_decision objection(const struct move_facts *facts)
 
 static bool has_begun(const struct move_facts *facts)
 {
-    return facts->is_prepared || facts->we_are_source || facts->target.replicas > 0 || facts->source.replicas < facts->source.whole;
+    return facts->is_prepared || facts->we_are_source || facts->target.replicas > 0 ||
+           facts->source.replicas < facts->source.whole;
 }
 
 struct move_decision move_decide(const struct move_facts *facts)
@@ -219,7 +229,8 @@ struct move_decision move_decide(const struct move_facts *facts)
     struct move_counts counts;
     const struct member *leader;
 
-    if (decision.step == MOVE_WAIT && !has_begun(facts)) /* the checks say why, such as a mistyped name: nobody waits for that */
+    if (decision.step == MOVE_WAIT &&
+        !has_begun(facts)) /* the checks say why, such as a mistyped name: nobody waits for that */
         return decided(MOVE_PREPARE, REASON_MOVE_PREPARE);
     if (decision.step != MOVE_UNKNOWN)
         return decision;

@@ -39,8 +39,8 @@ static bool we_are_kept_out(const struct preflight_facts *facts, struct finding 
     return say_reason(finding, facts->join->view->access);
 }
 
-/* What `init` says about this pod's own data, volume and record: a note, where it only waits for what passes by itself. What it says about the cluster
- * has rows here, which tell of all members. */
+/* What `init` says about this pod's own data, volume and record: a note, where it only waits for what passes by itself.
+ * What it says about the cluster has rows here, which tell of all members. */
 static bool init_would_not_join(const struct preflight_facts *facts, struct finding *finding)
 {
     const struct join_decision *decision = &facts->decision;
@@ -48,8 +48,10 @@ static bool init_would_not_join(const struct preflight_facts *facts, struct find
 
     if (strncmp(reason_remedy(decision->reason), "nothing", strlen("nothing")) == 0)
         finding->severity = SEVERITY_NOTE;
-    return (decision->action == JOIN_REFUSE || decision->action == JOIN_WAIT || decision->action == JOIN_HOLD_REMOVED) && is_ours &&
-           preflight_list(facts) != NULL && decision->reason != REASON_CLUSTERS_DISAGREE && say_reason(finding, decision->reason);
+    return (decision->action == JOIN_REFUSE || decision->action == JOIN_WAIT ||
+            decision->action == JOIN_HOLD_REMOVED) &&
+           is_ours && preflight_list(facts) != NULL && decision->reason != REASON_CLUSTERS_DISAGREE &&
+           say_reason(finding, decision->reason);
 }
 
 static bool init_would_remove(const struct preflight_facts *facts, struct finding *finding)
@@ -99,7 +101,9 @@ static bool an_endpoint_is_vacant(const struct preflight_facts *facts, struct fi
     return i < view->endpoint_count;
 }
 
-/* --- versions ----------------------------------------------------------------------------------------------------------------------------- */
+/* --- versions
+ * -----------------------------------------------------------------------------------------------------------------------------
+ */
 static enum version_conflict conflict(const struct preflight_facts *facts)
 {
     struct version_range members;
@@ -116,7 +120,8 @@ static bool is_too_new(const struct preflight_facts *facts, struct finding *find
 
     member_versions(facts->join->view, &members);
     if (version_is_known(members.lowest) && !etcd_has(members.lowest, ETCD_HAS_LEARNERS))
-        finding->fix = "First upgrade members older than 3.3 to 3.3 in place, one at a time. To join a 3.3 cluster, run etcd 3.4 here "
+        finding->fix = "First upgrade members older than 3.3 to 3.3 in place, one at a time. To join a 3.3 cluster, "
+                       "run etcd 3.4 here "
                        "(docs/from-old-etcd.md)";
     return conflict(facts) == VERSION_TOO_NEW;
 }
@@ -156,8 +161,8 @@ static bool some_are_early(const struct preflight_facts *facts, struct finding *
     return preflight_any(facts, finding, is_early_for_ours) && conflict(facts) == VERSION_CONFLICT_NONE;
 }
 
-/* A new member gets the whole log as long as its leader has made no snapshot, and nobody but a member's own volume tells who wrote it. Where a member of
- * ours runs already, that one has read it. */
+/* A new member gets the whole log as long as its leader has made no snapshot, and nobody but a member's own volume
+ * tells who wrote it. Where a member of ours runs already, that one has read it. */
 static bool log_may_be_too_old(const struct preflight_facts *facts, struct finding *finding)
 {
     const struct cluster_view *view = facts->join->view;
@@ -166,9 +171,10 @@ static bool log_may_be_too_old(const struct preflight_facts *facts, struct findi
 
     (void)finding;
     (void)member_versions(view, &members);
-    return leader != NULL && leader->raft_index > 0 && leader->raft_index <= SNAPSHOT_ENTRIES && conflict(facts) == VERSION_CONFLICT_NONE &&
-           etcd_has(version_parse(facts->join->etcd_version), ETCD_NEEDS_V3_MEMBERS) && version_is_known(members.highest) &&
-           !etcd_has(members.highest, ETCD_NEEDS_V3_MEMBERS);
+    return leader != NULL && leader->raft_index > 0 && leader->raft_index <= SNAPSHOT_ENTRIES &&
+           conflict(facts) == VERSION_CONFLICT_NONE &&
+           etcd_has(version_parse(facts->join->etcd_version), ETCD_NEEDS_V3_MEMBERS) &&
+           version_is_known(members.highest) && !etcd_has(members.highest, ETCD_NEEDS_V3_MEMBERS);
 }
 
 static bool has_known_fault(const struct preflight_facts *facts, size_t member)
@@ -199,7 +205,9 @@ static bool version_is_not_told(const struct preflight_facts *facts, struct find
     return preflight_list(facts) != NULL && !version_is_known(version_parse(facts->join->etcd_version));
 }
 
-/* --- members ------------------------------------------------------------------------------------------------------------------------------ */
+/* --- members
+ * ------------------------------------------------------------------------------------------------------------------------------
+ */
 static bool is_full(const struct preflight_facts *facts, struct finding *finding)
 {
     const struct cluster_view *view = facts->join->view;
@@ -229,7 +237,8 @@ static const struct member *member_at(const struct preflight_facts *facts, size_
 
 static bool is_silent_voter(const struct preflight_facts *facts, size_t member)
 {
-    return !member_at(facts, member)->is_learner && !preflight_hears(facts, member) && !preflight_lives_at_peer_url(facts, member);
+    return !member_at(facts, member)->is_learner && !preflight_hears(facts, member) &&
+           !preflight_lives_at_peer_url(facts, member);
 }
 
 static bool is_closed_to_clients(const struct preflight_facts *facts, size_t member)
@@ -259,7 +268,8 @@ static bool is_taken_all_the_same(const struct preflight_facts *facts)
             continue;
         voters++;
         there += is_silent_voter(facts, i) ? 0 : 1;
-        some_add_by_quorum |= preflight_hears(facts, i) && etcd_has(version_parse(list->members[i].version), ETCD_ADDS_BY_QUORUM);
+        some_add_by_quorum |=
+            preflight_hears(facts, i) && etcd_has(version_parse(list->members[i].version), ETCD_ADDS_BY_QUORUM);
     }
     return some_add_by_quorum && there >= quorum_size(voters + 1);
 }
@@ -305,7 +315,10 @@ static bool we_are_a_member(const struct preflight_facts *facts, struct finding 
     return member_id_is_known(facts->ours);
 }
 
-static bool is_of_bitnami(const struct preflight_facts *facts, size_t member) { return facts->members[member].how.is_of_bitnami; }
+static bool is_of_bitnami(const struct preflight_facts *facts, size_t member)
+{
+    return facts->members[member].how.is_of_bitnami;
+}
 
 static bool another_chart_rules(const struct preflight_facts *facts, struct finding *finding)
 {
@@ -326,48 +339,64 @@ static const struct preflight_row rows[] = {
     {SEVERITY_STOP, "no-cluster", nobody_answers, "no etcd member responds at the given endpoints", "{endpoints}",
      "On the source, check that its members are running:\netcdctl endpoint status --cluster --write-out=table"},
     {SEVERITY_STOP, "no-quorum", has_no_quorum, "the cluster has no quorum, so it cannot add a member", "{endpoints}",
-     "Start the voters that are down. To see which members respond:\netcdctl endpoint status --cluster --write-out=table"},
+     "Start the voters that are down. To see which members respond:\netcdctl endpoint status --cluster "
+     "--write-out=table"},
     {SEVERITY_STOP, "kept-out", we_are_kept_out, "", "{endpoints}", ""},
     {SEVERITY_STOP, "clusters-disagree", clusters_disagree, "the endpoints belong to different clusters", "{endpoints}",
      "List the endpoints of only one cluster:\n--endpoints={endpoints-of-cluster}"},
-    {SEVERITY_STOP, "version-too-new", is_too_new, "this pod's etcd is too new: the existing members would panic at every start",
+    {SEVERITY_STOP, "version-too-new", is_too_new,
+     "this pod's etcd is too new: the existing members would panic at every start",
      "etcd {our-version} here, {their-versions} in the cluster: members may differ by at most one minor version",
      "Run the cluster's version here, and upgrade all members after the migration:\n--set image.tag=v{their-version}"},
     {SEVERITY_STOP, "version-needs-patch", needs_patch,
      "with these etcd versions, members would mistake voters for learners (etcd issue 19557)",
-     "etcd {our-version} here, {their-versions} in the cluster", "First upgrade every 3.5 member to " ETCD_3_5 " or later"},
-    {SEVERITY_STOP, "version-too-old", is_too_old, "this pod's etcd would exit at startup: it is older than the cluster",
-     "etcd {our-version} here, {their-versions} in the cluster", "Run the cluster's version here:\n--set image.tag=v{their-version}"},
+     "etcd {our-version} here, {their-versions} in the cluster",
+     "First upgrade every 3.5 member to " ETCD_3_5 " or later"},
+    {SEVERITY_STOP, "version-too-old", is_too_old,
+     "this pod's etcd would exit at startup: it is older than the cluster",
+     "etcd {our-version} here, {their-versions} in the cluster",
+     "Run the cluster's version here:\n--set image.tag=v{their-version}"},
     {SEVERITY_STOP, "v2-keys", has_v2_keys, "this pod's etcd would exit because the cluster has keys in the v2 store",
      "etcd {our-version} here, {their-versions} in the cluster",
-     "Copy the v2 keys that you need to the v3 API, then delete all v2 keys (docs/from-old-etcd.md). Then remove --enable-v2 from each 3.5 "
+     "Copy the v2 keys that you need to the v3 API, then delete all v2 keys (docs/from-old-etcd.md). Then remove "
+     "--enable-v2 from each 3.5 "
      "member, and restart it once with --snapshot-count=1 and once without"},
-    {SEVERITY_STOP, "downgrade-is-on", downgrade_is_on, "a new member cannot start while a cluster downgrade is in progress",
+    {SEVERITY_STOP, "downgrade-is-on", downgrade_is_on,
+     "a new member cannot start while a cluster downgrade is in progress",
      "The downgrade target is etcd {downgrade-to}",
-     "Finish the downgrade by running that version on every member, or cancel it:\netcdctl --endpoints={endpoint} downgrade cancel"},
-    {SEVERITY_STOP, "alarm-no-space", is_full, "etcd rejects writes: a NOSPACE alarm is active (database space exceeded)", "{alarms}",
+     "Finish the downgrade by running that version on every member, or cancel it:\netcdctl --endpoints={endpoint} "
+     "downgrade cancel"},
+    {SEVERITY_STOP, "alarm-no-space", is_full,
+     "etcd rejects writes: a NOSPACE alarm is active (database space exceeded)", "{alarms}",
      "Compact (this discards the key history), defragment, and disarm the alarm:\n{make-room}"},
-    {SEVERITY_STOP, "alarm-corrupt", is_corrupt, "a CORRUPT alarm is active: a new member might receive corrupt data", "{alarms}",
+    {SEVERITY_STOP, "alarm-corrupt", is_corrupt, "a CORRUPT alarm is active: a new member might receive corrupt data",
+     "{alarms}",
      "Find the member whose hash differs, and replace it first:\netcdctl endpoint hashkv --cluster --write-out=table"},
-    {SEVERITY_STOP, "voter-away", a_voter_is_away, "etcd refuses to add a member while a voter is unavailable", "No response from {whom}",
-     "Start that member again. Only if it is permanently lost, remove it:\netcdctl --endpoints={endpoint} member remove {id}"},
+    {SEVERITY_STOP, "voter-away", a_voter_is_away, "etcd refuses to add a member while a voter is unavailable",
+     "No response from {whom}",
+     "Start that member again. Only if it is permanently lost, remove it:\netcdctl --endpoints={endpoint} member "
+     "remove {id}"},
     {SEVERITY_STOP, "learner-never-started", a_learner_never_started,
      "a learner that never started blocks new members: etcd allows one learner at a time", "{whom}",
      "Start that learner, or remove it:\netcdctl --endpoints={endpoint} member remove {id}"},
     {SEVERITY_STOP, "init-waits", init_would_not_join, "", "{disk}", ""},
-    {SEVERITY_WARN, "would-replace", init_would_remove, "this pod would remove an existing member and join as its replacement", "{whom}",
+    {SEVERITY_WARN, "would-replace", init_would_remove,
+     "this pod would remove an existing member and join as its replacement", "{whom}",
      "If that is not intended, give this pod its own peer URL and set record"},
     {SEVERITY_WARN, "voter-spared", a_voter_is_spared,
      "a voter is unavailable, so the cluster tolerates fewer failures during the migration", "No response from {whom}",
-     "Start that member again. Only if it is permanently lost, remove it:\netcdctl --endpoints={endpoint} member remove {id}"},
-    {SEVERITY_WARN, "learner-before-us", a_learner_is_before_us, "new members must wait until an existing learner is promoted",
-     "{whom}. etcd allows one learner at a time",
+     "Start that member again. Only if it is permanently lost, remove it:\netcdctl --endpoints={endpoint} member "
+     "remove {id}"},
+    {SEVERITY_WARN, "learner-before-us", a_learner_is_before_us,
+     "new members must wait until an existing learner is promoted", "{whom}. etcd allows one learner at a time",
      "No action is needed if it catches up. To see its progress:\netcdctl endpoint status --cluster --write-out=table"},
-    {SEVERITY_WARN, "client-url-unreachable", some_hide_from_clients, "no learner can be promoted while one of these members is the leader",
+    {SEVERITY_WARN, "client-url-unreachable", some_hide_from_clients,
+     "no learner can be promoted while one of these members is the leader",
      "{whom}. Promotion uses the leader's client URL, and only their peer URLs are reachable from here",
      "Allow connections from here to their client URLs: {client-urls}"},
-    {SEVERITY_WARN, "version-early", some_are_early, "etcd's upgrade guide requires newer patch releases before this minor version joins",
-     "{whom}", "First upgrade every 3.5 member to " ETCD_3_5 " or later, and every 3.6 member to " ETCD_3_6 " or later"},
+    {SEVERITY_WARN, "version-early", some_are_early,
+     "etcd's upgrade guide requires newer patch releases before this minor version joins", "{whom}",
+     "First upgrade every 3.5 member to " ETCD_3_5 " or later, and every 3.6 member to " ETCD_3_6 " or later"},
     {SEVERITY_WARN, "version-one-way", is_one_newer,
      "the migration cannot be rolled back after the last member with the older etcd has left",
      "etcd {our-version} here, {their-versions} in the cluster: the cluster version then rises to the newer one",
@@ -376,20 +405,26 @@ static const struct preflight_row rows[] = {
      "if etcd 3.5 bootstrapped the cluster, this pod's etcd may exit replaying its Raft log",
      "etcd {our-version} here, {their-versions} in the cluster, and too few writes so far for a Raft snapshot",
      "If so, restart each existing member with --snapshot-count=1, write a key, and restart it without that flag"},
-    {SEVERITY_WARN, "version-known-bad", is_known_bad, "an etcd version in use has a known bug that affects data or membership",
-     "{known-bad}", "Upgrade to a newer patch release of the same minor version before the migration"},
-    {SEVERITY_WARN, "other-chart", another_chart_rules, "the source's Helm chart removes members that it does not manage",
+    {SEVERITY_WARN, "version-known-bad", is_known_bad,
+     "an etcd version in use has a known bug that affects data or membership", "{known-bad}",
+     "Upgrade to a newer patch release of the same minor version before the migration"},
+    {SEVERITY_WARN, "other-chart", another_chart_rules,
+     "the source's Helm chart removes members that it does not manage",
      "{whom}: started by the bitnami chart's scripts",
      "Add etcd-usher to the source first (docs/drop-in.md), or disable the chart's job and hook:\n--set "
      "preUpgradeJob.enabled=false,removeMemberOnContainerTermination=false"},
-    {SEVERITY_NOTE, "other-changers", others_may_rule, "not checked: whether other automation on the source adds or removes members",
+    {SEVERITY_NOTE, "other-changers", others_may_rule,
+     "not checked: whether other automation on the source adds or removes members",
      "No etcd-usher agent responds for {whom}",
-     "Look for jobs, hooks and operators, and disable them until the migration is complete:\nkubectl get jobs,cronjobs"},
-    {SEVERITY_NOTE, "endpoint-vacant", an_endpoint_is_vacant, "some of the given endpoints have no member", "{vacant-endpoints}",
+     "Look for jobs, hooks and operators, and disable them until the migration is complete:\nkubectl get "
+     "jobs,cronjobs"},
+    {SEVERITY_NOTE, "endpoint-vacant", an_endpoint_is_vacant, "some of the given endpoints have no member",
+     "{vacant-endpoints}",
      "No action is needed if a member will join there later. Otherwise correct --endpoints; this cluster is "
      "at:\n--endpoints={endpoints-of-cluster}"},
-    {SEVERITY_NOTE, "version-not-told", version_is_not_told, "not checked: whether this pod's etcd version is compatible with the cluster",
-     "The members run {their-versions}", "Specify the etcd version that will run here:\n--etcd-version={their-version}"},
+    {SEVERITY_NOTE, "version-not-told", version_is_not_told,
+     "not checked: whether this pod's etcd version is compatible with the cluster", "The members run {their-versions}",
+     "Specify the etcd version that will run here:\n--etcd-version={their-version}"},
     {SEVERITY_NOTE, "name-shared", names_are_shared, "two members will have the same name", "{whom}",
      "In commands, identify them by member ID or host"},
     {SEVERITY_NOTE, "already-member", we_are_a_member, "this pod is already a member", "{ours}", "Nothing"},

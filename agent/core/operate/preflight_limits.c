@@ -3,7 +3,9 @@
 
 enum { PERCENT_FULL = 80, ROUND_TRIPS_AN_ELECTION = 10, HEARTBEATS_A_ROUND_TRIP = 2, LONGEST_ELECTION_MS = 50000 };
 
-/* --- room --------------------------------------------------------------------------------------------------------------------------------- */
+/* --- room
+ * ---------------------------------------------------------------------------------------------------------------------------------
+ */
 int64_t preflight_quota(const struct preflight_facts *facts)
 {
     int64_t quota_bytes = etcd_flags_quota(&facts->flags);
@@ -27,7 +29,8 @@ static bool free_space_is_unknown(const struct preflight_facts *facts, struct fi
 }
 
 /* A finding that rests on a default which our etcd may not use is no failure. */
-static void doubt_default(const struct preflight_facts *facts, enum etcd_flag flag, const char *sentence, struct finding *finding)
+static void doubt_default(const struct preflight_facts *facts, enum etcd_flag flag, const char *sentence,
+                          struct finding *finding)
 {
     if (etcd_flags_value(&facts->flags, flag)[0] != '\0')
         return;
@@ -35,10 +38,12 @@ static void doubt_default(const struct preflight_facts *facts, enum etcd_flag fl
     finding->sentence = sentence;
 }
 
-/* etcd compares the size of the file, whatever of it is in use (storage/quota.go), and its alarm holds for the whole cluster. */
+/* etcd compares the size of the file, whatever of it is in use (storage/quota.go), and its alarm holds for the whole
+ * cluster. */
 static bool quota_is_below_database(const struct preflight_facts *facts, struct finding *finding)
 {
-    doubt_default(facts, FLAG_QUOTA, "not checked: the quota of this pod's etcd. The default quota would stop all writes", finding);
+    doubt_default(facts, FLAG_QUOTA,
+                  "not checked: the quota of this pod's etcd. The default quota would stop all writes", finding);
     return preflight_quota(facts) <= join_size_to_come(facts->join->view);
 }
 
@@ -49,14 +54,17 @@ static bool has_more_quota(const struct preflight_facts *facts, size_t member)
 
 static bool quota_is_below_theirs(const struct preflight_facts *facts, struct finding *finding)
 {
-    doubt_default(facts, FLAG_QUOTA, "not checked: the quota of this pod's etcd. The default is smaller than the members' quota", finding);
-    return preflight_quota(facts) > join_size_to_come(facts->join->view) && preflight_any(facts, finding, has_more_quota);
+    doubt_default(facts, FLAG_QUOTA,
+                  "not checked: the quota of this pod's etcd. The default is smaller than the members' quota", finding);
+    return preflight_quota(facts) > join_size_to_come(facts->join->view) &&
+           preflight_any(facts, finding, has_more_quota);
 }
 
 static bool is_nearly_full(const struct preflight_facts *facts, size_t member)
 {
     const struct cluster_view *view = facts->join->view;
-    const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, view->cluster, view->list.members[member].id);
+    const struct endpoint_view *endpoint =
+        cluster_view_who_answers_as(view, view->cluster, view->list.members[member].id);
     int64_t quota_bytes = facts->members[member].how.quota_bytes;
 
     return endpoint != NULL && quota_bytes > 0 && endpoint->db_size_bytes / PERCENT_FULL >= quota_bytes / 100;
@@ -67,9 +75,14 @@ static bool quota_is_near(const struct preflight_facts *facts, struct finding *f
     return preflight_any(facts, finding, is_nearly_full);
 }
 
-/* --- time --------------------------------------------------------------------------------------------------------------------------------- */
+/* --- time
+ * ---------------------------------------------------------------------------------------------------------------------------------
+ */
 /* Of a former member a metric may be left: only who is listed counts. */
-static bool is_listed(const struct member_list *list, struct member_id id) { return member_list_find(list, id) != NULL; }
+static bool is_listed(const struct member_list *list, struct member_id id)
+{
+    return member_list_find(list, id) != NULL;
+}
 
 int64_t preflight_round_trip(const struct preflight_facts *facts, size_t *out_from, size_t *out_to)
 {
@@ -131,10 +144,14 @@ struct preflight_timing preflight_timing_for(int64_t round_trip_ms)
     int64_t heartbeat_ms = at_least((round_trip_ms + 9) / 10 * 10, 100),
             election_ms = at_least(heartbeat_ms * ROUND_TRIPS_AN_ELECTION, 1000);
 
-    return (struct preflight_timing){heartbeat_ms, election_ms < LONGEST_ELECTION_MS ? election_ms : LONGEST_ELECTION_MS};
+    return (struct preflight_timing){heartbeat_ms,
+                                     election_ms < LONGEST_ELECTION_MS ? election_ms : LONGEST_ELECTION_MS};
 }
 
-static bool way_outlasts_election(const struct preflight_facts *facts) { return longest_way(facts) >= preflight_timing(facts).election_ms; }
+static bool way_outlasts_election(const struct preflight_facts *facts)
+{
+    return longest_way(facts) >= preflight_timing(facts).election_ms;
+}
 
 static bool gives_up_too_soon(const struct preflight_facts *facts, size_t member)
 {
@@ -146,7 +163,8 @@ static bool no_election_ends(const struct preflight_facts *facts, struct finding
     struct finding unused = {0};
 
     if (!preflight_any(facts, &unused, gives_up_too_soon))
-        doubt_default(facts, FLAG_ELECTION, "not checked: the election timeout of this pod's etcd. The default could elect no leader",
+        doubt_default(facts, FLAG_ELECTION,
+                      "not checked: the election timeout of this pod's etcd. The default could elect no leader",
                       finding);
     return way_outlasts_election(facts);
 }
@@ -157,7 +175,8 @@ bool preflight_timing_is_short(const struct preflight_facts *facts)
     struct preflight_timing timing = preflight_timing(facts);
     int64_t round_trip_ms = longest_way(facts);
 
-    return round_trip_ms > timing.heartbeat_ms * HEARTBEATS_A_ROUND_TRIP || round_trip_ms * ROUND_TRIPS_AN_ELECTION > timing.election_ms;
+    return round_trip_ms > timing.heartbeat_ms * HEARTBEATS_A_ROUND_TRIP ||
+           round_trip_ms * ROUND_TRIPS_AN_ELECTION > timing.election_ms;
 }
 
 static bool timing_is_tight(const struct preflight_facts *facts, struct finding *finding)
@@ -169,7 +188,8 @@ static bool timing_is_tight(const struct preflight_facts *facts, struct finding 
 /* Who is away has a row of its own. */
 static bool is_not_measured(const struct preflight_facts *facts, size_t member)
 {
-    return facts->members[member].round_trip_ms == 0 && (preflight_hears(facts, member) || preflight_lives_at_peer_url(facts, member));
+    return facts->members[member].round_trip_ms == 0 &&
+           (preflight_hears(facts, member) || preflight_lives_at_peer_url(facts, member));
 }
 
 static bool some_are_not_measured(const struct preflight_facts *facts, struct finding *finding)
@@ -223,11 +243,14 @@ static bool clocks_differ(const struct preflight_facts *facts, struct finding *f
     return preflight_any(facts, finding, has_another_clock);
 }
 
-/* --- flags -------------------------------------------------------------------------------------------------------------------------------- */
+/* --- flags
+ * --------------------------------------------------------------------------------------------------------------------------------
+ */
 bool preflight_flag_differs(const struct preflight_facts *facts, size_t member, enum etcd_flag flag)
 {
     bool is_timing = flag == FLAG_HEARTBEAT || flag == FLAG_ELECTION;
-    return etcd_flags_differ(&facts->flags, &facts->members[member].how.flags, flag) && !(is_timing && preflight_timing_is_short(facts));
+    return etcd_flags_differ(&facts->flags, &facts->members[member].how.flags, flag) &&
+           !(is_timing && preflight_timing_is_short(facts));
 }
 
 static bool has_other_flags(const struct preflight_facts *facts, size_t member)
@@ -263,44 +286,58 @@ static bool flags_are_not_told(const struct preflight_facts *facts, struct findi
 }
 
 static const struct preflight_row rows[] = {
-    {SEVERITY_STOP, "volume-too-small", volume_is_too_small, "this pod's volume is too small for the cluster's database",
+    {SEVERITY_STOP, "volume-too-small", volume_is_too_small,
+     "this pod's volume is too small for the cluster's database",
      "The database needs {database}; {room} are free after reserving space for the WAL",
      "Give this pod a larger volume; in charts/etcd:\n--set persistence.size={volume}"},
     {SEVERITY_STOP, "quota-below-database", quota_is_below_database,
      "the database exceeds this pod's quota: a NOSPACE alarm would stop all writes",
      "The quota here is {quota}; the database size is {database}",
      "Start etcd here with the same quota as the other members:\n--quota-backend-bytes={their-quota}"},
-    {SEVERITY_STOP, "round-trip-over-election", no_election_ends, "the round-trip time between the sites is too long to elect a leader",
+    {SEVERITY_STOP, "round-trip-over-election", no_election_ends,
+     "the round-trip time between the sites is too long to elect a leader",
      "{round-trips}; the shortest election timeout is {timing}",
      "Set these flags on all members, starting with the existing ones:\n{better-timing}"},
     {SEVERITY_WARN, "quota-below-theirs", quota_is_below_theirs,
-     "this pod's quota is below the members', and the smallest quota limits the whole cluster", "{quota} here; {quotas}",
+     "this pod's quota is below the members', and the smallest quota limits the whole cluster",
+     "{quota} here; {quotas}",
      "Start etcd here with the same quota as the other members:\n--quota-backend-bytes={their-quota}"},
-    {SEVERITY_WARN, "database-near-quota", quota_is_near, "the database is close to its quota: etcd may reject writes during the migration",
-     "{quotas}", "Compact (this discards the key history) and defragment:\n{make-room}"},
-    {SEVERITY_WARN, "timing-too-short", timing_is_tight, "etcd's timeouts are too short for the round-trip time: expect needless elections",
+    {SEVERITY_WARN, "database-near-quota", quota_is_near,
+     "the database is close to its quota: etcd may reject writes during the migration", "{quotas}",
+     "Compact (this discards the key history) and defragment:\n{make-room}"},
+    {SEVERITY_WARN, "timing-too-short", timing_is_tight,
+     "etcd's timeouts are too short for the round-trip time: expect needless elections",
      "{round-trips}; the shortest election timeout is {timing}",
      "Set these flags on all members, starting with the existing ones:\n{better-timing}"},
     {SEVERITY_WARN, "timing-unknown", timing_is_unknown,
      "not checked: some members' timeouts. The defaults are too short for this round-trip time",
      "{round-trips}; the timeouts are not on the command line of {whom}",
      "Confirm that their ETCD_ variables or their configuration file set at least:\n{better-timing}"},
-    {SEVERITY_WARN, "clocks-differ", clocks_differ, "the clocks differ, so leases, tokens and certificates may expire early or late",
-     "{clocks}", "Synchronize the clocks of all hosts with NTP. To check a host:\ntimedatectl"},
-    {SEVERITY_WARN, "flags-differ", flags_differ, "etcd's flags differ, so its behavior would depend on which member serves a request",
-     "{other-flags}", "Start etcd here with the same flags as the other members:\n{their-flags}"},
-    {SEVERITY_NOTE, "free-space-unknown", free_space_is_unknown, "not checked: whether the database fits on this pod's volume", "{disk}",
+    {SEVERITY_WARN, "clocks-differ", clocks_differ,
+     "the clocks differ, so leases, tokens and certificates may expire early or late", "{clocks}",
+     "Synchronize the clocks of all hosts with NTP. To check a host:\ntimedatectl"},
+    {SEVERITY_WARN, "flags-differ", flags_differ,
+     "etcd's flags differ, so its behavior would depend on which member serves a request", "{other-flags}",
+     "Start etcd here with the same flags as the other members:\n{their-flags}"},
+    {SEVERITY_NOTE, "free-space-unknown", free_space_is_unknown,
+     "not checked: whether the database fits on this pod's volume", "{disk}",
      "Run this command where the data directory is, or specify it:\n--data-dir=DIR"},
-    {SEVERITY_NOTE, "flags-not-told", flags_are_not_told, "not checked: whether this pod's etcd gets the same flags as the members",
+    {SEVERITY_NOTE, "flags-not-told", flags_are_not_told,
+     "not checked: whether this pod's etcd gets the same flags as the members",
      "Only its ETCD_ variables, if any, are visible here. The members run with {their-flags}",
      "Pass the flags of this pod's etcd to this command, for example:\n--etcd-flags='{their-flags}'"},
-    {SEVERITY_NOTE, "flags-hidden", flags_are_hidden, "not checked: settings of the members that are not on their command line",
-     "etcd does not report ETCD_ variables or its configuration file", "If the members use either, compare by hand: {shared-flags}"},
-    {SEVERITY_NOTE, "timing-long", timing_is_long, "the election timeout is longer than needed, which delays leader failover",
-     "{round-trips}; the election timeout is {timing}", "To shorten it, set these flags on all members:\n{better-timing}"},
+    {SEVERITY_NOTE, "flags-hidden", flags_are_hidden,
+     "not checked: settings of the members that are not on their command line",
+     "etcd does not report ETCD_ variables or its configuration file",
+     "If the members use either, compare by hand: {shared-flags}"},
+    {SEVERITY_NOTE, "timing-long", timing_is_long,
+     "the election timeout is longer than needed, which delays leader failover",
+     "{round-trips}; the election timeout is {timing}",
+     "To shorten it, set these flags on all members:\n{better-timing}"},
     {SEVERITY_NOTE, "timing-fits", timing_fits, "the heartbeat interval and election timeout suit the round-trip time",
      "{round-trips}; the election timeout is {timing}", "Nothing"},
-    {SEVERITY_NOTE, "not-measured", some_are_not_measured, "not checked: the round-trip time and clock offset of some members", "{whom}",
+    {SEVERITY_NOTE, "not-measured", some_are_not_measured,
+     "not checked: the round-trip time and clock offset of some members", "{whom}",
      "Allow connections from here to their client URLs: {client-urls}"},
 };
 const struct preflight_table preflight_limit_rows = PREFLIGHT_TABLE(rows);

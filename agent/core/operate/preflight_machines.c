@@ -9,8 +9,8 @@ static const struct {
     {"version-too-new", "Install etcd {their-version} here, and upgrade all members after the migration"},
     {"version-too-old", "Install etcd {their-version} here"},
     {"version-one-way", "To keep a rollback possible, install etcd {their-version} here"},
-    {"other-changers",
-     "Look for timers, scripts and playbooks on the source, and disable them until the migration is complete:\nsystemctl list-timers"},
+    {"other-changers", "Look for timers, scripts and playbooks on the source, and disable them until the migration is "
+                       "complete:\nsystemctl list-timers"},
     {"peer-url-taken", "Give this machine its own peer URL: ETCD_INITIAL_ADVERTISE_PEER_URLS, or --peer-url"},
     {"client-url-taken", "Give this machine its own client URL: ETCD_ADVERTISE_CLIENT_URLS, or --client-url"},
     {"peer-port-taken", "Find the process that listens on the port, and stop it:\nss -ltnp"},

@@ -18,7 +18,8 @@ static size_t urls_of(const struct preflight_facts *facts, size_t member)
     return facts->join->view->list.members[member].peer_urls.count;
 }
 
-/* --- the given endpoints ------------------------------------------------------------------------------------------------------------------ */
+/* --- the given endpoints
+ * ------------------------------------------------------------------------------------------------------------------ */
 bool preflight_was_given(const struct preflight_facts *facts, const char *address)
 {
     for (size_t i = 0; i < facts->given_count; i++)
@@ -30,10 +31,13 @@ bool preflight_was_given(const struct preflight_facts *facts, const char *addres
 void preflight_doubt_names(const struct preflight_facts *facts, struct finding *finding)
 {
     if (cluster_view_lacks_name(facts->join->view))
-        finding->fix = "Check the host names for typos, also in their domain, and check that they resolve in this site's DNS";
+        finding->fix =
+            "Check the host names for typos, also in their domain, and check that they resolve in this site's DNS";
 }
 
-/* --- theirs ------------------------------------------------------------------------------------------------------------------------------- */
+/* --- theirs
+ * -------------------------------------------------------------------------------------------------------------------------------
+ */
 static bool has_no_name(const struct preflight_facts *facts, size_t member)
 {
     return some_are(ways(facts)->members[member], urls_of(facts, member), REACH_NO_NAME);
@@ -45,8 +49,8 @@ static bool is_out_of_reach(const struct preflight_facts *facts, size_t member)
     const enum reach *reach = ways(facts)->members[member];
     size_t count = urls_of(facts, member);
 
-    return preflight_hears(facts, member) && !some_are(reach, count, REACH_ACCEPTS) && !some_are(reach, count, REACH_UNKNOWN) &&
-           !has_no_name(facts, member);
+    return preflight_hears(facts, member) && !some_are(reach, count, REACH_ACCEPTS) &&
+           !some_are(reach, count, REACH_UNKNOWN) && !has_no_name(facts, member);
 }
 
 static bool is_unclear(const struct preflight_facts *facts, size_t member)
@@ -57,8 +61,10 @@ static bool is_unclear(const struct preflight_facts *facts, size_t member)
 /* Without our peer certificate, silence may be the member's answer to our handshake. */
 static bool is_covered_by_a_proxy(const struct preflight_facts *facts, size_t member)
 {
-    return preflight_hears(facts, member) && some_are(ways(facts)->members[member], urls_of(facts, member), REACH_ACCEPTS) &&
-           facts->members[member].peer == PORT_SILENT && facts->certificates[CERTIFICATE_PEER].state != CERTIFICATE_UNREADABLE;
+    return preflight_hears(facts, member) &&
+           some_are(ways(facts)->members[member], urls_of(facts, member), REACH_ACCEPTS) &&
+           facts->members[member].peer == PORT_SILENT &&
+           facts->certificates[CERTIFICATE_PEER].state != CERTIFICATE_UNREADABLE;
 }
 
 static bool a_name_is_unknown(const struct preflight_facts *facts, struct finding *finding)
@@ -79,10 +85,13 @@ static bool a_proxy_is_between(const struct preflight_facts *facts, struct findi
 static bool names_are_unclear(const struct preflight_facts *facts, struct finding *finding)
 {
     return preflight_any(facts, finding, is_unclear) ||
-           (preflight_list(facts) != NULL && some_are(ways(facts)->ours, facts->join->settings.peer_urls.count, REACH_UNKNOWN));
+           (preflight_list(facts) != NULL &&
+            some_are(ways(facts)->ours, facts->join->settings.peer_urls.count, REACH_UNKNOWN));
 }
 
-/* --- ours --------------------------------------------------------------------------------------------------------------------------------- */
+/* --- ours
+ * ---------------------------------------------------------------------------------------------------------------------------------
+ */
 static bool has_our_peer_url(const struct preflight_facts *facts, size_t member)
 {
     return url_list_overlaps(&facts->join->view->list.members[member].peer_urls, &facts->join->settings.peer_urls);
@@ -141,7 +150,9 @@ static bool somebody_called(const struct preflight_facts *facts, struct finding 
     return facts->caller_count > 0;
 }
 
-/* --- certificates ------------------------------------------------------------------------------------------------------------------------- */
+/* --- certificates
+ * -------------------------------------------------------------------------------------------------------------------------
+ */
 static bool speaks_tls(const char *url) { return strncmp(url, "https://", 8) == 0; }
 
 static bool wants_tls(const struct preflight_facts *facts, size_t member)
@@ -172,8 +183,14 @@ static bool peer_certificate_is_read(const struct preflight_facts *facts)
     return facts->certificates[CERTIFICATE_PEER].state == CERTIFICATE_READ;
 }
 
-static bool distrusts_us(const struct preflight_facts *facts, size_t member) { return facts->members[member].peer == PORT_DISTRUSTS_US; }
-static bool is_distrusted(const struct preflight_facts *facts, size_t member) { return facts->members[member].peer == PORT_WE_DISTRUST; }
+static bool distrusts_us(const struct preflight_facts *facts, size_t member)
+{
+    return facts->members[member].peer == PORT_DISTRUSTS_US;
+}
+static bool is_distrusted(const struct preflight_facts *facts, size_t member)
+{
+    return facts->members[member].peer == PORT_WE_DISTRUST;
+}
 
 static bool some_distrust_us(const struct preflight_facts *facts, struct finding *finding)
 {
@@ -191,7 +208,8 @@ static bool peer_certificates_are_unseen(const struct preflight_facts *facts, st
 }
 
 /* Notes in `about` which of them: 1 that for peers, 2 that for clients. */
-static bool any_certificate(const struct preflight_facts *facts, struct finding *finding, bool (*is_so)(const struct certificate_facts *))
+static bool any_certificate(const struct preflight_facts *facts, struct finding *finding,
+                            bool (*is_so)(const struct certificate_facts *))
 {
     finding->about = 0;
     for (unsigned i = 0; i < CERTIFICATES; i++)
@@ -200,13 +218,22 @@ static bool any_certificate(const struct preflight_facts *facts, struct finding 
     return finding->about != 0;
 }
 
-static bool has_ended(const struct certificate_facts *one) { return one->state == CERTIFICATE_READ && one->left_s <= 0; }
+static bool has_ended(const struct certificate_facts *one)
+{
+    return one->state == CERTIFICATE_READ && one->left_s <= 0;
+}
 static bool ends_soon(const struct certificate_facts *one)
 {
     return one->state == CERTIFICATE_READ && one->left_s > 0 && one->left_s < CERTIFICATE_SOON_S;
 }
-static bool lacks_host(const struct certificate_facts *one) { return one->state == CERTIFICATE_READ && one->holds_host == TRI_NO; }
-static bool is_for_clients(const struct certificate_facts *one) { return one->state == CERTIFICATE_READ && one->serves == TRI_NO; }
+static bool lacks_host(const struct certificate_facts *one)
+{
+    return one->state == CERTIFICATE_READ && one->holds_host == TRI_NO;
+}
+static bool is_for_clients(const struct certificate_facts *one)
+{
+    return one->state == CERTIFICATE_READ && one->serves == TRI_NO;
+}
 static bool is_unreadable(const struct certificate_facts *one) { return one->state == CERTIFICATE_UNREADABLE; }
 
 static bool a_certificate_has_ended(const struct preflight_facts *facts, struct finding *finding)
@@ -234,37 +261,47 @@ static bool a_certificate_is_unreadable(const struct preflight_facts *facts, str
     return any_certificate(facts, finding, is_unreadable);
 }
 
-#define ASK_FROM_THERE                                                                                                                     \
-    "Run `etcd-usher preflight --listen-for=60s` here, and meanwhile connect from the source (with curl if it has no etcd-usher):\n"       \
+#define ASK_FROM_THERE                                                                                                 \
+    "Run `etcd-usher preflight --listen-for=60s` here, and meanwhile connect from the source (with curl if it has no " \
+    "etcd-usher):\n"                                                                                                   \
     "etcd-usher preflight --reach={own-peer-urls}"
 
 static const struct preflight_row rows[] = {
     {SEVERITY_STOP, "own-url-unknown", our_name_is_unknown,
      "members could not connect to this pod: the host of its peer URL does not resolve", "{own-names}",
      "Check --peer-url for typos, also in its domain, or add the name to the DNS of both the source and the target"},
-    {SEVERITY_STOP, "own-url-held", our_url_leads_to_another, "this pod's peer URL resolves to another member", "{holder}",
-     "Correct --peer-url, or its entry in DNS or /etc/hosts"},
-    {SEVERITY_STOP, "peer-url-taken", our_peer_url_is_taken, "an existing member already uses this pod's peer URL", "{whom}",
-     "Give the source and the target different URLs; in charts/etcd:\n--set 'advertise.peerUrl=http://$(POD_NAME).NEW-DOMAIN:2380'"},
-    {SEVERITY_STOP, "client-url-taken", our_client_url_is_taken, "an existing member already advertises this pod's client URL", "{whom}",
-     "Give the source and the target different URLs; in charts/etcd:\n--set 'advertise.clientUrl=http://$(POD_NAME).NEW-DOMAIN:2379'"},
-    {SEVERITY_STOP, "peer-port-taken", our_port_is_taken, "this pod's etcd could not start: its peer port is already in use", "{own-port}",
-     "Give etcd a free port. This one is used by another container of the pod or, with hostNetwork, by a process on the node"},
-    {SEVERITY_STOP, "name-unknown", a_name_is_unknown, "this pod's etcd could not join: the members' host names do not resolve here",
-     "{peer-urls}", "Add these names to this site's DNS, then check with:\netcd-usher preflight --reach={peer-urls}"},
+    {SEVERITY_STOP, "own-url-held", our_url_leads_to_another, "this pod's peer URL resolves to another member",
+     "{holder}", "Correct --peer-url, or its entry in DNS or /etc/hosts"},
+    {SEVERITY_STOP, "peer-url-taken", our_peer_url_is_taken, "an existing member already uses this pod's peer URL",
+     "{whom}",
+     "Give the source and the target different URLs; in charts/etcd:\n--set "
+     "'advertise.peerUrl=http://$(POD_NAME).NEW-DOMAIN:2380'"},
+    {SEVERITY_STOP, "client-url-taken", our_client_url_is_taken,
+     "an existing member already advertises this pod's client URL", "{whom}",
+     "Give the source and the target different URLs; in charts/etcd:\n--set "
+     "'advertise.clientUrl=http://$(POD_NAME).NEW-DOMAIN:2379'"},
+    {SEVERITY_STOP, "peer-port-taken", our_port_is_taken,
+     "this pod's etcd could not start: its peer port is already in use", "{own-port}",
+     "Give etcd a free port. This one is used by another container of the pod or, with hostNetwork, by a process on "
+     "the node"},
+    {SEVERITY_STOP, "name-unknown", a_name_is_unknown,
+     "this pod's etcd could not join: the members' host names do not resolve here", "{peer-urls}",
+     "Add these names to this site's DNS, then check with:\netcd-usher preflight --reach={peer-urls}"},
     {SEVERITY_STOP, "member-elsewhere", a_member_is_out_of_reach,
      "this pod's etcd could not join: the peer URLs of some members are unreachable",
      "These members serve clients, but accept no connection from here at {peer-urls}",
      "Allow connections from here to these URLs, then check with:\netcd-usher preflight --reach={peer-urls}"},
-    {SEVERITY_STOP, "peer-not-trusted", some_are_distrusted, "this pod's etcd would not trust the peer certificates of these members",
+    {SEVERITY_STOP, "peer-not-trusted", some_are_distrusted,
+     "this pod's etcd would not trust the peer certificates of these members",
      "{whom}: their certificates are not signed by a CA that it trusts",
      "Before the migration, put the CAs of both the source and the target into --peer-trusted-ca-file on all members"},
-    {SEVERITY_STOP, "peer-distrusts-us", some_distrust_us, "these members would not trust the peer certificate of this pod's etcd",
-     "Its certificate is rejected by {whom}",
-     "Put the CAs of both the source and the target into --peer-trusted-ca-file on these members too, and restart them one at a time: etcd "
+    {SEVERITY_STOP, "peer-distrusts-us", some_distrust_us,
+     "these members would not trust the peer certificate of this pod's etcd", "Its certificate is rejected by {whom}",
+     "Put the CAs of both the source and the target into --peer-trusted-ca-file on these members too, and restart them "
+     "one at a time: etcd "
      "reads the file at startup"},
-    {SEVERITY_STOP, "certificate-ended", a_certificate_has_ended, "the certificate of this pod's etcd has expired or is not yet valid",
-     "{certificates}", "Renew the certificate"},
+    {SEVERITY_STOP, "certificate-ended", a_certificate_has_ended,
+     "the certificate of this pod's etcd has expired or is not yet valid", "{certificates}", "Renew the certificate"},
     {SEVERITY_STOP, "certificate-for-clients", a_certificate_is_for_clients,
      "the certificate of this pod's etcd is valid only for client authentication", "{certificates}",
      "Use a certificate whose extended key usage has both serverAuth and clientAuth"},
@@ -276,23 +313,31 @@ static const struct preflight_row rows[] = {
      "the certificate of this pod's etcd expires soon; connections to it will then fail", "{certificates}",
      "Renew the certificate before the migration"},
     {SEVERITY_WARN, "schemes-differ", schemes_differ, "only one of the source and the target uses peer TLS",
-     "The peer URL scheme differs from this pod's on {whom}", "Use the same scheme, https or http, in the peer URLs of all members"},
-    {SEVERITY_WARN, "peer-port-silent", a_proxy_is_between, "connections to these members' peer URLs are accepted, but do not reach etcd",
+     "The peer URL scheme differs from this pod's on {whom}",
+     "Use the same scheme, https or http, in the peer URLs of all members"},
+    {SEVERITY_WARN, "peer-port-silent", a_proxy_is_between,
+     "connections to these members' peer URLs are accepted, but do not reach etcd",
      "etcd does not respond at {peer-urls}",
-     "Look for a load balancer without a backend, or a mesh proxy. With peer TLS, etcd also closes connections whose source address "
+     "Look for a load balancer without a backend, or a mesh proxy. With peer TLS, etcd also closes connections whose "
+     "source address "
      "does not resolve to a name in the certificate (--peer-skip-client-san-verification)"},
     {SEVERITY_WARN, "own-url-elsewhere", our_url_leads_elsewhere,
-     "members may be unable to connect to this pod: its peer URL does not reach it from here", "{own-port}", ASK_FROM_THERE},
-    {SEVERITY_NOTE, "way-back-not-checked", nobody_called, "not checked: whether members reach this pod's peer URL", "{callers}",
+     "members may be unable to connect to this pod: its peer URL does not reach it from here", "{own-port}",
      ASK_FROM_THERE},
+    {SEVERITY_NOTE, "way-back-not-checked", nobody_called, "not checked: whether members reach this pod's peer URL",
+     "{callers}", ASK_FROM_THERE},
     {SEVERITY_NOTE, "way-back", somebody_called, "this pod's peer URL is reachable from other hosts", "{callers}",
      "No action is needed if these addresses include all members of the source"},
-    {SEVERITY_NOTE, "names-unclear", names_are_unclear, "not checked: some peer URLs, because their DNS lookup got no response",
-     "{unclear-urls}", "Try again:\netcd-usher preflight --reach={unclear-urls}"},
-    {SEVERITY_NOTE, "certificates-not-told", peer_certificates_are_unseen, "not checked: whether members trust each other's certificates",
+    {SEVERITY_NOTE, "names-unclear", names_are_unclear,
+     "not checked: some peer URLs, because their DNS lookup got no response", "{unclear-urls}",
+     "Try again:\netcd-usher preflight --reach={unclear-urls}"},
+    {SEVERITY_NOTE, "certificates-not-told", peer_certificates_are_unseen,
+     "not checked: whether members trust each other's certificates",
      "Peer TLS is used by {whom}, and this pod's certificate was not specified",
-     "Pass the files that etcd will use:\n--etcd-flags='--peer-cert-file=FILE --peer-key-file=FILE --peer-trusted-ca-file=FILE'"},
-    {SEVERITY_NOTE, "certificate-unreadable", a_certificate_is_unreadable, "not checked: a certificate that cannot be read here",
-     "{certificates}", "Mount the file here too, or run this command where etcd runs"},
+     "Pass the files that etcd will use:\n--etcd-flags='--peer-cert-file=FILE --peer-key-file=FILE "
+     "--peer-trusted-ca-file=FILE'"},
+    {SEVERITY_NOTE, "certificate-unreadable", a_certificate_is_unreadable,
+     "not checked: a certificate that cannot be read here", "{certificates}",
+     "Mount the file here too, or run this command where etcd runs"},
 };
 const struct preflight_table preflight_way_rows = PREFLIGHT_TABLE(rows);

@@ -23,4 +23,7 @@ bool preflight_hears(const struct preflight_facts *facts, size_t member)
     return cluster_view_who_answers_as(view, view->cluster, view->list.members[member].id) != NULL;
 }
 
-bool preflight_lives_at_peer_url(const struct preflight_facts *facts, size_t member) { return facts->members[member].peer > PORT_SILENT; }
+bool preflight_lives_at_peer_url(const struct preflight_facts *facts, size_t member)
+{
+    return facts->members[member].peer > PORT_SILENT;
+}

@@ -18,9 +18,9 @@ struct preflight_table {
 };
 extern const struct preflight_table preflight_cluster_rows, preflight_way_rows, preflight_limit_rows;
 
-#define PREFLIGHT_TABLE(table)                                                                                                             \
-    {                                                                                                                                      \
-        sizeof(table) / sizeof(table)[0], table                                                                                            \
+#define PREFLIGHT_TABLE(table)                                                                                         \
+    {                                                                                                                  \
+        sizeof(table) / sizeof(table)[0], table                                                                        \
     }
 
 /* The row's own fix, or what does the same without Kubernetes. */

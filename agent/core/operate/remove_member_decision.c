@@ -1,6 +1,8 @@
 #include "usher/core/operate/remove_member_decision.h"
 
-/* --- whose is it? ------------------------------------------------------------------------------------------------------------------------ */
+/* --- whose is it?
+ * ------------------------------------------------------------------------------------------------------------------------
+ */
 bool retire_is_ours(const struct retire_facts *facts, size_t index)
 {
     const struct member *member = &facts->view->list.members[index];
@@ -13,8 +15,9 @@ static bool may_be_ours(const struct retire_facts *facts, const struct member *m
     return member->is_learner || !member_is_started(member) || seat_may_be_ours(&facts->book, member);
 }
 
-/* Who types --other-side on the side that was to go would take out the one that carries the cluster on. Whose set founded the cluster has the older
- * members, and an etcd-usher beside the others says that somebody means to keep them. */
+/* Who types --other-side on the side that was to go would take out the one that carries the cluster on. Whose set
+ * founded the cluster has the older members, and an etcd-usher beside the others says that somebody means to keep them.
+ */
 static bool may_be_newer(const struct retire_facts *facts, size_t index)
 {
     return facts->has_agent[index] || facts->book.record->claim.nonce[0] != '\0';
@@ -26,7 +29,8 @@ enum reason retire_objection(const struct retire_facts *facts, size_t index)
 
     if (record->state == RECORD_UNKNOWN || record->state == RECORD_UNREADABLE)
         return REASON_RETIRE_NO_RECORD;
-    if (facts->by_side && (record->state != RECORD_CLUSTER || !cluster_id_equals(record->cluster, facts->view->cluster)))
+    if (facts->by_side &&
+        (record->state != RECORD_CLUSTER || !cluster_id_equals(record->cluster, facts->view->cluster)))
         return REASON_RETIRE_NO_RECORD;
     if (facts->by_side && !retire_is_ours(facts, index) && may_be_newer(facts, index))
         return REASON_RETIRE_NEWER_SIDE;
@@ -37,7 +41,9 @@ enum reason retire_objection(const struct retire_facts *facts, size_t index)
     return REASON_UNKNOWN;
 }
 
-/* --- the next step ----------------------------------------------------------------------------------------------------------------------- */
+/* --- the next step
+ * -----------------------------------------------------------------------------------------------------------------------
+ */
 enum { ENOUGH_VOTERS = 3 }; /* one may fail */
 
 /* The list, parted. */
@@ -68,7 +74,8 @@ static struct parts part(const struct leave_facts *facts, const struct member_id
     return parts;
 }
 
-/* Whoever lets more go than stay has mostly not waited for the new members, and one lost disk would be the end of what is left. */
+/* Whoever lets more go than stay has mostly not waited for the new members, and one lost disk would be the end of what
+ * is left. */
 static bool are_enough(size_t staying, size_t going) { return staying >= ENOUGH_VOTERS || staying >= going; }
 
 /* Would somebody regret it, however healthy all are? */
@@ -104,16 +111,18 @@ static struct order_decision move_leader(const struct leave_facts *facts, const 
 
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
-        if (parts->goes[i] || member->is_learner || !facts->health.is_healthy[i] || !leave_is_caught_up(facts, member->id))
+        if (parts->goes[i] || member->is_learner || !facts->health.is_healthy[i] ||
+            !leave_is_caught_up(facts, member->id))
             continue;
         if (next == NULL || leads_better(facts, member, next))
             next = member;
     }
-    return next == NULL ? wait_for(REASON_HANDOVER_NOBODY_FIT) : order_move_leader(facts->view, REASON_HANDOVER_MOVE, next->id);
+    return next == NULL ? wait_for(REASON_HANDOVER_NOBODY_FIT)
+                        : order_move_leader(facts->view, REASON_HANDOVER_MOVE, next->id);
 }
 
-/* Learners count for nothing. Of the voters the dead go first: each of them counts against the quorum, and when they are gone those who stay carry the
- * cluster alone, whoever else goes. */
+/* Learners count for nothing. Of the voters the dead go first: each of them counts against the quorum, and when they
+ * are gone those who stay carry the cluster alone, whoever else goes. */
 static const struct member *choose(const struct leave_facts *facts, const struct parts *parts)
 {
     const struct member_list *list = &facts->view->list;
@@ -168,5 +177,6 @@ struct retire_rest retire_rest_without(const struct leave_facts *facts, struct m
     const struct parts parts = part(facts, &target, 1);
     size_t needed = quorum_size(parts.voters);
 
-    return (struct retire_rest){.voters = parts.voters, .may_fail = parts.healthy > needed ? parts.healthy - needed : 0};
+    return (struct retire_rest){.voters = parts.voters,
+                                .may_fail = parts.healthy > needed ? parts.healthy - needed : 0};
 }

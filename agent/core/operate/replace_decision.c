@@ -11,7 +11,8 @@ static struct order_decision refuse(enum reason reason) { return decided(ORDER_R
 
 static bool has_record(const struct leave_facts *cluster)
 {
-    return cluster->record->state == RECORD_CLUSTER && cluster_id_equals(cluster->record->cluster, cluster->view->cluster);
+    return cluster->record->state == RECORD_CLUSTER &&
+           cluster_id_equals(cluster->record->cluster, cluster->view->cluster);
 }
 
 const struct member *replace_member_of(const struct leave_facts *cluster, const char *pod)
@@ -51,7 +52,8 @@ static bool every_pod_has_a_member(const struct leave_facts *cluster)
     int64_t count = 0;
 
     for (size_t i = 0; i < record->slot_count; i++)
-        count += is_wanted(cluster->set, record->slots[i].name) && replace_member_of(cluster, record->slots[i].name) != NULL;
+        count +=
+            is_wanted(cluster->set, record->slots[i].name) && replace_member_of(cluster, record->slots[i].name) != NULL;
     return count >= cluster->set->replicas;
 }
 
@@ -61,12 +63,14 @@ static bool is_scaled_away(const struct leave_facts *cluster, struct member_id i
     const struct set_record *record = cluster->record;
 
     for (size_t i = 0; i < record->slot_count; i++)
-        if (member_id_equals(record->slots[i].id, id) && stateful_set_ordinal(cluster->set->name, record->slots[i].name) >= 0)
+        if (member_id_equals(record->slots[i].id, id) &&
+            stateful_set_ordinal(cluster->set->name, record->slots[i].name) >= 0)
             return !is_wanted(cluster->set, record->slots[i].name);
     return false;
 }
 
-/* The pods of other sites are invisible. With one member in each of three sites, two voters may mean that the third is being replaced. */
+/* The pods of other sites are invisible. With one member in each of three sites, two voters may mean that the third is
+ * being replaced. */
 static const struct member *only_other_voter_if_remote(const struct leave_facts *cluster, struct member_id target)
 {
     const struct member_list *list = &cluster->view->list;
@@ -86,13 +90,15 @@ static struct order_decision object_to_healthy_voter(const struct leave_facts *c
     for (size_t i = 0; i < list->count; i++) {
         const struct member *other = &list->members[i];
         bool answers = cluster_view_who_answers_as(cluster->view, cluster->view->cluster, other->id) != NULL;
-        bool is_fit = !other->is_learner && cluster->health.is_healthy[i] && (!answers || leave_is_caught_up(cluster, other->id));
+        bool is_fit =
+            !other->is_learner && cluster->health.is_healthy[i] && (!answers || leave_is_caught_up(cluster, other->id));
         if (!member_id_equals(other->id, target) && (!is_fit || is_scaled_away(cluster, other->id)))
             return decided(ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, other->id);
     }
     if (!every_pod_has_a_member(cluster))
         return refuse(REASON_REPLACEMENT_DEGRADED);
-    return remote != NULL ? decided(ORDER_REFUSE, REASON_REPLACEMENT_OTHER_SITE, remote->id) : (struct order_decision){0};
+    return remote != NULL ? decided(ORDER_REFUSE, REASON_REPLACEMENT_OTHER_SITE, remote->id)
+                          : (struct order_decision){0};
 }
 
 /* The member that is replaced may then hold the only intact copy. */
@@ -170,5 +176,6 @@ struct order_decision replace_decide(const struct replace_facts *facts)
     struct order_decision step = next_step(facts);
     bool changes_cluster = step.action == ORDER_REMOVE || step.action == ORDER_MOVE_LEADER;
 
-    return changes_cluster && !facts->holds_lock ? decided(ORDER_LOCK, REASON_REPLACEMENT_LOCK, (struct member_id){0}) : step;
+    return changes_cluster && !facts->holds_lock ? decided(ORDER_LOCK, REASON_REPLACEMENT_LOCK, (struct member_id){0})
+                                                 : step;
 }

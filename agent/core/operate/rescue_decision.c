@@ -14,13 +14,14 @@ bool told_volume_replaced(const struct told_volume *volume, struct cluster_id ol
 
 bool told_volume_succeeds(const struct told_volume *volume, struct cluster_id old)
 {
-    return told_volume_replaced(volume, old) && volume->has_quorum && !volume->bootstraps && cluster_id_is_known(volume->cluster) &&
-           !told_volume_replaced(volume, volume->cluster);
+    return told_volume_replaced(volume, old) && volume->has_quorum && !volume->bootstraps &&
+           cluster_id_is_known(volume->cluster) && !told_volume_replaced(volume, volume->cluster);
 }
 
 static bool is_of(const struct told_volume *volume, struct cluster_id wanted)
 {
-    return member_id_is_known(volume->member) && (!cluster_id_is_known(wanted) || cluster_id_equals(volume->cluster, wanted));
+    return member_id_is_known(volume->member) &&
+           (!cluster_id_is_known(wanted) || cluster_id_equals(volume->cluster, wanted));
 }
 
 static const struct told_volume *find_newest(const struct told_volume *volumes, size_t count, struct cluster_id wanted)
@@ -28,7 +29,8 @@ static const struct told_volume *find_newest(const struct told_volume *volumes, 
     const struct told_volume *newest = NULL;
 
     for (size_t i = 0; i < count; i++)
-        if (is_of(&volumes[i], wanted) && volumes[i].data.applied_index > (newest != NULL ? newest->data.applied_index : 0))
+        if (is_of(&volumes[i], wanted) &&
+            volumes[i].data.applied_index > (newest != NULL ? newest->data.applied_index : 0))
             newest = &volumes[i];
     return newest;
 }
@@ -46,11 +48,12 @@ static void add_member(struct member_list *list, struct member_id id, bool is_le
 }
 
 /* The newest volume that is heard of may be older than a member, or than somebody's removal. */
-static void take_list(const struct told_volume *volumes, size_t count, const struct told_volume *newest, const struct set_record *record,
-                      struct rescue_facts *out)
+static void take_list(const struct told_volume *volumes, size_t count, const struct told_volume *newest,
+                      const struct set_record *record, struct rescue_facts *out)
 {
     for (size_t i = 0; newest != NULL && i < newest->data.member_count; i++)
-        add_member(&out->list, newest->data.members[i].id, newest->data.members[i].is_learner, newest->data.members[i].peer_url);
+        add_member(&out->list, newest->data.members[i].id, newest->data.members[i].is_learner,
+                   newest->data.members[i].peer_url);
     out->listed_count = out->list.count;
     for (size_t i = 0; i < record->slot_count && record->state == RECORD_CLUSTER; i++)
         if (!record->slots[i].has_left)
@@ -63,7 +66,9 @@ static void take_list(const struct told_volume *volumes, size_t count, const str
 static void take_volume(const struct told_volume *volume, struct rescue_facts *out, size_t index)
 {
     struct member *member = &out->list.members[index];
-    enum volume_fate fate = volume->data.applied_index > 0 ? VOLUME_HERE : volume->is_empty ? VOLUME_LOST : VOLUME_UNREAD;
+    enum volume_fate fate = volume->data.applied_index > 0 ? VOLUME_HERE
+                            : volume->is_empty             ? VOLUME_LOST
+                                                           : VOLUME_UNREAD;
 
     if (out->fates[index] != VOLUME_HERE)
         out->fates[index] = fate;
@@ -73,15 +78,16 @@ static void take_volume(const struct told_volume *volume, struct rescue_facts *o
         out->quorum_at_s[index] = volume->quorum_at_s;
     }
     memcpy(member->name, volume->slot, sizeof volume->slot);
-    if (member->peer_urls.count == 0 && volume->url[0] != '\0') { /* a learner is listed by its ID alone, which does not tell its site */
+    if (member->peer_urls.count == 0 &&
+        volume->url[0] != '\0') { /* a learner is listed by its ID alone, which does not tell its site */
         member->client_urls.count = 1;
         memcpy(member->client_urls.url[0], volume->url, URL_BYTES);
     }
 }
 
 /* A member has the name of its slot. */
-static void judge_member(const struct told_volume *volumes, size_t count, struct cluster_id cluster, const struct set_record *record,
-                         struct rescue_facts *out, size_t index)
+static void judge_member(const struct told_volume *volumes, size_t count, struct cluster_id cluster,
+                         const struct set_record *record, struct rescue_facts *out, size_t index)
 {
     struct member *member = &out->list.members[index];
     const struct record_slot *slot = record->state == RECORD_CLUSTER ? set_record_find(record, member->id) : NULL;
@@ -101,10 +107,12 @@ static struct cluster_id wanted_cluster(const struct set_record *record)
 {
     if (record->state == RECORD_CLUSTER)
         return record->cluster;
-    return set_record_awaits_restore(record) && record->restore.id[0] != '\0' ? record->restore.replaces : (struct cluster_id){0};
+    return set_record_awaits_restore(record) && record->restore.id[0] != '\0' ? record->restore.replaces
+                                                                              : (struct cluster_id){0};
 }
 
-void rescue_gather(const struct told_volume *volumes, size_t count, const struct set_record *record, struct rescue_facts *out)
+void rescue_gather(const struct told_volume *volumes, size_t count, const struct set_record *record,
+                   struct rescue_facts *out)
 {
     struct cluster_id wanted = wanted_cluster(record);
     const struct told_volume *newest = find_newest(volumes, count, wanted);
@@ -112,7 +120,8 @@ void rescue_gather(const struct told_volume *volumes, size_t count, const struct
     *out = (struct rescue_facts){.live = out->live, .awaits_restore = set_record_awaits_restore(record)};
     for (size_t i = 0; i < count; i++) {
         out->has_quorum |= is_of(&volumes[i], wanted) && volumes[i].has_quorum;
-        out->has_two_clusters |= newest != NULL && is_of(&volumes[i], wanted) && !cluster_id_equals(volumes[i].cluster, newest->cluster);
+        out->has_two_clusters |=
+            newest != NULL && is_of(&volumes[i], wanted) && !cluster_id_equals(volumes[i].cluster, newest->cluster);
     }
     take_list(volumes, count, newest, record, out);
     for (size_t i = 0; i < out->list.count; i++)
@@ -140,7 +149,8 @@ static struct member_id find_highest(const struct rescue_facts *facts)
 
     for (size_t i = 0; i < facts->list.count; i++) {
         struct member_id id = facts->list.members[i].id;
-        if (facts->applied[i] < most || (facts->applied[i] == most && member_id_is_known(newest) && id.value > newest.value))
+        if (facts->applied[i] < most ||
+            (facts->applied[i] == most && member_id_is_known(newest) && id.value > newest.value))
             continue;
         most = facts->applied[i];
         newest = id;
@@ -163,7 +173,8 @@ static bool has_its_volumes(const struct rescue_facts *facts)
 
 struct order_decision rescue_decide(const struct rescue_facts *facts)
 {
-    struct member_id unread = find_fate(facts, VOLUME_UNREAD), silent = find_fate(facts, VOLUME_SILENT), newest = find_highest(facts);
+    struct member_id unread = find_fate(facts, VOLUME_UNREAD), silent = find_fate(facts, VOLUME_SILENT),
+                     newest = find_highest(facts);
 
     if (facts->live == LIVE_REACHABLE || facts->has_quorum)
         return refuse(REASON_RESCUE_NOT_NEEDED, (struct member_id){0});

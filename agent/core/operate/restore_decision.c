@@ -18,7 +18,10 @@ static bool accepts_newer_data(const struct restore_facts *facts) { return has_q
 
 static bool is_given_up(const struct restore_facts *facts) { return facts->local->record->state != RECORD_CLUSTER; }
 
-static bool is_us(const struct restore_facts *facts, const char *slot) { return strcmp(slot, facts->local->settings.slot_name) == 0; }
+static bool is_us(const struct restore_facts *facts, const char *slot)
+{
+    return strcmp(slot, facts->local->settings.slot_name) == 0;
+}
 
 static bool is_gone(const struct restore_facts *facts, const char *slot)
 {
@@ -34,7 +37,8 @@ static bool is_silent_and_gone(const struct restore_facts *facts, const char *sl
     return is_gone(facts, slot) && !answers(&facts->members.of[restore_members_find(&facts->members, slot)]);
 }
 
-/* --- a request that was made before ------------------------------------------------------------------------------------------------------ */
+/* --- a request that was made before
+ * ------------------------------------------------------------------------------------------------------ */
 static bool came_from_folder(const struct restore_facts *facts)
 {
     const char *location = facts->local->record->restore.location;
@@ -43,7 +47,8 @@ static bool came_from_folder(const struct restore_facts *facts)
     return length > 0 && strncmp(location, facts->folder, length) == 0 && location[length] == '/';
 }
 
-/* A folder counts as the same source: the restored cluster adds a newer snapshot to it within seconds. Unknown until a file is staged. */
+/* A folder counts as the same source: the restored cluster adds a newer snapshot to it within seconds. Unknown until a
+ * file is staged. */
 static enum tri is_same_restore(const struct restore_facts *facts)
 {
     const struct restore_request *request = &facts->local->record->restore;
@@ -62,7 +67,8 @@ static enum tri is_same_restore(const struct restore_facts *facts)
     return is_same ? TRI_YES : TRI_NO;
 }
 
-/* The old cluster is given up. Only the pod that holds the claim may replace it: it alone knows whether it has bootstrapped already. */
+/* The old cluster is given up. Only the pod that holds the claim may replace it: it alone knows whether it has
+ * bootstrapped already. */
 static struct restore_decision with_claim(const struct restore_facts *facts)
 {
     const struct set_record *record = facts->local->record;
@@ -72,7 +78,8 @@ static struct restore_decision with_claim(const struct restore_facts *facts)
         return refuse(REASON_RESTORE_IN_PROGRESS);
     if (record->state == RECORD_CLAIMED && !is_us(facts, record->claim.slot) && !is_gone(facts, record->claim.slot))
         return step(STEP_ELSEWHERE, REASON_RESTORE_IN_PROGRESS, record->claim.slot);
-    if (set_record_restore_phase(record) != RESTORE_PHASE_BOOTSTRAPPING || !facts->has_request_file || is_same == TRI_NO || facts->is_again)
+    if (set_record_restore_phase(record) != RESTORE_PHASE_BOOTSTRAPPING || !facts->has_request_file ||
+        is_same == TRI_NO || facts->is_again)
         return step(STEP_UNKNOWN, REASON_UNKNOWN, NULL);
     return step(is_same == TRI_YES ? STEP_FOLLOW : STEP_STAGE, REASON_RESTORE_IN_PROGRESS, NULL);
 }
@@ -80,17 +87,20 @@ static struct restore_decision with_claim(const struct restore_facts *facts)
 static bool all_have_joined(const struct set_record *record)
 {
     for (size_t i = 0; i < record->restore.member_count; i++)
-        if (!record->restore.members[i].is_lost && !member_id_is_known(set_record_slot(record, record->restore.members[i].slot)))
+        if (!record->restore.members[i].is_lost &&
+            !member_id_is_known(set_record_slot(record, record->restore.members[i].slot)))
             return false;
     return true;
 }
 
-/* A folder with a newer snapshot, or --join, may mean a second restore as well as the first. Exit 0 would claim that it had been done. */
+/* A folder with a newer snapshot, or --join, may mean a second restore as well as the first. Exit 0 would claim that it
+ * had been done. */
 static bool is_ambiguous(const struct restore_facts *facts)
 {
     const struct set_record *record = facts->local->record;
 
-    return (facts->mode == RESTORE_BY_JOINING || (came_from_folder(facts) && strcmp(facts->chosen.name, record->restore.location) != 0)) &&
+    return (facts->mode == RESTORE_BY_JOINING ||
+            (came_from_folder(facts) && strcmp(facts->chosen.name, record->restore.location) != 0)) &&
            (record->restore.state == REQUEST_VERIFIED || all_have_joined(record));
 }
 
@@ -99,8 +109,8 @@ static struct restore_decision with_earlier_request(const struct restore_facts *
 {
     enum restore_phase phase = set_record_restore_phase(facts->local->record);
     bool is_pending = phase == RESTORE_PHASE_STOPPING && !is_silent_and_gone(facts, facts->local->record->restore.slot);
-    bool is_restored = (phase == RESTORE_PHASE_JOINING || phase == RESTORE_PHASE_COMPLETE) && has_quorum(facts) && !facts->is_again &&
-                       !facts->members.is_replaced_elsewhere;
+    bool is_restored = (phase == RESTORE_PHASE_JOINING || phase == RESTORE_PHASE_COMPLETE) && has_quorum(facts) &&
+                       !facts->is_again && !facts->members.is_replaced_elsewhere;
     enum tri is_same = is_same_restore(facts);
 
     if (is_given_up(facts))
@@ -111,16 +121,20 @@ static struct restore_decision with_earlier_request(const struct restore_facts *
         return step(STEP_STAGE, REASON_RESTORE_IN_PROGRESS, NULL);
     if (is_same == TRI_NO)
         return refuse(REASON_RESTORE_IN_PROGRESS);
-    return is_restored && is_ambiguous(facts) ? refuse(REASON_RESTORE_REPEATED) : step(STEP_FOLLOW, REASON_RESTORE_IN_PROGRESS, NULL);
+    return is_restored && is_ambiguous(facts) ? refuse(REASON_RESTORE_REPEATED)
+                                              : step(STEP_FOLLOW, REASON_RESTORE_IN_PROGRESS, NULL);
 }
 
-/* --- the members ------------------------------------------------------------------------------------------------------------------------- */
+/* --- the members
+ * -------------------------------------------------------------------------------------------------------------------------
+ */
 /* A pod that does not exist runs no etcd, so only its data is in question. */
 static bool is_lost(const struct restore_facts *facts, const struct member_facts *member)
 {
     if (answers(member) || member->presence == PRESENCE_READY)
         return false;
-    return member->is_gone || (member->presence == PRESENCE_DOWN && (member->is_empty || accepts_newer_data(facts) || is_given_up(facts)));
+    return member->is_gone ||
+           (member->presence == PRESENCE_DOWN && (member->is_empty || accepts_newer_data(facts) || is_given_up(facts)));
 }
 
 bool restore_member_is_unknown(const struct restore_facts *facts, size_t index)
@@ -136,7 +150,8 @@ bool restore_member_runs_elsewhere(const struct restore_facts *facts, size_t ind
 {
     const struct member_facts *member = &facts->members.of[index];
 
-    return !member->is_ours && facts->mode != RESTORE_BY_JOINING && answers(member) && member->presence != PRESENCE_STOPPED;
+    return !member->is_ours && facts->mode != RESTORE_BY_JOINING && answers(member) &&
+           member->presence != PRESENCE_STOPPED;
 }
 
 static bool has_old_agent(const struct restore_facts *facts, size_t index)
@@ -151,13 +166,14 @@ static bool has_not_reported(const struct restore_facts *facts, size_t index)
 {
     const struct member_facts *member = &facts->members.of[index];
 
-    return !has_quorum(facts) && facts->mode != RESTORE_BY_JOINING && member->presence >= PRESENCE_AGENT && !member->is_empty &&
-           member->applied_index == 0;
+    return !has_quorum(facts) && facts->mode != RESTORE_BY_JOINING && member->presence >= PRESENCE_AGENT &&
+           !member->is_empty && member->applied_index == 0;
 }
 
 static bool may_hide_newer_data(const struct restore_facts *facts, size_t index)
 {
-    return has_not_reported(facts, index) && !facts->members.of[index].is_gone && !facts->allows_older && !is_given_up(facts);
+    return has_not_reported(facts, index) && !facts->members.of[index].is_gone && !facts->allows_older &&
+           !is_given_up(facts);
 }
 
 static bool may_overlook_a_volume(const struct restore_facts *facts)
@@ -170,10 +186,14 @@ static bool lacks_space(const struct restore_facts *facts, size_t index)
 {
     const struct member_facts *member = &facts->members.of[index];
 
-    return member->is_ours && !member->is_gone && member->free_bytes > 0 && member->free_bytes < restore_needed_bytes(facts->local);
+    return member->is_ours && !member->is_gone && member->free_bytes > 0 &&
+           member->free_bytes < restore_needed_bytes(facts->local);
 }
 
-static bool is_at_another_site(const struct restore_facts *facts, size_t index) { return !facts->members.of[index].is_ours; }
+static bool is_at_another_site(const struct restore_facts *facts, size_t index)
+{
+    return !facts->members.of[index].is_ours;
+}
 
 /* A member with an empty volume refuses to join while a configured endpoint answers as a foreign cluster (G5). */
 static const char *find_foreign_endpoint(const struct restore_facts *facts)
@@ -189,7 +209,8 @@ static const char *find_foreign_endpoint(const struct restore_facts *facts)
 }
 
 /* The name of the first member for which `is_so` holds; NULL if there is none. */
-static const char *find(const struct restore_facts *facts, bool (*is_so)(const struct restore_facts *facts, size_t index))
+static const char *find(const struct restore_facts *facts,
+                        bool (*is_so)(const struct restore_facts *facts, size_t index))
 {
     for (size_t i = 0; i < facts->members.list.count; i++)
         if (is_so(facts, i))
@@ -197,7 +218,9 @@ static const char *find(const struct restore_facts *facts, bool (*is_so)(const s
     return NULL;
 }
 
-/* --- the source -------------------------------------------------------------------------------------------------------------------------- */
+/* --- the source
+ * --------------------------------------------------------------------------------------------------------------------------
+ */
 /* Applied entries were committed, so the volume with the highest applied index has everything that the others have. */
 static struct restore_decision choose_volume(const struct restore_facts *facts)
 {
@@ -207,9 +230,11 @@ static struct restore_decision choose_volume(const struct restore_facts *facts)
 
     if (has_quorum(facts))
         return refuse(REASON_RESCUE_NOT_NEEDED);
-    if (rescue.reason == REASON_RESCUE_NOT_NEEDED && set_record_restore_phase(facts->local->record) == RESTORE_PHASE_STOPPING)
+    if (rescue.reason == REASON_RESCUE_NOT_NEEDED &&
+        set_record_restore_phase(facts->local->record) == RESTORE_PHASE_STOPPING)
         return refuse(REASON_RESTORE_IN_PROGRESS); /* the volumes of a quorum are there: --cancel starts them again */
-    if (!is_given_up(facts) && (rescue.reason == REASON_RESCUE_NOT_NEEDED || rescue.reason == REASON_VERIFY_TWO_CLUSTERS))
+    if (!is_given_up(facts) &&
+        (rescue.reason == REASON_RESCUE_NOT_NEEDED || rescue.reason == REASON_VERIFY_TWO_CLUSTERS))
         return refuse(rescue.reason);
     for (size_t i = 0; i < facts->members.list.count; i++) {
         const struct member_facts *member = &facts->members.of[i];
@@ -232,7 +257,8 @@ const struct restore_source *restore_newer_source(const struct restore_facts *fa
     return newest != NULL && restore_source_is_newer(facts->local->record, newest, &facts->chosen) ? newest : NULL;
 }
 
-/* The snapshot is judged before the members, so that a temporary pod, which has none around it, still gets an answer about it. */
+/* The snapshot is judged before the members, so that a temporary pod, which has none around it, still gets an answer
+ * about it. */
 static struct restore_decision check(const struct restore_facts *facts)
 {
     bool bootstraps = facts->mode != RESTORE_BY_JOINING;
@@ -280,10 +306,13 @@ struct restore_decision restore_decide(const struct restore_facts *facts)
         return step(STEP_REFUSE, REASON_RESTORE_OLD_AGENT, name);
     if (((name = find(facts, has_not_reported)) != NULL || may_overlook_a_volume(facts)) && !facts->is_patience_over)
         return step(STEP_WAIT, REASON_RESCUE_UNREAD, name);
-    if ((name = find(facts, restore_member_is_unknown)) != NULL && !facts->is_patience_over) /* its pod may be starting */
+    if ((name = find(facts, restore_member_is_unknown)) != NULL &&
+        !facts->is_patience_over) /* its pod may be starting */
         return step(STEP_WAIT, REASON_RESTORE_UNREACHABLE, name);
-    decision = facts->mode == RESTORE_FROM_VOLUME ? choose_volume(facts) : step(STEP_STAGE, REASON_SNAPSHOT_COMES, NULL);
-    return decision.step == STEP_STAGE && (facts->is_staged || facts->mode == RESTORE_BY_JOINING) ? check(facts) : decision;
+    decision =
+        facts->mode == RESTORE_FROM_VOLUME ? choose_volume(facts) : step(STEP_STAGE, REASON_SNAPSHOT_COMES, NULL);
+    return decision.step == STEP_STAGE && (facts->is_staged || facts->mode == RESTORE_BY_JOINING) ? check(facts)
+                                                                                                  : decision;
 }
 
 static bool is_silent_elsewhere(const struct restore_facts *facts, size_t index)
@@ -329,9 +358,11 @@ void restore_request_of(const struct restore_facts *facts, uint64_t bump, struct
 {
     const struct join_facts *local = facts->local;
 
-    *out = (struct restore_request){.replaces = restore_target_cluster(local->record), .accepts_newer_data = accepts_newer_data(facts)};
+    *out = (struct restore_request){.replaces = restore_target_cluster(local->record),
+                                    .accepts_newer_data = accepts_newer_data(facts)};
     for (size_t i = 0; i < facts->members.list.count; i++) {
-        struct restore_member *member = facts->members.of[i].is_ours ? restore_request_add(out, facts->members.list.members[i].name) : NULL;
+        struct restore_member *member =
+            facts->members.of[i].is_ours ? restore_request_add(out, facts->members.list.members[i].name) : NULL;
         if (member != NULL)
             member->is_lost = is_lost(facts, &facts->members.of[i]) && !is_us(facts, member->slot);
     }

@@ -1,4 +1,5 @@
-/* From a request to its verified result. Success is a new cluster ID, the expected revision, every member a healthy voter, and a write. */
+/* From a request to its verified result. Success is a new cluster ID, the expected revision, every member a healthy
+ * voter, and a write. */
 #include "usher/core/cluster/record_restore.h"
 #include "usher/core/cluster/version.h"
 #include "usher/core/operate/restore_decision.h"
@@ -33,7 +34,8 @@ static const char *find_missing_voter(const struct restore_progress *progress)
     const struct restore_request *request = &progress->record->restore;
 
     for (size_t i = 0; i < request->member_count; i++)
-        if (!request->members[i].is_lost && !progress->is_unwanted[i] && !is_healthy_voter(progress, request->members[i].slot))
+        if (!request->members[i].is_lost && !progress->is_unwanted[i] &&
+            !is_healthy_voter(progress, request->members[i].slot))
             return request->members[i].slot;
     return NULL;
 }

@@ -30,14 +30,17 @@ static struct member *add(struct restore_members *members, const struct member *
 
 static void take_answer(const struct told_volume *volume, struct member_facts *out)
 {
-    out->presence = !volume->takes_requests ? PRESENCE_NO_REQUESTS : volume->is_stopped ? PRESENCE_STOPPED : PRESENCE_AGENT;
+    out->presence = !volume->takes_requests ? PRESENCE_NO_REQUESTS
+                    : volume->is_stopped    ? PRESENCE_STOPPED
+                                            : PRESENCE_AGENT;
     out->is_empty = volume->is_empty;
     out->free_bytes = volume->free_bytes;
     out->applied_index = volume->data.applied_index;
 }
 
 /* An agent with an empty volume has no member ID, and is recognized by its slot. */
-static bool speaks_for(const struct told_volume *volume, struct cluster_id cluster, const struct member *member, bool is_ours)
+static bool speaks_for(const struct told_volume *volume, struct cluster_id cluster, const struct member *member,
+                       bool is_ours)
 {
     if (!member_id_is_known(volume->member))
         return is_ours && volume->has_agent && strcmp(volume->slot, member->name) == 0;
@@ -67,7 +70,8 @@ static void judge_last(struct restore_members *members, struct cluster_id cluste
         *facts = (struct member_facts){.is_ours = facts->is_ours, .presence = PRESENCE_NO_REQUESTS};
 }
 
-static bool add_slot(struct restore_members *members, const char *slot, const struct member *known_or_null, struct member_id id)
+static bool add_slot(struct restore_members *members, const char *slot, const struct member *known_or_null,
+                     struct member_id id)
 {
     struct member *member = add(members, known_or_null, id);
 
@@ -78,7 +82,8 @@ static bool add_slot(struct restore_members *members, const char *slot, const st
     return true;
 }
 
-static bool is_spoken_for(const struct restore_members *members, struct cluster_id cluster, const struct told_volume *volume)
+static bool is_spoken_for(const struct restore_members *members, struct cluster_id cluster,
+                          const struct told_volume *volume)
 {
     for (size_t i = 0; i < members->list.count; i++)
         if (speaks_for(volume, cluster, &members->list.members[i], members->of[i].is_ours))
@@ -86,19 +91,22 @@ static bool is_spoken_for(const struct restore_members *members, struct cluster_
     return volume->has_agent && !member_id_is_known(volume->member);
 }
 
-/* No volume is left that has a member list: every recorded URL that is not accounted for may be a member at another site. */
-static void add_by_url(const struct set_record *record, const struct cluster_view *view, const struct agent_answers *answers,
-                       struct restore_members *out)
+/* No volume is left that has a member list: every recorded URL that is not accounted for may be a member at another
+ * site. */
+static void add_by_url(const struct set_record *record, const struct cluster_view *view,
+                       const struct agent_answers *answers, struct restore_members *out)
 {
     for (size_t i = 0; i < answers->count; i++) {
         const struct told_volume *volume = &answers->volumes[i];
-        struct member_id id = cluster_id_equals(volume->cluster, record->cluster) ? volume->member : (struct member_id){0};
+        struct member_id id =
+            cluster_id_equals(volume->cluster, record->cluster) ? volume->member : (struct member_id){0};
         struct member *member;
         bool is_recorded = false;
         for (size_t k = 0; k < record->endpoint_count; k++)
             is_recorded |= url_equals(record->endpoints[k], answers->urls[i]);
         for (size_t k = 0; k < view->endpoint_count; k++)
-            if (url_equals(view->endpoints[k].address, answers->urls[i]) && cluster_id_equals(view->endpoints[k].cluster, record->cluster))
+            if (url_equals(view->endpoints[k].address, answers->urls[i]) &&
+                cluster_id_equals(view->endpoints[k].cluster, record->cluster))
                 id = view->endpoints[k].member;
         if (!is_recorded || is_spoken_for(out, record->cluster, volume) || member_list_find(&out->list, id) != NULL ||
             (member = add(out, NULL, id)) == NULL)
@@ -108,9 +116,10 @@ static void add_by_url(const struct set_record *record, const struct cluster_vie
     }
 }
 
-/* The record's slots were emptied when the cluster was given up. The earlier request still lists them, and their agents tell their IDs. */
-static void add_given_up(const struct set_record *record, const struct cluster_view *view, const struct agent_answers *answers,
-                         struct restore_members *out)
+/* The record's slots were emptied when the cluster was given up. The earlier request still lists them, and their agents
+ * tell their IDs. */
+static void add_given_up(const struct set_record *record, const struct cluster_view *view,
+                         const struct agent_answers *answers, struct restore_members *out)
 {
     struct cluster_id cluster = restore_target_cluster(record);
 
@@ -118,7 +127,8 @@ static void add_given_up(const struct set_record *record, const struct cluster_v
         const struct restore_member *earlier = &record->restore.members[i];
         struct member_id id = {0};
         for (size_t k = 0; k < answers->count; k++)
-            if (cluster_id_equals(answers->volumes[k].cluster, cluster) && strcmp(answers->volumes[k].slot, earlier->slot) == 0)
+            if (cluster_id_equals(answers->volumes[k].cluster, cluster) &&
+                strcmp(answers->volumes[k].slot, earlier->slot) == 0)
                 id = answers->volumes[k].member;
         if (!add_slot(out, earlier->slot, NULL, id))
             return;
@@ -127,16 +137,18 @@ static void add_given_up(const struct set_record *record, const struct cluster_v
     }
 }
 
-/* A member that joined just before the quorum was lost is not in the record: its slot is missing, or still names its predecessor. */
+/* A member that joined just before the quorum was lost is not in the record: its slot is missing, or still names its
+ * predecessor. */
 static bool is_unrecorded(const struct set_record *record, const struct agent_answers *answers, size_t index)
 {
     const struct told_volume *volume = &answers->volumes[index];
 
-    return answers->is_our_pod[index] && member_id_is_known(volume->member) && cluster_id_equals(volume->cluster, record->cluster) &&
-           !set_record_has_id(record, volume->member);
+    return answers->is_our_pod[index] && member_id_is_known(volume->member) &&
+           cluster_id_equals(volume->cluster, record->cluster) && !set_record_has_id(record, volume->member);
 }
 
-static struct member_id member_in_slot(const struct set_record *record, const struct record_slot *slot, const struct agent_answers *answers)
+static struct member_id member_in_slot(const struct set_record *record, const struct record_slot *slot,
+                                       const struct agent_answers *answers)
 {
     for (size_t i = 0; i < answers->count; i++)
         if (is_unrecorded(record, answers, i) && strcmp(answers->volumes[i].slot, slot->name) == 0)
@@ -144,8 +156,9 @@ static struct member_id member_in_slot(const struct set_record *record, const st
     return slot->id;
 }
 
-static void add_our_slots(const struct set_record *record, const struct cluster_view *view, const struct member_list *list,
-                          const struct agent_answers *answers, struct restore_members *out)
+static void add_our_slots(const struct set_record *record, const struct cluster_view *view,
+                          const struct member_list *list, const struct agent_answers *answers,
+                          struct restore_members *out)
 {
     for (size_t i = 0; i < record->slot_count; i++) {
         const struct record_slot *slot = &record->slots[i];
@@ -158,15 +171,18 @@ static void add_our_slots(const struct set_record *record, const struct cluster_
     for (size_t i = 0; i < answers->count; i++) {
         const struct told_volume *volume = &answers->volumes[i];
         const struct member *listed = member_list_find(list, volume->member);
-        if (is_unrecorded(record, answers, i) && listed != NULL && restore_members_find(out, volume->slot) == out->list.count &&
+        if (is_unrecorded(record, answers, i) && listed != NULL &&
+            restore_members_find(out, volume->slot) == out->list.count &&
             add_slot(out, volume->slot, listed, volume->member))
             judge_last(out, record->cluster, view, answers);
     }
 }
 
-/* A pod that the record does not know may have joined all the same, while the record could not be written, or before it was emptied. */
-static void add_wanted(const struct set_record *record, const struct cluster_view *view, const struct agent_answers *answers,
-                       const struct wanted_pods *wanted, struct restore_members *out)
+/* A pod that the record does not know may have joined all the same, while the record could not be written, or before it
+ * was emptied. */
+static void add_wanted(const struct set_record *record, const struct cluster_view *view,
+                       const struct agent_answers *answers, const struct wanted_pods *wanted,
+                       struct restore_members *out)
 {
     out->may_lack_pods = wanted->is_unknown;
     for (size_t i = 0; i < wanted->count; i++) {
@@ -178,8 +194,9 @@ static void add_wanted(const struct set_record *record, const struct cluster_vie
     }
 }
 
-void restore_members_gather(const struct set_record *record, const struct cluster_view *view, const struct rescue_facts *volumes,
-                            const struct agent_answers *answers, const struct wanted_pods *wanted, struct restore_members *out)
+void restore_members_gather(const struct set_record *record, const struct cluster_view *view,
+                            const struct rescue_facts *volumes, const struct agent_answers *answers,
+                            const struct wanted_pods *wanted, struct restore_members *out)
 {
     bool is_live = view->live == LIVE_REACHABLE && cluster_id_equals(view->cluster, record->cluster);
     const struct member_list *list = is_live ? &view->list : &volumes->list;
@@ -191,8 +208,8 @@ void restore_members_gather(const struct set_record *record, const struct cluste
     for (size_t i = 0; i < answers->count; i++) {
         const struct told_volume *volume = &answers->volumes[i];
         out->min_revision = volume->min_revision > out->min_revision ? volume->min_revision : out->min_revision;
-        out->is_replaced_elsewhere |=
-            told_volume_replaced(volume, record->cluster) || (volume->bootstraps && !set_record_has_id(record, volume->member));
+        out->is_replaced_elsewhere |= told_volume_replaced(volume, record->cluster) ||
+                                      (volume->bootstraps && !set_record_has_id(record, volume->member));
     }
     if (record->state != RECORD_CLUSTER) {
         add_given_up(record, view, answers, out);
@@ -201,8 +218,9 @@ void restore_members_gather(const struct set_record *record, const struct cluste
     add_our_slots(record, view, list, answers, out);
     for (size_t i = 0; i < listed; i++) {
         struct member_id id = list->members[i].id;
-        struct member *member =
-            set_record_has_id(record, id) || member_list_find(&out->list, id) != NULL ? NULL : add(out, &list->members[i], id);
+        struct member *member = set_record_has_id(record, id) || member_list_find(&out->list, id) != NULL
+                                    ? NULL
+                                    : add(out, &list->members[i], id);
         if (member == NULL)
             continue;
         if (restore_members_find(out, member->name) < out->list.count) /* --gone=etcd-0 means our own pod */

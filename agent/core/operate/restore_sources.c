@@ -22,7 +22,8 @@ void restore_sources_add(struct restore_sources *sources, const struct restore_s
         sources->list[sources->count++] = *source;
 }
 
-void restore_sources_gather(const struct rescue_facts *volumes, const struct set_record *record, struct restore_sources *out)
+void restore_sources_gather(const struct rescue_facts *volumes, const struct set_record *record,
+                            struct restore_sources *out)
 {
     const struct taken_snapshot *last = &record->snapshot;
     struct restore_source source;
@@ -50,14 +51,16 @@ static bool is_of_another_cluster(const struct set_record *record, const struct 
 }
 
 /* Revisions do not order two clusters: they may be unrelated, and etcd before 3.5.10 cannot raise them in a restore. */
-bool restore_source_is_newer(const struct set_record *record, const struct restore_source *source, const struct restore_source *chosen)
+bool restore_source_is_newer(const struct set_record *record, const struct restore_source *source,
+                             const struct restore_source *chosen)
 {
     if (is_of_another_cluster(record, source) != is_of_another_cluster(record, chosen))
         return is_of_another_cluster(record, chosen);
     return source->revision > chosen->revision;
 }
 
-const struct restore_source *restore_sources_newest(const struct restore_sources *sources, const struct set_record *record)
+const struct restore_source *restore_sources_newest(const struct restore_sources *sources,
+                                                    const struct set_record *record)
 {
     const struct restore_source *newest = NULL;
 

@@ -23,7 +23,8 @@ static bool is_damaged(const struct snapshot_request *request, struct member_id 
 
 static bool is_fit(const struct leave_facts *facts, const struct member *member)
 {
-    return !member->is_learner && facts->health.is_healthy[member - facts->view->list.members] && leave_is_caught_up(facts, member->id);
+    return !member->is_learner && facts->health.is_healthy[member - facts->view->list.members] &&
+           leave_is_caught_up(facts, member->id);
 }
 
 static uint64_t applied(const struct leave_facts *facts, const struct member *member)
@@ -90,5 +91,6 @@ struct order_decision snapshot_decide(const struct leave_facts *facts, const str
         return decided(ORDER_REFUSE, REASON_ORDER_NO_SUCH_MEMBER, from);
     if (member->is_learner)
         return decided(ORDER_REFUSE, REASON_SNAPSHOT_LEARNER, from);
-    return is_fit(facts, member) ? decided(ORDER_READ, REASON_SNAPSHOT_READ, from) : decided(ORDER_WAIT, REASON_SNAPSHOT_NOT_FIT, from);
+    return is_fit(facts, member) ? decided(ORDER_READ, REASON_SNAPSHOT_READ, from)
+                                 : decided(ORDER_WAIT, REASON_SNAPSHOT_NOT_FIT, from);
 }

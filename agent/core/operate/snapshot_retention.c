@@ -7,14 +7,16 @@ struct held {
     size_t count, at[FORGOTTEN_MAX];
 };
 
-/* Converts the digits of a name to seconds since 1970. The year starts in March here, so that the leap day comes last. */
+/* Converts the digits of a name to seconds since 1970. The year starts in March here, so that the leap day comes last.
+ */
 static int64_t seconds_of(uint64_t time)
 {
     int64_t month = (int64_t)(time / 100000000 % 100), year = (int64_t)(time / 10000000000) - (month <= 2 ? 1 : 0);
     int64_t day_of_year = (153 * ((month + 9) % 12) + 2) / 5 + (int64_t)(time / 1000000 % 100) - 1;
     int64_t days = year * 365 + year / 4 - year / 100 + year / 400 + day_of_year - 719468;
 
-    return ((days * 24 + (int64_t)(time / 10000 % 100)) * 60 + (int64_t)(time / 100 % 100)) * 60 + (int64_t)(time % 100);
+    return ((days * 24 + (int64_t)(time / 10000 % 100)) * 60 + (int64_t)(time / 100 % 100)) * 60 +
+           (int64_t)(time % 100);
 }
 
 static bool is_current(const struct snapshot_retention *retention, struct cluster_id cluster)
@@ -30,7 +32,8 @@ static bool was_replaced(const struct snapshot_retention *retention, struct clus
            set_record_replaced(record, cluster);
 }
 
-/* Revisions compare only within one cluster, so the restore's source must be one of its volumes, or a snapshot with its ID in the name. */
+/* Revisions compare only within one cluster, so the restore's source must be one of its volumes, or a snapshot with its
+ * ID in the name. */
 static bool was_restored(const struct restore_request *restore, const struct snapshot_name *name)
 {
     static const char digits[] = "0123456789abcdef";
@@ -57,12 +60,14 @@ static size_t last_of(const struct snapshot_name *names, size_t count, struct cl
     size_t last = count;
 
     for (size_t i = 0; i < count; i++)
-        if (cluster_id_equals(names[i].cluster, cluster) && (last == count || names[i].revision >= names[last].revision))
+        if (cluster_id_equals(names[i].cluster, cluster) &&
+            (last == count || names[i].revision >= names[last].revision))
             last = i;
     return last;
 }
 
-static struct held find_held(const struct snapshot_retention *retention, const struct snapshot_name *names, size_t count)
+static struct held find_held(const struct snapshot_retention *retention, const struct snapshot_name *names,
+                             size_t count)
 {
     struct held held = {0};
 
@@ -77,20 +82,23 @@ static struct held find_held(const struct snapshot_retention *retention, const s
 }
 
 /* Within a cluster a later snapshot with a lower revision is not newer: one of the two clocks was wrong. */
-static bool supersedes(const struct snapshot_retention *retention, const struct snapshot_name *later, const struct snapshot_name *earlier)
+static bool supersedes(const struct snapshot_retention *retention, const struct snapshot_name *later,
+                       const struct snapshot_name *earlier)
 {
     if (cluster_id_equals(later->cluster, earlier->cluster))
         return later->revision >= earlier->revision;
-    return !is_current(retention, earlier->cluster) && (is_current(retention, later->cluster) || was_replaced(retention, later->cluster));
+    return !is_current(retention, earlier->cluster) &&
+           (is_current(retention, later->cluster) || was_replaced(retention, later->cluster));
 }
 
-static bool has_aged_out(const struct snapshot_retention *retention, const struct snapshot_name *names, size_t count, size_t at,
-                         const struct held *held)
+static bool has_aged_out(const struct snapshot_retention *retention, const struct snapshot_name *names, size_t count,
+                         size_t at, const struct held *held)
 {
     size_t ahead = 0;
 
     /* Nothing goes that is later than the verified snapshot, or that holds more of its cluster's writes. */
-    if (snapshot_name_compare(&names[at], &retention->verified) >= 0 || !supersedes(retention, &retention->verified, &names[at]))
+    if (snapshot_name_compare(&names[at], &retention->verified) >= 0 ||
+        !supersedes(retention, &retention->verified, &names[at]))
         return false;
     for (size_t i = 0; i < held->count; i++) {
         if (held->at[i] == at)
@@ -102,14 +110,15 @@ static bool has_aged_out(const struct snapshot_retention *retention, const struc
     return ahead >= retention->keep;
 }
 
-void snapshot_retention_decide(const struct snapshot_retention *retention, const struct snapshot_name *names, size_t count,
-                               bool *out_deletes)
+void snapshot_retention_decide(const struct snapshot_retention *retention, const struct snapshot_name *names,
+                               size_t count, bool *out_deletes)
 {
     const struct held held = find_held(retention, names, count);
     bool has_verified = false;
 
     for (size_t i = 0; i < count; i++)
-        has_verified |= is_current(retention, names[i].cluster) && snapshot_name_compare(&names[i], &retention->verified) == 0;
+        has_verified |=
+            is_current(retention, names[i].cluster) && snapshot_name_compare(&names[i], &retention->verified) == 0;
     for (size_t i = 0; i < count; i++)
         out_deletes[i] = has_verified && retention->keep > 0 &&
                          (is_current(retention, names[i].cluster) || was_replaced(retention, names[i].cluster)) &&

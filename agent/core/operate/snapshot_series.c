@@ -20,7 +20,8 @@ static size_t find_highest(const struct snapshot_name *names, size_t count)
     return highest;
 }
 
-enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, size_t count, size_t *out_at, size_t *out_other)
+enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, size_t count, size_t *out_at,
+                                            size_t *out_other)
 {
     struct cluster_id cluster;
     size_t other = count;

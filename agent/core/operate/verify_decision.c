@@ -5,11 +5,14 @@ static struct order_decision decided(enum order_action action, enum reason reaso
     return (struct order_decision){.action = action, .reason = reason, .target = target};
 }
 
-/* --- what may pass ----------------------------------------------------------------------------------------------------------------------- */
+/* --- what may pass
+ * -----------------------------------------------------------------------------------------------------------------------
+ */
 static enum reason awaited_of(const struct verify_facts *facts, size_t index)
 {
     const struct cluster_view *view = facts->view;
-    const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, view->cluster, view->list.members[index].id);
+    const struct endpoint_view *endpoint =
+        cluster_view_who_answers_as(view, view->cluster, view->list.members[index].id);
 
     if (endpoint == NULL || endpoint->state != ENDPOINT_SERVING || facts->has_same_list[index] == TRI_UNKNOWN)
         return REASON_VERIFY_SILENT;
@@ -37,7 +40,8 @@ bool verify_lists_agree(const struct member_list *a, const struct member_list *b
 {
     for (size_t i = 0; i < a->count; i++) {
         const struct member *other = member_list_find(b, a->members[i].id);
-        if (other == NULL || other->is_learner != a->members[i].is_learner || other->peer_urls.count != a->members[i].peer_urls.count)
+        if (other == NULL || other->is_learner != a->members[i].is_learner ||
+            other->peer_urls.count != a->members[i].peer_urls.count)
             return false;
         for (size_t k = 0; k < other->peer_urls.count; k++)
             if (!url_list_contains(&a->members[i].peer_urls, other->peer_urls.url[k]))
@@ -46,7 +50,9 @@ bool verify_lists_agree(const struct member_list *a, const struct member_list *b
     return a->count == b->count;
 }
 
-/* --- the keys ---------------------------------------------------------------------------------------------------------------------------- */
+/* --- the keys
+ * ----------------------------------------------------------------------------------------------------------------------------
+ */
 static bool differ(const struct key_hash *a, const struct key_hash *b)
 {
     return a->answer == KEYS_HASHED && b->answer == KEYS_HASHED && a->compacted == b->compacted && a->hash != b->hash;
@@ -81,8 +87,9 @@ static struct order_decision judge_keys(const struct verify_facts *facts)
     }
     if (!is_different)
         return (struct order_decision){0};
-    return has_majority && member_id_is_known(odd) ? decided(ORDER_REFUSE, REASON_VERIFY_ONE_DIFFERS, odd)
-                                                   : decided(ORDER_REFUSE, REASON_VERIFY_KEYS_DIFFER, (struct member_id){0});
+    return has_majority && member_id_is_known(odd)
+               ? decided(ORDER_REFUSE, REASON_VERIFY_ONE_DIFFERS, odd)
+               : decided(ORDER_REFUSE, REASON_VERIFY_KEYS_DIFFER, (struct member_id){0});
 }
 
 /* Whoever gave no hash that can be compared with the others': nobody may take that for "the same". */
@@ -105,7 +112,9 @@ static struct order_decision judge_gaps(const struct verify_facts *facts)
     return gap;
 }
 
-/* --- all of it --------------------------------------------------------------------------------------------------------------------------- */
+/* --- all of it
+ * ---------------------------------------------------------------------------------------------------------------------------
+ */
 static bool has_alarm(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)

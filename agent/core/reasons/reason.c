@@ -13,7 +13,8 @@ static const struct reason_row rows[] = {
 #undef X
 };
 
-static const struct reason_row unknown_row = {REASON_UNKNOWN, "unknown", "-", "the agent has not made a decision yet", "nothing"};
+static const struct reason_row unknown_row = {REASON_UNKNOWN, "unknown", "-", "the agent has not made a decision yet",
+                                              "nothing"};
 
 static const struct reason_row *find(enum reason reason)
 {
@@ -28,4 +29,7 @@ const char *reason_row(enum reason reason) { return find(reason)->row; }
 const char *reason_sentence(enum reason reason) { return find(reason)->sentence; }
 const char *reason_remedy(enum reason reason) { return find(reason)->remedy; }
 
-enum reason reason_at(unsigned index) { return index < sizeof rows / sizeof rows[0] ? rows[index].reason : REASON_UNKNOWN; }
+enum reason reason_at(unsigned index)
+{
+    return index < sizeof rows / sizeof rows[0] ? rows[index].reason : REASON_UNKNOWN;
+}

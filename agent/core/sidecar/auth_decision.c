@@ -1,7 +1,7 @@
 #include "usher/core/sidecar/auth_decision.h"
 
-/* The members and clients of another site, such as the source of a migration, may have no credentials. Without a set record, any other
- * voter may belong to one. */
+/* The members and clients of another site, such as the source of a migration, may have no credentials. Without a set
+ * record, any other voter may belong to one. */
 static bool has_only_our_voters(const struct auth_facts *facts)
 {
     const struct member_list *list = &facts->view->list;
@@ -12,7 +12,10 @@ static bool has_only_our_voters(const struct auth_facts *facts)
     return facts->view->live == LIVE_REACHABLE;
 }
 
-bool auth_is_monitored(const struct auth_facts *facts) { return facts->has_credentials && facts->is_voter && facts->has_quorum; }
+bool auth_is_monitored(const struct auth_facts *facts)
+{
+    return facts->has_credentials && facts->is_voter && facts->has_quorum;
+}
 
 enum auth_action auth_decide(const struct auth_facts *facts)
 {

@@ -1,6 +1,9 @@
 #include "usher/core/sidecar/dead_member.h"
 
-static struct dead_decision decided(enum dead_action action, enum reason reason) { return (struct dead_decision){action, reason}; }
+static struct dead_decision decided(enum dead_action action, enum reason reason)
+{
+    return (struct dead_decision){action, reason};
+}
 
 struct dead_decision dead_forget(struct dead_watch *watch)
 {
@@ -14,8 +17,8 @@ void dead_watch_turn_to(struct dead_watch *watch, struct member_id target)
         *watch = (struct dead_watch){.target = target};
 }
 
-struct dead_decision dead_decide(struct dead_watch *watch, struct member_id target, const struct dead_facts *facts, int64_t after_ms,
-                                 const struct dead_reasons *reasons)
+struct dead_decision dead_decide(struct dead_watch *watch, struct member_id target, const struct dead_facts *facts,
+                                 int64_t after_ms, const struct dead_reasons *reasons)
 {
     if (!member_id_is_known(target) || facts->gauge == GAUGE_CONNECTED)
         return dead_forget(watch);

@@ -32,9 +32,11 @@ static bool is_worth_it(const struct endpoint_view *endpoint, int64_t quota_byte
 bool room_wants_shrink(const struct room_facts *facts)
 {
     const struct cluster_view *view = facts->cluster->view;
-    bool is_any = no_space_alarms(view) != NULL; /* while no writes are taken, etcd does not count: what is not known may be worth it */
+    bool is_any = no_space_alarms(view) !=
+                  NULL; /* while no writes are taken, etcd does not count: what is not known may be worth it */
 
-    if (!room_is_hour(facts) || facts->snapshot_is_read || view->live != LIVE_REACHABLE || member_list_learner_count(&view->list) > 0)
+    if (!room_is_hour(facts) || facts->snapshot_is_read || view->live != LIVE_REACHABLE ||
+        member_list_learner_count(&view->list) > 0)
         return false;
     for (size_t i = 0; i < view->list.count; i++) {
         const struct member *member = &view->list.members[i];

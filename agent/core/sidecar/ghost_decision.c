@@ -10,9 +10,9 @@ static bool set_is_ours(const struct ghost_facts *facts)
 {
     const struct pod_facts *pod = &facts->own_pod;
 
-    return leave_pod_is_deleted(pod, facts->our_uid) == TRI_NO && pod->set_uid[0] != '\0' && facts->set.answer == API_FOUND &&
-           strcmp(pod->set_uid, facts->set.uid) == 0 && strcmp(pod->set_name, facts->set.name) == 0 &&
-           stateful_set_gave_up(&facts->set, pod->ordinal) == TRI_NO;
+    return leave_pod_is_deleted(pod, facts->our_uid) == TRI_NO && pod->set_uid[0] != '\0' &&
+           facts->set.answer == API_FOUND && strcmp(pod->set_uid, facts->set.uid) == 0 &&
+           strcmp(pod->set_name, facts->set.name) == 0 && stateful_set_gave_up(&facts->set, pod->ordinal) == TRI_NO;
 }
 
 static struct member_id choose(const struct ghost_facts *facts, bool is_proven, int64_t *out_ordinal)
@@ -22,7 +22,8 @@ static struct member_id choose(const struct ghost_facts *facts, bool is_proven, 
     const struct member *ours = member_list_find(&view->list, facts->ours);
 
     if (view->live != LIVE_REACHABLE || facts->record->state != RECORD_CLUSTER ||
-        !cluster_id_equals(facts->record->cluster, view->cluster) || ours == NULL || ours->is_learner || !set_is_ours(facts))
+        !cluster_id_equals(facts->record->cluster, view->cluster) || ours == NULL || ours->is_learner ||
+        !set_is_ours(facts))
         return (struct member_id){0};
     for (size_t i = 0; i < view->list.count; i++) {
         const struct member *member = &view->list.members[i];
@@ -35,8 +36,14 @@ static struct member_id choose(const struct ghost_facts *facts, bool is_proven, 
     return (struct member_id){0};
 }
 
-struct member_id ghost_choose(const struct ghost_facts *facts, int64_t *out_ordinal) { return choose(facts, true, out_ordinal); }
-struct member_id ghost_suspect(const struct ghost_facts *facts, int64_t *out_ordinal) { return choose(facts, false, out_ordinal); }
+struct member_id ghost_choose(const struct ghost_facts *facts, int64_t *out_ordinal)
+{
+    return choose(facts, true, out_ordinal);
+}
+struct member_id ghost_suspect(const struct ghost_facts *facts, int64_t *out_ordinal)
+{
+    return choose(facts, false, out_ordinal);
+}
 
 /* Added, and its pod was gone before its etcd ever ran. It serves nobody, and bars the way for each joiner. */
 static bool never_started(const struct cluster_view *view, struct member_id id)
@@ -45,7 +52,8 @@ static bool never_started(const struct cluster_view *view, struct member_id id)
     return member != NULL && member->is_learner && !member_is_started(member);
 }
 
-struct dead_decision ghost_decide(struct dead_watch *watch, struct member_id target, const struct ghost_facts *facts, int64_t after_ms)
+struct dead_decision ghost_decide(struct dead_watch *watch, struct member_id target, const struct ghost_facts *facts,
+                                  int64_t after_ms)
 {
     static const struct dead_reasons reasons = {REASON_GHOST_WAIT, REASON_GHOST_QUORUM, REASON_GHOST_REMOVE};
 

@@ -10,13 +10,13 @@ static bool is_fresh(int64_t now_ms, int64_t at_ms, int64_t within_ms)
     return at_ms >= 0 && now_ms >= at_ms && now_ms - at_ms <= within_ms;
 }
 
-bool health_peers_are_not_created(const struct stateful_set_facts *set, const char *our_set_uid, size_t remembered_voters,
-                                  size_t voters_without_pod)
+bool health_peers_are_not_created(const struct stateful_set_facts *set, const char *our_set_uid,
+                                  size_t remembered_voters, size_t voters_without_pod)
 {
     size_t with_pod = voters_without_pod < remembered_voters ? remembered_voters - voters_without_pod : 0;
 
-    if (set->answer != API_FOUND || set->is_deleted || our_set_uid[0] == '\0' || strcmp(set->uid, our_set_uid) != 0 || set->created < 0 ||
-        remembered_voters == 0)
+    if (set->answer != API_FOUND || set->is_deleted || our_set_uid[0] == '\0' || strcmp(set->uid, our_set_uid) != 0 ||
+        set->created < 0 || remembered_voters == 0)
         return false;
     if ((uint64_t)set->created < with_pod)
         with_pod = (size_t)set->created;
@@ -30,7 +30,10 @@ static bool waits_for_its_controller(const struct health_facts *facts)
            is_fresh(facts->now_ms, facts->port_accepted_at_ms, HEALTH_PEERS_MS);
 }
 
-static enum reason known_or(enum reason known, enum reason otherwise) { return known != REASON_UNKNOWN ? known : otherwise; }
+static enum reason known_or(enum reason known, enum reason otherwise)
+{
+    return known != REASON_UNKNOWN ? known : otherwise;
+}
 
 static enum reason unready_reason(const struct health_facts *facts)
 {
@@ -59,8 +62,8 @@ static enum reason unready_reason(const struct health_facts *facts)
     return REASON_READY;
 }
 
-/* etcd's own livenessProbe: fails when etcd should run, has had its minute to start, and its port has not accepted for as long; and when it
- * runs although the plan holds it back: started anew, it waits. */
+/* etcd's own livenessProbe: fails when etcd should run, has had its minute to start, and its port has not accepted for
+ * as long; and when it runs although the plan holds it back: started anew, it waits. */
 static bool etcd_is_live(const struct health_facts *facts)
 {
     if (facts->etcd_expected_since_ms < 0)

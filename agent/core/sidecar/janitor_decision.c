@@ -16,7 +16,8 @@ struct member_id janitor_choose(const struct dead_watch *watch, const struct jan
     const struct member *ours = member_list_find(&view->list, facts->ours);
     struct member_id chosen = {0};
 
-    if (view->live != LIVE_REACHABLE || ours == NULL || ours->is_learner || !member_id_equals(facts->leader, facts->ours))
+    if (view->live != LIVE_REACHABLE || ours == NULL || ours->is_learner ||
+        !member_id_equals(facts->leader, facts->ours))
         return chosen;
     for (size_t i = 0; i < view->list.count; i++) {
         struct member_id id = view->list.members[i].id;
@@ -30,7 +31,8 @@ struct member_id janitor_choose(const struct dead_watch *watch, const struct jan
     return chosen;
 }
 
-struct dead_decision janitor_decide(struct dead_watch *watch, struct member_id target, const struct janitor_facts *facts, int64_t after_ms)
+struct dead_decision janitor_decide(struct dead_watch *watch, struct member_id target,
+                                    const struct janitor_facts *facts, int64_t after_ms)
 {
     static const struct dead_reasons reasons = {REASON_JANITOR_WAIT, REASON_JANITOR_QUORUM, REASON_JANITOR_REMOVE};
 

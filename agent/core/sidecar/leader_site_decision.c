@@ -1,6 +1,7 @@
 #include "usher/core/sidecar/leader_site_decision.h"
 
-/* A restart, a join, a removal, or a member that nobody hears: whoever moves the leadership then adds to the trouble. */
+/* A restart, a join, a removal, or a member that nobody hears: whoever moves the leadership then adds to the trouble.
+ */
 static bool is_calm(const struct lead_facts *facts)
 {
     const struct member_list *list = &facts->seen->view->list;
@@ -11,7 +12,8 @@ static bool is_calm(const struct lead_facts *facts)
     return true;
 }
 
-/* Of several that want it, the one with the lowest ID is the first to ask, and each other one a minute behind: by then it sees who leads. */
+/* Of several that want it, the one with the lowest ID is the first to ask, and each other one a minute behind: by then
+ * it sees who leads. */
 static int64_t turn_of(const struct lead_facts *facts)
 {
     const struct leave_facts *seen = facts->seen;
@@ -31,7 +33,8 @@ enum lead_verdict lead_decide(const struct lead_facts *facts)
     const struct cluster_view *view = seen->view;
     const struct member *leader;
 
-    if (view->live != LIVE_REACHABLE || !cluster_id_equals(view->cluster, seen->cluster) || view->access != REASON_UNKNOWN)
+    if (view->live != LIVE_REACHABLE || !cluster_id_equals(view->cluster, seen->cluster) ||
+        view->access != REASON_UNKNOWN)
         return LEAD_LATER;
     leader = member_list_find(&view->list, seen->leader);
     if (leader == NULL || member_list_find(&view->list, seen->ours) == NULL)

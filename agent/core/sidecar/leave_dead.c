@@ -6,14 +6,17 @@ static bool dead_matter(const struct leave_facts *facts, const struct leave_deci
 {
     bool may_pass;
 
-    if (facts->asked == LEAVE_ASKED_ORDER || facts->set == NULL || facts->view == NULL || facts->view->live != LIVE_REACHABLE ||
-        !cluster_id_equals(facts->view->cluster, facts->cluster) || leave_objection(facts, &may_pass) != REASON_UNKNOWN)
+    if (facts->asked == LEAVE_ASKED_ORDER || facts->set == NULL || facts->view == NULL ||
+        facts->view->live != LIVE_REACHABLE || !cluster_id_equals(facts->view->cluster, facts->cluster) ||
+        leave_objection(facts, &may_pass) != REASON_UNKNOWN)
         return false;
     return decision->reason == REASON_LEAVE_QUORUM ||
-           (stateful_set_ends(facts->set) && (decision->action == LEAVE_REMOVE || decision->action == LEAVE_MOVE_LEADER));
+           (stateful_set_ends(facts->set) &&
+            (decision->action == LEAVE_REMOVE || decision->action == LEAVE_MOVE_LEADER));
 }
 
-struct member_id leave_choose_dead(const struct leave_facts *facts, const struct leave_decision *decision, int64_t *out_ordinal)
+struct member_id leave_choose_dead(const struct leave_facts *facts, const struct leave_decision *decision,
+                                   int64_t *out_ordinal)
 {
     const struct seat_book book = leave_seat_book(facts);
 
@@ -21,17 +24,19 @@ struct member_id leave_choose_dead(const struct leave_facts *facts, const struct
         return (struct member_id){0};
     for (size_t i = 0; i < facts->view->list.count; i++) {
         const struct member *member = &facts->view->list.members[i];
-        if (!facts->health.is_healthy[i] && !member_id_equals(member->id, facts->ours) && seat_is_left(&book, member, out_ordinal))
+        if (!facts->health.is_healthy[i] && !member_id_equals(member->id, facts->ours) &&
+            seat_is_left(&book, member, out_ordinal))
             return member->id;
     }
     return (struct member_id){0};
 }
 
-struct leave_decision leave_take_dead(const struct leave_facts *facts, struct member_id dead, const struct pod_facts *pod,
-                                      enum gauge_verdict gauge)
+struct leave_decision leave_take_dead(const struct leave_facts *facts, struct member_id dead,
+                                      const struct pod_facts *pod, enum gauge_verdict gauge)
 {
-    const struct leave_decision nothing = {0},
-                                wait = {.action = LEAVE_WAIT, .reason = REASON_LEAVE_DEAD_FIRST, .again_in_ms = LEAVE_AGAIN_MS};
+    const struct leave_decision nothing = {0}, wait = {.action = LEAVE_WAIT,
+                                                       .reason = REASON_LEAVE_DEAD_FIRST,
+                                                       .again_in_ms = LEAVE_AGAIN_MS};
     bool is_gone = pod->answer == API_NOT_FOUND || (pod->answer == API_FOUND && pod->is_deleted);
 
     if (!member_id_is_known(dead) || !is_gone || gauge == GAUGE_CONNECTED || facts->is_deadline_over)

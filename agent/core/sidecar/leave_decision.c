@@ -10,7 +10,8 @@ static struct leave_decision decided(enum leave_action action, enum reason reaso
 /* Until the deadline `waiting`, then a STAY for `staying`. */
 static struct leave_decision wait_then_stay(const struct leave_facts *facts, enum reason waiting, enum reason staying)
 {
-    struct leave_decision decision = facts->is_deadline_over ? decided(LEAVE_STAY, staying) : decided(LEAVE_WAIT, waiting);
+    struct leave_decision decision =
+        facts->is_deadline_over ? decided(LEAVE_STAY, staying) : decided(LEAVE_WAIT, waiting);
     decision.again_in_ms = facts->is_deadline_over ? 0 : LEAVE_AGAIN_MS;
     return decision;
 }
@@ -20,8 +21,9 @@ static struct leave_decision wait_or_stay(const struct leave_facts *facts, enum 
     return wait_then_stay(facts, reason, reason == REASON_LEAVE_UNPROVEN ? REASON_STAY_UNPROVEN : reason);
 }
 
-/* --leave=always needs no proof. Where there is an API, its word is waited for, because a liveness restart runs the hook and restarts the sidecar, too.
- * When nobody says anything until the deadline an exec hook is believed; HTTP is not, and a signal needs etcd's end beside it. */
+/* --leave=always needs no proof. Where there is an API, its word is waited for, because a liveness restart runs the
+ * hook and restarts the sidecar, too. When nobody says anything until the deadline an exec hook is believed; HTTP is
+ * not, and a signal needs etcd's end beside it. */
 static enum reason always_objection(const struct leave_facts *facts, bool *out_may_pass)
 {
     if (facts->pod_is_deleted == TRI_YES)
@@ -47,8 +49,8 @@ static bool has_slot(const struct leave_facts *facts, int64_t ordinal)
     return false;
 }
 
-/* Each pod of the set that exists has told the record its ID: whoever is not in there is of another set. Nobody counts the pods of a set that is
- * gone: then our own slot has to do. */
+/* Each pod of the set that exists has told the record its ID: whoever is not in there is of another set. Nobody counts
+ * the pods of a set that is gone: then our own slot has to do. */
 static bool record_knows_all_pods(const struct leave_facts *facts)
 {
     int64_t end;
@@ -68,8 +70,9 @@ static bool record_knows_all_pods(const struct leave_facts *facts)
     return true;
 }
 
-/* --leave=proven. Replicas 0 is a pause, unless the voters outside our set can carry the cluster alone (the end of a move). That they cannot just
- * now may pass (an election, a pod that restarts), and so may a record that is not read or written yet: a STAY would be for good. */
+/* --leave=proven. Replicas 0 is a pause, unless the voters outside our set can carry the cluster alone (the end of a
+ * move). That they cannot just now may pass (an election, a pod that restarts), and so may a record that is not read or
+ * written yet: a STAY would be for good. */
 static enum reason pause_objection(const struct leave_facts *facts, bool *out_may_pass)
 {
     const struct seat_book book = leave_seat_book(facts);
@@ -136,8 +139,8 @@ enum reason leave_objection(const struct leave_facts *facts, bool *out_may_pass)
 /* Its own sidecar waits for a turn to join, say: nothing has to be taken out. */
 static bool has_never_joined(const struct leave_facts *facts)
 {
-    return !member_id_is_known(facts->ours) && facts->view != NULL && facts->view->live == LIVE_REACHABLE && facts->peer_urls != NULL &&
-           member_list_find_by_peer_url(&facts->view->list, facts->peer_urls) == NULL;
+    return !member_id_is_known(facts->ours) && facts->view != NULL && facts->view->live == LIVE_REACHABLE &&
+           facts->peer_urls != NULL && member_list_find_by_peer_url(&facts->view->list, facts->peer_urls) == NULL;
 }
 
 /* Tried at least once, and not for ever: a request that has ended must not take the member out later. */
@@ -164,11 +167,13 @@ static bool has_learner_of_another_site(const struct leave_facts *facts)
     return false;
 }
 
-/* The last voter's pod or data will not come back, so the cluster would end with it. It waits if any other pod may still join. Nothing tells
- * whether another site is restarting or was uninstalled, and a wait costs less than the data. */
+/* The last voter's pod or data will not come back, so the cluster would end with it. It waits if any other pod may
+ * still join. Nothing tells whether another site is restarting or was uninstalled, and a wait costs less than the data.
+ */
 static bool waits_for_joiners(const struct leave_facts *facts)
 {
-    if (facts->asked == LEAVE_ASKED_ORDER || facts->proof != PROOF_SEAT_GIVEN_UP || facts->client_port_accepts == TRI_NO)
+    if (facts->asked == LEAVE_ASKED_ORDER || facts->proof != PROOF_SEAT_GIVEN_UP ||
+        facts->client_port_accepts == TRI_NO)
         return false;
     return (facts->set != NULL && stateful_set_wants_others(facts->set, facts->ordinal)) || facts->has_other_sites ||
            has_learner_of_another_site(facts);
@@ -185,8 +190,8 @@ static struct leave_decision last_voter(const struct leave_facts *facts)
 static bool whole_cluster_ends(const struct leave_facts *facts)
 {
     return facts->asked != LEAVE_ASKED_ORDER && facts->proof == PROOF_SEAT_GIVEN_UP && facts->set != NULL &&
-           stateful_set_ends(facts->set) && facts->record != NULL && facts->record->state == RECORD_CLUSTER && !facts->record->has_others &&
-           !facts->outsiders_voted && !facts->has_other_sites;
+           stateful_set_ends(facts->set) && facts->record != NULL && facts->record->state == RECORD_CLUSTER &&
+           !facts->record->has_others && !facts->outsiders_voted && !facts->has_other_sites;
 }
 
 /* The remaining voters may stop right after our removal, and then no member list will ever confirm it. */
@@ -210,8 +215,8 @@ static struct leave_decision go(const struct leave_facts *facts)
 
     if (has_never_joined(facts))
         return decided(LEAVE_STAY, REASON_STAY_NEVER_JOINED);
-    if (facts->view == NULL || facts->view->live != LIVE_REACHABLE || !cluster_id_equals(facts->view->cluster, facts->cluster) ||
-        !member_id_is_known(facts->ours))
+    if (facts->view == NULL || facts->view->live != LIVE_REACHABLE ||
+        !cluster_id_equals(facts->view->cluster, facts->cluster) || !member_id_is_known(facts->ours))
         return without_list(facts);
     ours = member_list_find(&facts->view->list, facts->ours);
     if (ours == NULL)
@@ -245,18 +250,23 @@ static struct leave_decision go(const struct leave_facts *facts)
 /* False while it is not known, too. */
 static bool is_listed(const struct leave_facts *facts)
 {
-    return facts->view != NULL && facts->view->live == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, facts->cluster) &&
+    return facts->view != NULL && facts->view->live == LIVE_REACHABLE &&
+           cluster_id_equals(facts->view->cluster, facts->cluster) &&
            member_list_find(&facts->view->list, facts->ours) != NULL;
 }
 
-bool leave_can_be_judged(enum live_cluster live, bool is_deadline_over) { return live != LIVE_UNKNOWN || is_deadline_over; }
+bool leave_can_be_judged(enum live_cluster live, bool is_deadline_over)
+{
+    return live != LIVE_UNKNOWN || is_deadline_over;
+}
 
 struct leave_decision leave_decide(const struct leave_facts *facts)
 {
     bool may_pass;
     enum reason objection = leave_objection(facts, &may_pass);
 
-    if (objection == REASON_UNKNOWN || ((facts->removal_is_open || facts->removal_was_acknowledged) && !is_listed(facts)))
+    if (objection == REASON_UNKNOWN ||
+        ((facts->removal_is_open || facts->removal_was_acknowledged) && !is_listed(facts)))
         return go(facts);
     return may_pass ? wait_or_stay(facts, objection) : decided(LEAVE_STAY, objection);
 }

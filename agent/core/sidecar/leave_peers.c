@@ -1,4 +1,5 @@
-/* The others, as somebody sees them who leaves: who can lead, and is any of our set left? The dead are in leave_dead.c. */
+/* The others, as somebody sees them who leaves: who can lead, and is any of our set left? The dead are in leave_dead.c.
+ */
 #include <string.h>
 
 #include "usher/core/sidecar/leave_decision.h"
@@ -8,7 +9,9 @@ struct seat_book leave_seat_book(const struct leave_facts *facts)
     return (struct seat_book){.record = facts->record, .set = facts->set, .peer_urls = facts->peer_urls};
 }
 
-/* --- the next leader --------------------------------------------------------------------------------------------------------------------- */
+/* --- the next leader
+ * ---------------------------------------------------------------------------------------------------------------------
+ */
 static bool is_preferred(const char *preference, const struct member *member)
 {
     uint64_t id;
@@ -32,8 +35,10 @@ static int64_t ordinal_of(const struct member *member)
     return ordinal < 0 ? INT64_MAX : ordinal;
 }
 
-/* Is `a` the better leader? Preference, then members outside our set (we are leaving; they are likely to stay), then low ordinals. */
-static bool is_better(const struct leave_facts *facts, const struct seat_book *book, const struct member *a, const struct member *b)
+/* Is `a` the better leader? Preference, then members outside our set (we are leaving; they are likely to stay), then
+ * low ordinals. */
+static bool is_better(const struct leave_facts *facts, const struct seat_book *book, const struct member *a,
+                      const struct member *b)
 {
     size_t rank_a = leave_preference_rank(facts, a), rank_b = leave_preference_rank(facts, b);
 
@@ -61,8 +66,8 @@ struct member_id leave_choose_leader(const struct leave_facts *facts)
 
     for (size_t i = 0; i < facts->view->list.count; i++) {
         const struct member *member = &facts->view->list.members[i];
-        if (member->is_learner || !member_is_started(member) || member_id_equals(member->id, facts->ours) || !facts->health.is_healthy[i] ||
-            !leave_is_caught_up(facts, member->id) || seat_is_left(&book, member, NULL))
+        if (member->is_learner || !member_is_started(member) || member_id_equals(member->id, facts->ours) ||
+            !facts->health.is_healthy[i] || !leave_is_caught_up(facts, member->id) || seat_is_left(&book, member, NULL))
             continue;
         if (best == NULL || is_better(facts, &book, member, best))
             best = member;
@@ -70,16 +75,19 @@ struct member_id leave_choose_leader(const struct leave_facts *facts)
     return best == NULL ? (struct member_id){0} : best->id;
 }
 
-/* --- the set, and the list --------------------------------------------------------------------------------------------------------------- */
+/* --- the set, and the list
+ * --------------------------------------------------------------------------------------------------------------- */
 bool leave_was_last_of_set(const struct leave_facts *facts)
 {
     const struct seat_book book = leave_seat_book(facts);
 
-    if (facts->set == NULL || !stateful_set_ends(facts->set) || facts->view == NULL || facts->view->live != LIVE_REACHABLE ||
-        !cluster_id_equals(facts->view->cluster, facts->cluster) || member_list_voter_count(&facts->view->list) == 0)
+    if (facts->set == NULL || !stateful_set_ends(facts->set) || facts->view == NULL ||
+        facts->view->live != LIVE_REACHABLE || !cluster_id_equals(facts->view->cluster, facts->cluster) ||
+        member_list_voter_count(&facts->view->list) == 0)
         return false;
     for (size_t i = 0; i < facts->view->list.count; i++)
-        if (member_id_equals(facts->view->list.members[i].id, facts->ours) || seat_is_ours(&book, &facts->view->list.members[i]))
+        if (member_id_equals(facts->view->list.members[i].id, facts->ours) ||
+            seat_is_ours(&book, &facts->view->list.members[i]))
             return false;
     return true;
 }

@@ -34,7 +34,8 @@ enum leave_proof leave_prove(const struct pod_facts *pod, const struct stateful_
         return PROOF_UNKNOWN;   /* orphaned: who knows what was meant */
     if (stateful_set_ends(set)) /* an uninstall keeps the volumes, and an install finds them again: as replicas 0 */
         return PROOF_PAUSED;
-    if (strcmp(set->uid, pod->set_uid) != 0) /* ours is gone, and another one has its name: a pod in our place finds our volume */
+    if (strcmp(set->uid, pod->set_uid) !=
+        0) /* ours is gone, and another one has its name: a pod in our place finds our volume */
         return stateful_set_gave_up(set, pod->ordinal) == TRI_NO ? PROOF_NONE : PROOF_PAUSED;
     switch (stateful_set_gave_up(set, pod->ordinal)) {
     case TRI_YES:

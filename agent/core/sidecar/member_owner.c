@@ -28,8 +28,8 @@ int64_t stateful_set_ordinal(const char *set_name, const char *pod_name)
     size_t length = strlen(set_name);
     int64_t ordinal = 0;
 
-    if (length == 0 || strncmp(pod_name, set_name, length) != 0 || pod_name[length] != '-' || pod_name[length + 1] == '\0' ||
-        (pod_name[length + 1] == '0' && pod_name[length + 2] != '\0'))
+    if (length == 0 || strncmp(pod_name, set_name, length) != 0 || pod_name[length] != '-' ||
+        pod_name[length + 1] == '\0' || (pod_name[length + 1] == '0' && pod_name[length + 2] != '\0'))
         return -1;
     for (const char *digit = pod_name + length + 1; *digit != '\0'; digit++) {
         if (*digit < '0' || *digit > '9' || ordinal > INT32_MAX / 10)
@@ -51,12 +51,17 @@ struct stateful_set_facts stateful_set_named(const char *pod_name)
 
 bool stateful_set_waits_for_us(const struct stateful_set_facts *set)
 {
-    return set->answer == API_FOUND && !set->is_deleted && set->is_ordered && set->created >= 0 && set->created < set->replicas;
+    return set->answer == API_FOUND && !set->is_deleted && set->is_ordered && set->created >= 0 &&
+           set->created < set->replicas;
 }
 
-static bool has_record(const struct seat_book *book) { return book->record != NULL && book->record->state == RECORD_CLUSTER; }
+static bool has_record(const struct seat_book *book)
+{
+    return book->record != NULL && book->record->state == RECORD_CLUSTER;
+}
 
-/* "etcd.space.svc:2380" behind the pod's own name, or "etcd:2380": only the DNS of our own cluster knows such a name. */
+/* "etcd.space.svc:2380" behind the pod's own name, or "etcd:2380": only the DNS of our own cluster knows such a name.
+ */
 static bool is_private(const char *domain)
 {
     size_t length = strcspn(domain, ":/");
@@ -64,7 +69,8 @@ static bool is_private(const char *domain)
 
     if (memchr(domain, '.', length) == NULL)
         return true;
-    return service != NULL && service < domain + length && strchr(".:/", service[4]) != NULL; /* with the end of the text */
+    return service != NULL && service < domain + length &&
+           strchr(".:/", service[4]) != NULL; /* with the end of the text */
 }
 
 /* Where "http://etcd-1.peers:2380" says "1.peers:2380"; NULL when it is no pod of that set. */
@@ -81,7 +87,8 @@ static const char *after_name(const char *set_name, const char *url)
 static bool names_ordinal(const struct seat_book *book, int64_t ordinal)
 {
     for (size_t i = 0; has_record(book) && i < book->record->slot_count; i++)
-        if (member_id_is_known(book->record->slots[i].id) && stateful_set_ordinal(book->set->name, book->record->slots[i].name) == ordinal)
+        if (member_id_is_known(book->record->slots[i].id) &&
+            stateful_set_ordinal(book->set->name, book->record->slots[i].name) == ordinal)
             return true;
     return false;
 }
@@ -89,7 +96,8 @@ static bool names_ordinal(const struct seat_book *book, int64_t ordinal)
 /* What a name like ours, but for the ordinal, has to have beside it: both sides of a move may share a DNS zone. */
 enum ground { BY_PRIVATE_NAME, BY_RECORD_TOO, BY_ANY_NAME };
 
-/* The ordinal in `theirs` when it is ours but for that, and the name is private, or the record names the seat where that will do, too; else -1. */
+/* The ordinal in `theirs` when it is ours but for that, and the name is private, or the record names the seat where
+ * that will do, too; else -1. */
 static int64_t ordinal_beside(const struct seat_book *book, const char *ours, const char *theirs, enum ground ground)
 {
     const char *our_rest = after_name(book->set->name, ours), *their_rest = after_name(book->set->name, theirs);
@@ -104,7 +112,10 @@ static int64_t ordinal_beside(const struct seat_book *book, const char *ours, co
         return -1;
     for (size_t i = 0; i < digits; i++)
         ordinal = ordinal * 10 + (their_rest[i] - '0');
-    return ground == BY_ANY_NAME || is_private(our_rest + 1) || (ground == BY_RECORD_TOO && names_ordinal(book, ordinal)) ? ordinal : -1;
+    return ground == BY_ANY_NAME || is_private(our_rest + 1) ||
+                   (ground == BY_RECORD_TOO && names_ordinal(book, ordinal))
+               ? ordinal
+               : -1;
 }
 
 static int64_t ordinal_of_url(const struct seat_book *book, const char *url, enum ground ground)
@@ -129,7 +140,8 @@ static int64_t ordinal_by_url(const struct seat_book *book, const struct member 
 
 bool seat_is_ours(const struct seat_book *book, const struct member *member)
 {
-    return (has_record(book) && set_record_has_id(book->record, member->id)) || ordinal_by_url(book, member, BY_RECORD_TOO) >= 0;
+    return (has_record(book) && set_record_has_id(book->record, member->id)) ||
+           ordinal_by_url(book, member, BY_RECORD_TOO) >= 0;
 }
 
 bool seat_may_be_ours(const struct seat_book *book, const struct member *member)
@@ -174,7 +186,8 @@ bool seat_may_be_left(const struct seat_book *book, const struct member *member,
 {
     int64_t ordinal = ordinal_by_url(book, member, BY_ANY_NAME);
 
-    if ((has_record(book) && set_record_has_id(book->record, member->id)) || book->set == NULL || !is_unwanted(book->set, ordinal))
+    if ((has_record(book) && set_record_has_id(book->record, member->id)) || book->set == NULL ||
+        !is_unwanted(book->set, ordinal))
         return false;
     *out_ordinal = ordinal;
     return true;
@@ -185,8 +198,9 @@ static bool answers(const struct seat_book *book, struct member_id id)
     return book->view != NULL && cluster_view_who_answers_as(book->view, book->cluster, id) != NULL;
 }
 
-/* That slot's pod came up with an empty volume, whoever was its member; or with a former member's, which runs there now: a backup was put back. Of a slot
- * that never told its member the volume may have been empty before it joined: while its pod is not wanted, it may hold a voter, and the pod would tell. */
+/* That slot's pod came up with an empty volume, whoever was its member; or with a former member's, which runs there
+ * now: a backup was put back. Of a slot that never told its member the volume may have been empty before it joined:
+ * while its pod is not wanted, it may hold a voter, and the pod would tell. */
 static bool came_up_without(const struct seat_book *book, int64_t ordinal, struct member_id voter)
 {
     for (size_t i = 0; has_record(book) && i < book->record->slot_count; i++) {
@@ -228,10 +242,13 @@ static void reach_out(const struct stateful_set_facts *set, size_t needed, struc
     out->replicas = end - start;
 }
 
-/* Whose volume holds a voter: by its ID in the record, else by its name. -1: nobody's of our set, as far as is known. */
-static int64_t ordinal_of_voter(const struct seat_book *book, const struct record_slot *slot, const char *peer_url, bool *out_is_guess)
+/* Whose volume holds a voter: by its ID in the record, else by its name. -1: nobody's of our set, as far as is known.
+ */
+static int64_t ordinal_of_voter(const struct seat_book *book, const struct record_slot *slot, const char *peer_url,
+                                bool *out_is_guess)
 {
-    int64_t ordinal = slot != NULL ? stateful_set_ordinal(book->set->name, slot->name) : ordinal_of_url(book, peer_url, BY_RECORD_TOO);
+    int64_t ordinal = slot != NULL ? stateful_set_ordinal(book->set->name, slot->name)
+                                   : ordinal_of_url(book, peer_url, BY_RECORD_TOO);
 
     if (slot != NULL || ordinal >= 0)
         return ordinal;
@@ -240,8 +257,8 @@ static int64_t ordinal_of_voter(const struct seat_book *book, const struct recor
     return ordinal;
 }
 
-bool seat_find_missing(const struct seat_book *book, const struct member_id *voters, const char (*peer_urls)[URL_BYTES], size_t voter_count,
-                       struct missing_seats *out)
+bool seat_find_missing(const struct seat_book *book, const struct member_id *voters, const char (*peer_urls)[URL_BYTES],
+                       size_t voter_count, struct missing_seats *out)
 {
     struct missing_seats seats = {0};
     size_t wanted = 0, count = 0;
@@ -260,7 +277,8 @@ bool seat_find_missing(const struct seat_book *book, const struct member_id *vot
             continue;
         }
         ordinal = ordinal_of_voter(book, slot, peer_urls[i], &seats.is_guess);
-        if (ordinal < 0 || came_up_without(book, ordinal, voters[i])) /* a voter all the same, which nobody brings back */
+        if (ordinal < 0 ||
+            came_up_without(book, ordinal, voters[i])) /* a voter all the same, which nobody brings back */
             continue;
         if (ordinal >= book->set->start && ordinal - book->set->start < book->set->replicas)
             wanted++;

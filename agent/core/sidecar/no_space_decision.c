@@ -46,8 +46,10 @@ static struct member_id who_takes(const struct no_space_facts *facts, bool is_in
     const struct cluster_view *view = facts->cluster->view;
 
     for (size_t i = 0; i < view->list.count; i++) {
-        const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, view->cluster, view->list.members[i].id);
-        if (quota_is_taken(is_in_use ? endpoint->db_in_use_bytes : endpoint->db_size_bytes, facts->quota_bytes[i], percent))
+        const struct endpoint_view *endpoint =
+            cluster_view_who_answers_as(view, view->cluster, view->list.members[i].id);
+        if (quota_is_taken(is_in_use ? endpoint->db_in_use_bytes : endpoint->db_size_bytes, facts->quota_bytes[i],
+                           percent))
             return endpoint->member;
     }
     return (struct member_id){0};

@@ -6,7 +6,8 @@ enum { HEARD_TWICE = 2 }; /* one such row may be the last words of an etcd that 
 
 void gauge_watch_reset(struct gauge_watch *watch) { *watch = (struct gauge_watch){.first_at_ms = -1}; }
 
-/* One etcd's word counts once: a client URL that leads elsewhere, to us or to all in turn, stands in the list for each who advertises it. */
+/* One etcd's word counts once: a client URL that leads elsewhere, to us or to all in turn, stands in the list for each
+ * who advertises it. */
 static bool is_asked(const struct gauge_asked *asked, const char *address)
 {
     for (size_t i = 0; i < asked->count; i++)
@@ -23,7 +24,9 @@ void gauge_choose(struct gauge_asked *asked, const struct cluster_view *view, st
     for (size_t i = 0; i < view->list.count; i++) {
         const struct member *member = &view->list.members[i];
         const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, view->cluster, member->id);
-        const char *address = endpoint != NULL ? endpoint->address : member->client_urls.count > 0 ? member->client_urls.url[0] : NULL;
+        const char *address = endpoint != NULL                ? endpoint->address
+                              : member->client_urls.count > 0 ? member->client_urls.url[0]
+                                                              : NULL;
         if (member->is_learner || member_id_equals(member->id, target) || address == NULL || is_asked(asked, address))
             continue;
         asked->addresses[asked->count] = address;
@@ -33,11 +36,15 @@ void gauge_choose(struct gauge_asked *asked, const struct cluster_view *view, st
     }
 }
 
-/* etcd creates the counter with the first message from a peer, and followers do not talk to each other. So a leader that was elected or restarted
- * after the member died has no counter for it, which means zero bytes. */
-static bool knows_received_bytes(const struct gauge_reading *reading) { return reading->has_received_bytes || reading->is_from_leader; }
+/* etcd creates the counter with the first message from a peer, and followers do not talk to each other. So a leader
+ * that was elected or restarted after the member died has no counter for it, which means zero bytes. */
+static bool knows_received_bytes(const struct gauge_reading *reading)
+{
+    return reading->has_received_bytes || reading->is_from_leader;
+}
 
-static void remember_first(struct gauge_watch *watch, const struct gauge_asked *asked, struct member_id target, int64_t now_ms)
+static void remember_first(struct gauge_watch *watch, const struct gauge_asked *asked, struct member_id target,
+                           int64_t now_ms)
 {
     unsigned heard_in_a_row = member_id_equals(watch->target, target) ? watch->heard_in_a_row : 0;
 
@@ -58,9 +65,9 @@ static void remember_first(struct gauge_watch *watch, const struct gauge_asked *
     }
 }
 
-/* The leader exchanges heartbeats with every member many times a second: no byte from one in 2 s is silence on the wire, whatever the
- * leaking gauge says, and more bytes are an etcd that runs. In another term somebody else may have led in between, and followers hear little of
- * each other. */
+/* The leader exchanges heartbeats with every member many times a second: no byte from one in 2 s is silence on the
+ * wire, whatever the leaking gauge says, and more bytes are an etcd that runs. In another term somebody else may have
+ * led in between, and followers hear little of each other. */
 static enum tri leader_heard(const struct gauge_watch *watch, const struct gauge_asked *asked)
 {
     for (size_t i = 0; i < asked->count && asked->raft_term == watch->raft_term; i++) {
@@ -83,8 +90,8 @@ static bool was_seen_first(const struct gauge_watch *watch, struct member_id vot
     return false;
 }
 
-static enum gauge_verdict judge(const struct gauge_watch *watch, const struct gauge_asked *asked, size_t voters, bool is_second,
-                                enum tri heard)
+static enum gauge_verdict judge(const struct gauge_watch *watch, const struct gauge_asked *asked, size_t voters,
+                                bool is_second, enum tri heard)
 {
     size_t twice_down = 0;
 
@@ -96,7 +103,8 @@ static enum gauge_verdict judge(const struct gauge_watch *watch, const struct ga
             continue;
         if (!is_down && heard != TRI_NO)
             return GAUGE_CONNECTED;
-        if (is_second && was_seen_first(watch, asked->voters[i], &was_down) && (heard == TRI_NO || (was_down && is_down)))
+        if (is_second && was_seen_first(watch, asked->voters[i], &was_down) &&
+            (heard == TRI_NO || (was_down && is_down)))
             twice_down++;
     }
     return is_second && twice_down >= quorum_size(voters) ? GAUGE_DOWN : GAUGE_UNKNOWN;
@@ -105,7 +113,8 @@ static enum gauge_verdict judge(const struct gauge_watch *watch, const struct ga
 /* How old the first read of this target is; -1 = none that could still be the first of two. */
 static int64_t age_of_first_ms(const struct gauge_watch *watch, struct member_id target, int64_t now_ms)
 {
-    int64_t age_ms = watch->first_at_ms < 0 || !member_id_equals(watch->target, target) ? -1 : now_ms - watch->first_at_ms;
+    int64_t age_ms =
+        watch->first_at_ms < 0 || !member_id_equals(watch->target, target) ? -1 : now_ms - watch->first_at_ms;
     return age_ms <= GAUGE_STALE_MS ? age_ms : -1;
 }
 
@@ -114,8 +123,8 @@ bool gauge_is_second(const struct gauge_watch *watch, struct member_id target, i
     return age_of_first_ms(watch, target, now_ms) >= GAUGE_APART_MS;
 }
 
-enum gauge_verdict gauge_judge(struct gauge_watch *watch, const struct gauge_asked *asked, size_t voters, struct member_id target,
-                               int64_t now_ms)
+enum gauge_verdict gauge_judge(struct gauge_watch *watch, const struct gauge_asked *asked, size_t voters,
+                               struct member_id target, int64_t now_ms)
 {
     bool is_second = gauge_is_second(watch, target, now_ms);
     enum tri heard = is_second ? leader_heard(watch, asked) : TRI_UNKNOWN;

@@ -5,8 +5,8 @@ void hear_begin(struct hear_watch *watch, struct member_id learner, int64_t now_
     *watch = (struct hear_watch){.learner = learner, .never_ran = true, .read_at_ms = now_ms};
 }
 
-enum tri hear_judge(struct hear_watch *watch, struct member_id leader, struct member_id learner, const struct gauge_reading *reading,
-                    int64_t now_ms)
+enum tri hear_judge(struct hear_watch *watch, struct member_id leader, struct member_id learner,
+                    const struct gauge_reading *reading, int64_t now_ms)
 {
     bool goes_on;
 
@@ -16,7 +16,8 @@ enum tri hear_judge(struct hear_watch *watch, struct member_id leader, struct me
     }
     if (!reading->has_received_bytes)
         return reading->shows_connected ? TRI_UNKNOWN : TRI_NO;
-    goes_on = member_id_equals(watch->learner, learner) && (member_id_equals(watch->leader, leader) || watch->never_ran) &&
+    goes_on = member_id_equals(watch->learner, learner) &&
+              (member_id_equals(watch->leader, leader) || watch->never_ran) &&
               now_ms - watch->read_at_ms <= HEARD_GAP_MS && reading->received_bytes >= watch->bytes;
     if (!goes_on) {
         *watch = (struct hear_watch){.learner = learner, .leader = leader};
@@ -31,7 +32,8 @@ enum tri hear_judge(struct hear_watch *watch, struct member_id leader, struct me
     return watch->was_heard && now_ms - watch->heard_at_ms <= HEARD_FRESH_MS ? TRI_YES : TRI_NO;
 }
 
-bool ear_heard_nothing(const struct ear *before, uint64_t raft_term, struct member_id id, const struct gauge_reading *reading)
+bool ear_heard_nothing(const struct ear *before, uint64_t raft_term, struct member_id id,
+                       const struct gauge_reading *reading)
 {
     if (!reading->was_read || before->raft_term != raft_term)
         return false;

@@ -12,7 +12,8 @@ static uint64_t entries_to_go(const struct promote_facts *facts)
 
 static bool is_seen(const struct promote_facts *facts)
 {
-    return facts->list_shows_learner == TRI_YES && facts->own_answers && facts->leader_answers && member_id_is_known(facts->own_leader);
+    return facts->list_shows_learner == TRI_YES && facts->own_answers && facts->leader_answers &&
+           member_id_is_known(facts->own_leader);
 }
 
 /* What its etcd writes is progress before it says a word. */
@@ -49,8 +50,9 @@ static void remember_progress(struct promote_progress *progress, const struct pr
     }
     progress->last_applied = facts->own_applied;
     progress->last_committed = facts->leader_committed;
-    progress->last_bytes_to_go =
-        entries_to_go(facts) > 0 && facts->leader_db_bytes > facts->own_db_bytes ? facts->leader_db_bytes - facts->own_db_bytes : 0;
+    progress->last_bytes_to_go = entries_to_go(facts) > 0 && facts->leader_db_bytes > facts->own_db_bytes
+                                     ? facts->leader_db_bytes - facts->own_db_bytes
+                                     : 0;
 }
 
 /* "In a row" means seen, each time: a poll that could not see starts the row anew. */
@@ -86,15 +88,18 @@ static void add_figures_by_bytes(struct promote_decision *decision, const struct
     if (facts->own_answers || all <= 0 || done == 0 || facts->leader_committed == 0)
         return;
     decision->is_measured = true;
-    decision->percent = done >= all ? 99 : (unsigned)((double)done / (double)all * 99); /* all of it is only there when etcd says so */
+    decision->percent =
+        done >= all ? 99 : (unsigned)((double)done / (double)all * 99); /* all of it is only there when etcd says so */
     decision->bytes_to_go = done >= all ? 0 : all - done;
-    decision->entries_to_go = facts->leader_committed - (uint64_t)((double)facts->leader_committed / 100 * decision->percent);
+    decision->entries_to_go =
+        facts->leader_committed - (uint64_t)((double)facts->leader_committed / 100 * decision->percent);
     if (grown > 0 && took_ms > 0)
         decision->eta_ms = (int64_t)((double)decision->bytes_to_go / (double)grown * (double)took_ms);
 }
 
 /* As last seen; what is not seen now has no estimate. */
-static void add_figures(struct promote_decision *decision, const struct promote_progress *progress, const struct promote_facts *facts)
+static void add_figures(struct promote_decision *decision, const struct promote_progress *progress,
+                        const struct promote_facts *facts)
 {
     uint64_t committed = progress->last_committed, applied = progress->last_applied;
     uint64_t to_go = committed > applied ? committed - applied : 0;
@@ -128,7 +133,8 @@ static struct promote_decision decide_as_learner(struct promote_progress *progre
         return decided(PROMOTE_WAIT, REASON_LEADER_UNSEEN, PROMOTE_FAR_MS / 2);
     take_sample(progress, facts);
     if (facts->samples_wanted == 0 || progress->in_sync_in_a_row < facts->samples_wanted)
-        return decided(PROMOTE_WAIT, REASON_CATCHING_UP, entries_to_go(facts) <= PROMOTE_NEAR_ENTRIES ? PROMOTE_NEAR_MS : PROMOTE_FAR_MS);
+        return decided(PROMOTE_WAIT, REASON_CATCHING_UP,
+                       entries_to_go(facts) <= PROMOTE_NEAR_ENTRIES ? PROMOTE_NEAR_MS : PROMOTE_FAR_MS);
     if (facts->leader_hears == TRI_NO)
         return decided(PROMOTE_WAIT, REASON_LEARNER_UNHEARD, PROMOTE_NEAR_MS);
     if (facts->is_reached != TRI_YES)

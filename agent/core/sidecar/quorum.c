@@ -8,8 +8,10 @@ void quorum_health_from_view(const struct cluster_view *view, struct quorum_heal
     if (view->live != LIVE_REACHABLE)
         return;
     for (size_t i = 0; i < view->list.count; i++) {
-        const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, view->cluster, view->list.members[i].id);
-        out->is_healthy[i] = endpoint != NULL && (endpoint->state == ENDPOINT_SERVING || endpoint->state == ENDPOINT_LEARNER);
+        const struct endpoint_view *endpoint =
+            cluster_view_who_answers_as(view, view->cluster, view->list.members[i].id);
+        out->is_healthy[i] =
+            endpoint != NULL && (endpoint->state == ENDPOINT_SERVING || endpoint->state == ENDPOINT_LEARNER);
     }
 }
 
@@ -30,8 +32,8 @@ static struct voters count_voters(const struct member_list *list, const struct q
     return voters;
 }
 
-enum quorum_verdict quorum_judge(const struct cluster_view *view, const struct quorum_health *health, enum quorum_change change,
-                                 struct member_id target)
+enum quorum_verdict quorum_judge(const struct cluster_view *view, const struct quorum_health *health,
+                                 enum quorum_change change, struct member_id target)
 {
     struct voters after;
     const struct member *member;

@@ -41,7 +41,8 @@ enum tri reached_judge(struct reached_watch *watch, const struct reached_facts *
 
     if (!member_id_is_known(facts->target))
         return TRI_UNKNOWN;
-    if (!watch->has_begun || !member_id_equals(watch->target, facts->target) || now_ms - watch->read_at_ms > REACHED_GAP_MS) {
+    if (!watch->has_begun || !member_id_equals(watch->target, facts->target) ||
+        now_ms - watch->read_at_ms > REACHED_GAP_MS) {
         *watch = (struct reached_watch){0};
         next.unasked_since_ms = now_ms;
     }

@@ -26,7 +26,10 @@ bool record_still_names_another(bool did_so_before, enum record_verdict verdict)
 
 bool founding_is_unconfirmed(const char *nonce, bool was_voter) { return nonce[0] != '\0' && !was_voter; }
 
-bool founding_must_stop(enum record_verdict verdict, bool is_unconfirmed) { return verdict == RECORD_NAMES_ANOTHER && is_unconfirmed; }
+bool founding_must_stop(enum record_verdict verdict, bool is_unconfirmed)
+{
+    return verdict == RECORD_NAMES_ANOTHER && is_unconfirmed;
+}
 
 bool seat_is_lost(const struct seat_facts *facts)
 {

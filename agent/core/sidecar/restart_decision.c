@@ -4,13 +4,14 @@
 
 enum { SPARING_VOTERS = 3 }; /* of fewer none can be spared, whoever waits */
 
-/* Is our etcd about to stop, and can we do something before it does? A signal reaches etcd as well, an order stops no etcd, and over the network
- * anybody can ask. */
+/* Is our etcd about to stop, and can we do something before it does? A signal reaches etcd as well, an order stops no
+ * etcd, and over the network anybody can ask. */
 static bool stops_after_us(const struct restart_facts *facts)
 {
     const struct leave_facts *leave = facts->leave;
 
-    if (leave->is_deadline_over || facts->set_ends || leave->pod_is_deleted == TRI_NO || !member_id_is_known(leave->ours))
+    if (leave->is_deadline_over || facts->set_ends || leave->pod_is_deleted == TRI_NO ||
+        !member_id_is_known(leave->ours))
         return false;
     return leave->asked == LEAVE_ASKED_HOOK || (leave->asked == LEAVE_ASKED_HTTP && leave->pod_is_deleted == TRI_YES);
 }
@@ -22,8 +23,8 @@ static bool is_ordered(const struct restart_facts *facts)
     return set != NULL && set->answer == API_FOUND && set->is_ordered;
 }
 
-/* Of two that end at once: set after set, and within ours whom the controller makes first. With Parallel that is all the same, and a roll-out begins at the
- * highest. */
+/* Of two that end at once: set after set, and within ours whom the controller makes first. With Parallel that is all
+ * the same, and a roll-out begins at the highest. */
 static bool goes_first(const struct restart_facts *facts, const struct other_pod *pod)
 {
     if (pod->set_order != 0)
@@ -31,8 +32,8 @@ static bool goes_first(const struct restart_facts *facts, const struct other_pod
     return is_ordered(facts) ? pod->ordinal < facts->leave->ordinal : pod->ordinal > facts->leave->ordinal;
 }
 
-/* Who goes first counts as down until he is back. Any other who ends may have been let go before he could see our end: a moment later his etcd is
- * down, or he waits for us. */
+/* Who goes first counts as down until he is back. Any other who ends may have been let go before he could see our end:
+ * a moment later his etcd is down, or he waits for us. */
 static bool is_missed(const struct restart_facts *facts, size_t index)
 {
     const struct other_pod *pod = &facts->others[index];
@@ -40,11 +41,12 @@ static bool is_missed(const struct restart_facts *facts, size_t index)
     if (member_id_equals(facts->leave->view->list.members[index].id, facts->leave->ours))
         return false;
     return !facts->health.is_healthy[index] ||
-           ((pod->is_ending || pod->is_unread) && (goes_first(facts, pod) || facts->others_end_for_ms < RESTART_MOMENT_MS));
+           ((pod->is_ending || pod->is_unread) &&
+            (goes_first(facts, pod) || facts->others_end_for_ms < RESTART_MOMENT_MS));
 }
 
-/* This is all that a pod can see of the deletion of its namespace: Kubernetes 1.33 and later delete the pods first, and keep the StatefulSet and
- * the Role until they are gone. */
+/* This is all that a pod can see of the deletion of its namespace: Kubernetes 1.33 and later delete the pods first, and
+ * keep the StatefulSet and the Role until they are gone. */
 static bool all_pods_of_our_set_end(const struct restart_facts *facts)
 {
     const struct leave_facts *leave = facts->leave;
@@ -53,8 +55,8 @@ static bool all_pods_of_our_set_end(const struct restart_facts *facts)
     for (size_t i = 0; leave->record != NULL && i < list->count; i++) {
         const struct other_pod *pod = &facts->others[i];
         bool is_gone = pod->answer == API_NOT_FOUND && !facts->health.is_healthy[i];
-        if (!member_id_equals(list->members[i].id, leave->ours) && set_record_has_id(leave->record, list->members[i].id) &&
-            !pod->is_ending && !is_gone)
+        if (!member_id_equals(list->members[i].id, leave->ours) &&
+            set_record_has_id(leave->record, list->members[i].id) && !pod->is_ending && !is_gone)
             return false;
     }
     return leave->record != NULL;
@@ -69,7 +71,8 @@ static bool can_come(const struct restart_facts *facts, size_t index)
         return true;
     if (pod->set_order == 0 && is_ordered(facts) && pod->ordinal > facts->leave->ordinal)
         return false;
-    return pod->answer != API_NOT_FOUND || pod->gone_for_ms < RESTART_GONE_MS || (!facts->is_orphaned && !all_pods_of_our_set_end(facts));
+    return pod->answer != API_NOT_FOUND || pod->gone_for_ms < RESTART_GONE_MS ||
+           (!facts->is_orphaned && !all_pods_of_our_set_end(facts));
 }
 
 /* A learner that is down may be starting, or receiving a snapshot. */
@@ -79,7 +82,8 @@ static bool will_be_promoted(const struct restart_facts *facts, size_t index)
     const struct member *member = &leave->view->list.members[index];
     const struct seat_book book = leave_seat_book(leave);
 
-    return member->is_learner && !member_id_equals(member->id, leave->ours) && can_come(facts, index) && !seat_is_left(&book, member, NULL);
+    return member->is_learner && !member_id_equals(member->id, leave->ours) && can_come(facts, index) &&
+           !seat_is_left(&book, member, NULL);
 }
 
 static size_t count_coming_learners(const struct restart_facts *facts)
@@ -91,13 +95,13 @@ static size_t count_coming_learners(const struct restart_facts *facts)
     return coming;
 }
 
-/* A lost volume or an emptyDir takes a voter out of the list before its successor is added. Only for a single site does the StatefulSet tell that
- * from a scale-down. */
+/* A lost volume or an emptyDir takes a voter out of the list before its successor is added. Only for a single site does
+ * the StatefulSet tell that from a scale-down. */
 bool restart_awaits_replacement(const struct restart_facts *facts)
 {
     const struct leave_facts *leave = facts->leave;
-    bool is_scaled_down =
-        !leave->has_other_sites && leave->set != NULL && leave->set->answer == API_FOUND && leave->set->replicas < SPARING_VOTERS;
+    bool is_scaled_down = !leave->has_other_sites && leave->set != NULL && leave->set->answer == API_FOUND &&
+                          leave->set->replicas < SPARING_VOTERS;
 
     return facts->has_lost_third_voter && !is_scaled_down && count_coming_learners(facts) == 0;
 }
@@ -111,8 +115,9 @@ bool restart_waits_for(const struct restart_facts *facts, size_t index)
     return is_missed(facts, index) && can_come(facts, index);
 }
 
-/* When will this member be rolled? A set is rolled from the highest ordinal down: who stands above us has been, and the lowest comes last. Members
- * of another set come behind them: they may live far away, and nobody would bring the leadership back. */
+/* When will this member be rolled? A set is rolled from the highest ordinal down: who stands above us has been, and the
+ * lowest comes last. Members of another set come behind them: they may live far away, and nobody would bring the
+ * leadership back. */
 static int64_t turn_of(const struct leave_facts *leave, const struct member *member)
 {
     enum { YET_TO_BE_ROLLED = 1 << 30 };
@@ -159,14 +164,16 @@ static struct restart_decision hand_over(const struct restart_facts *facts)
     if (!member_id_equals(facts->leave->leader, facts->leave->ours) || !member_id_is_known(next) ||
         facts->leave->leader_moves_tried >= LEADER_MOVES_MAX)
         return (struct restart_decision){0};
-    return (struct restart_decision){.action = RESTART_MOVE_LEADER, .reason = REASON_RESTART_MOVE_LEADER, .target = next};
+    return (struct restart_decision){
+        .action = RESTART_MOVE_LEADER, .reason = REASON_RESTART_MOVE_LEADER, .target = next};
 }
 
 static struct restart_decision judge_voters(const struct restart_facts *facts)
 {
     const struct member_list *list = &facts->leave->view->list;
     const struct member *ours = member_list_find(list, facts->leave->ours);
-    struct restart_decision hold = {.action = RESTART_HOLD, .reason = REASON_RESTART_QUORUM, .voters = member_list_voter_count(list)};
+    struct restart_decision hold = {
+        .action = RESTART_HOLD, .reason = REASON_RESTART_QUORUM, .voters = member_list_voter_count(list)};
     size_t learners = count_coming_learners(facts) + (restart_awaits_replacement(facts) ? 1 : 0);
     size_t back = 0; /* who serves when all have come for whom one can wait */
 

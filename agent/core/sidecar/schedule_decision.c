@@ -16,8 +16,8 @@ bool schedule_is_due(const struct taken_snapshot *last, int64_t every_ms, int64_
     return !is_credible(last, every_ms, now_s) || (now_s - last->at_s) * 1000 >= every_ms;
 }
 
-bool schedule_is_news(const struct taken_snapshot *told, const struct taken_snapshot *known, struct cluster_id ours, int64_t every_ms,
-                      int64_t now_s)
+bool schedule_is_news(const struct taken_snapshot *told, const struct taken_snapshot *known, struct cluster_id ours,
+                      int64_t every_ms, int64_t now_s)
 {
     return is_credible(told, every_ms, now_s) && !cluster_id_differs(told->cluster, ours) &&
            (!is_credible(known, every_ms, now_s) || told->at_s > known->at_s);
@@ -40,27 +40,29 @@ bool schedule_is_stored_in(const struct taken_snapshot *snapshot, const char *fo
 
     if (length > 0 && wanted[length - 1] == '/')
         length--;
-    return is_directory(snapshot->place) == is_directory(folder) && (slash == NULL ? 0 : (size_t)(slash - path)) == length &&
-           strncmp(path, wanted, length) == 0;
+    return is_directory(snapshot->place) == is_directory(folder) &&
+           (slash == NULL ? 0 : (size_t)(slash - path)) == length && strncmp(path, wanted, length) == 0;
 }
 
 bool schedule_is_of_our_set(const struct set_record *record_or_null, struct member_id ours, struct member_id id)
 {
-    return record_or_null == NULL || record_or_null->state != RECORD_CLUSTER || !set_record_has_id(record_or_null, ours) ||
-           set_record_has_id(record_or_null, id);
+    return record_or_null == NULL || record_or_null->state != RECORD_CLUSTER ||
+           !set_record_has_id(record_or_null, ours) || set_record_has_id(record_or_null, id);
 }
 
 static int64_t part_of(int64_t every_ms) { return every_ms / SCHEDULE_PARTS; }
 
 static bool stands_before_us(const struct leave_facts *cluster, const struct member *member)
 {
-    if (member->is_learner || member_id_equals(member->id, cluster->ours) || member_id_equals(member->id, cluster->leader) ||
+    if (member->is_learner || member_id_equals(member->id, cluster->ours) ||
+        member_id_equals(member->id, cluster->leader) ||
         !schedule_is_of_our_set(cluster->record, cluster->ours, member->id))
         return false;
     return member_id_equals(cluster->ours, cluster->leader) || member->id.value < cluster->ours.value;
 }
 
-/* Who keeps silent may live all the same, where its client URL leads nowhere from here: for the little that it gets all would else begin at once. */
+/* Who keeps silent may live all the same, where its client URL leads nowhere from here: for the little that it gets all
+ * would else begin at once. */
 static int64_t gets_ms(const struct leave_facts *cluster, const struct member *member, int64_t every_ms)
 {
     if (!stands_before_us(cluster, member))
@@ -70,7 +72,8 @@ static int64_t gets_ms(const struct leave_facts *cluster, const struct member *m
     return cluster->health.is_healthy[member - cluster->view->list.members] ? 0 : part_of(every_ms) / SCHEDULE_PARTS;
 }
 
-/* After the first failure soon, then after twice as long each time; never longer than until the next one is due anyway. */
+/* After the first failure soon, then after twice as long each time; never longer than until the next one is due anyway.
+ */
 static int64_t pause_ms(int64_t every_ms, unsigned failures)
 {
     int64_t first_ms = part_of(every_ms) < SCHEDULE_RETRY_MS ? part_of(every_ms) : SCHEDULE_RETRY_MS;
@@ -84,7 +87,8 @@ static struct schedule_decision wait_for(int64_t left_ms, int64_t every_ms, enum
 {
     int64_t look_ms = part_of(every_ms) < SCHEDULE_LOOK_MS ? part_of(every_ms) : SCHEDULE_LOOK_MS;
 
-    return (struct schedule_decision){.action = SCHEDULE_WAIT, .reason = reason, .again_in_ms = left_ms < look_ms ? left_ms : look_ms};
+    return (struct schedule_decision){
+        .action = SCHEDULE_WAIT, .reason = reason, .again_in_ms = left_ms < look_ms ? left_ms : look_ms};
 }
 
 struct schedule_decision schedule_decide(const struct schedule_facts *facts)
@@ -104,7 +108,8 @@ struct schedule_decision schedule_decide(const struct schedule_facts *facts)
     if (facts->another_takes)
         return wait_for(facts->every_ms, facts->every_ms, REASON_SCHEDULE_OTHERS);
     if (facts->failures > 0 && facts->since_failure_ms < pause_ms(facts->every_ms, facts->failures))
-        return wait_for(pause_ms(facts->every_ms, facts->failures) - facts->since_failure_ms, facts->every_ms, REASON_SCHEDULE_FAILED);
+        return wait_for(pause_ms(facts->every_ms, facts->failures) - facts->since_failure_ms, facts->every_ms,
+                        REASON_SCHEDULE_FAILED);
     return (struct schedule_decision){.action = SCHEDULE_TAKE, .reason = REASON_SCHEDULE_OURS};
 }
 

@@ -6,7 +6,8 @@ static const struct member *our_voter(const struct url_facts *facts)
 {
     const struct member *ours;
 
-    if (facts->view == NULL || facts->view->live != LIVE_REACHABLE || !cluster_id_equals(facts->view->cluster, facts->cluster))
+    if (facts->view == NULL || facts->view->live != LIVE_REACHABLE ||
+        !cluster_id_equals(facts->view->cluster, facts->cluster))
         return NULL;
     ours = member_list_find(&facts->view->list, facts->ours);
     return ours == NULL || ours->is_learner ? NULL : ours;
@@ -76,8 +77,10 @@ static bool others_carry(const struct url_facts *facts)
     size_t voters = member_list_voter_count(list), healthy = 0;
 
     for (size_t i = 0; i < list->count; i++)
-        healthy +=
-            !list->members[i].is_learner && !member_id_equals(list->members[i].id, facts->ours) && facts->health.is_healthy[i] ? 1 : 0;
+        healthy += !list->members[i].is_learner && !member_id_equals(list->members[i].id, facts->ours) &&
+                           facts->health.is_healthy[i]
+                       ? 1
+                       : 0;
     return voters <= 2 || healthy >= quorum_size(voters);
 }
 
@@ -135,5 +138,6 @@ struct url_decision url_decide(const struct url_facts *facts)
     /* Where the former URL is dead, too, nothing can get worse. */
     if (former_url_works(facts, ours) && !others_carry(facts))
         return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_WAITS};
-    return (struct url_decision){.action = URL_UPDATE, .reason = REASON_URL_CORRECTED, .needs_other_spelling = holder != NULL};
+    return (struct url_decision){
+        .action = URL_UPDATE, .reason = REASON_URL_CORRECTED, .needs_other_spelling = holder != NULL};
 }

@@ -7,10 +7,10 @@
 /* --help or -h anywhere, or `help` alone. */
 bool command_wants_help(int argc, char *const argv[]);
 
-/* False: the command ends with *out_exit (all bad settings were printed). `name` is for the log, and is the same for a command
- * and its alias; errors name the command as it was typed, argv[0]. */
-USHER_MUST_CHECK bool command_settings(enum settings_command command, const char *name, int argc, char *argv[], struct settings *out,
-                                       enum usher_exit *out_exit);
+/* False: the command ends with *out_exit (all bad settings were printed). `name` is for the log, and is the same for a
+ * command and its alias; errors name the command as it was typed, argv[0]. */
+USHER_MUST_CHECK bool command_settings(enum settings_command command, const char *name, int argc, char *argv[],
+                                       struct settings *out, enum usher_exit *out_exit);
 
 /* No core dumps: credentials live in this process. */
 void command_harden(void);

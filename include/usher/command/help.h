@@ -1,4 +1,5 @@
-/* The table of commands, and the --help that is printed from it. The man page, the completions and docs/reference/ are derived from that output. */
+/* The table of commands, and the --help that is printed from it. The man page, the completions and docs/reference/ are
+ * derived from that output. */
 #ifndef USHER_COMMAND_HELP_H
 #define USHER_COMMAND_HELP_H
 
@@ -12,7 +13,8 @@ struct command {
     const char *usage;              /* the arguments, one form a line */
     const char *examples;           /* lines of "# comment" and "etcd-usher ..." */
     enum settings_command settings; /* UNKNOWN: it parses its own arguments */
-    /* With settings: the names of the flags that are listed first, separated by spaces. Without: the text of its flags section, or NULL. */
+    /* With settings: the names of the flags that are listed first, separated by spaces. Without: the text of its flags
+     * section, or NULL. */
     const char *flags;
 };
 

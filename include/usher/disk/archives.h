@@ -1,6 +1,7 @@
-/* Lists, measures and deletes the archives that data_dir_archive() creates. An archive is a directory usher-archive-TIME-WHY-MEMBER in the data
- * directory. With a separate WAL directory it has a second half of the same name next to that directory; both count as one archive.
- * `wal_dir` is "" or NULL when the WAL is inside the data directory. */
+/* Lists, measures and deletes the archives that data_dir_archive() creates. An archive is a directory
+ * usher-archive-TIME-WHY-MEMBER in the data directory. With a separate WAL directory it has a second half of the same
+ * name next to that directory; both count as one archive. `wal_dir` is "" or NULL when the WAL is inside the data
+ * directory. */
 #ifndef USHER_DISK_ARCHIVES_H
 #define USHER_DISK_ARCHIVES_H
 
@@ -27,12 +28,15 @@ struct archive_list {
 /* True if the archive of this name holds data that a restore replaced. */
 bool archive_is_replaced(const char *name);
 
-/* Walks every archive, so do not call it often. Release `out` with archive_list_done(). On failure `out` is untouched. */
-USHER_MUST_CHECK bool archive_list_read(const char *data_dir, const char *wal_dir, struct archive_list *out, struct usher_error *err);
+/* Walks every archive, so do not call it often. Release `out` with archive_list_done(). On failure `out` is untouched.
+ */
+USHER_MUST_CHECK bool archive_list_read(const char *data_dir, const char *wal_dir, struct archive_list *out,
+                                        struct usher_error *err);
 void archive_list_done(struct archive_list *list);
 struct archive_usage archive_list_usage(const struct archive_list *list);
 
 /* Deletes both halves. After a failure the archive is still listed, so the call can be repeated. */
-USHER_MUST_CHECK bool archive_delete(const char *data_dir, const char *wal_dir, const struct archive *archive, struct usher_error *err);
+USHER_MUST_CHECK bool archive_delete(const char *data_dir, const char *wal_dir, const struct archive *archive,
+                                     struct usher_error *err);
 
 #endif

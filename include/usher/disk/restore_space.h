@@ -6,7 +6,8 @@
 
 #include "usher/util/error.h"
 
-/* For the snapshot, for what is made of it, and for etcd's log. True also where nobody can tell: then the restore does. */
+/* For the snapshot, for what is made of it, and for etcd's log. True also where nobody can tell: then the restore does.
+ */
 USHER_MUST_CHECK bool restore_has_room(const char *data_dir, uint64_t snapshot_bytes, struct usher_error *err);
 
 #endif

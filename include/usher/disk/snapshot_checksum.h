@@ -17,7 +17,8 @@ struct trailing_sum {
 
 /* Give it back with trailing_sum_done() either way; a zeroed one may be given back, too. */
 USHER_MUST_CHECK bool trailing_sum_init(struct trailing_sum *sum, struct usher_error *err);
-USHER_MUST_CHECK bool trailing_sum_add(struct trailing_sum *sum, const void *piece, size_t bytes, struct usher_error *err);
+USHER_MUST_CHECK bool trailing_sum_add(struct trailing_sum *sum, const void *piece, size_t bytes,
+                                       struct usher_error *err);
 /* Nothing more comes: are the last bytes what they should be? */
 USHER_MUST_CHECK bool trailing_sum_is_right(struct trailing_sum *sum);
 void trailing_sum_done(struct trailing_sum *sum);

@@ -1,4 +1,5 @@
-/* usher.json beside the data (docs/design.md, Files): one versioned JSON file, written whole and durably (0640). What this volume remembers. */
+/* usher.json beside the data (docs/design.md, Files): one versioned JSON file, written whole and durably (0640). What
+ * this volume remembers. */
 #ifndef USHER_DISK_STATE_FILE_H
 #define USHER_DISK_STATE_FILE_H
 
@@ -21,14 +22,15 @@ struct usher_file {
     size_t voter_count;
     struct member_id voters[MEMBERS_MAX];
     char voter_urls[MEMBERS_MAX][URL_BYTES]; /* one peer URL of each; "" = not known */
-    struct url_list registered;              /* our own peer URLs as the member list had them: where the others look for us */
+    struct url_list registered; /* our own peer URLs as the member list had them: where the others look for us */
 };
 
 enum usher_file_state { USHER_FILE_UNKNOWN = 0, USHER_FILE_ABSENT, USHER_FILE_READ, USHER_FILE_UNREADABLE };
 
-/* Unknown members of the JSON are ignored; an unknown newer version, or half of a pair of IDs, is UNREADABLE (never "absent"). IDs are hex
- * strings. */
-USHER_MUST_CHECK enum usher_file_state usher_file_read(const char *data_dir, struct usher_file *out, struct usher_error *err);
+/* Unknown members of the JSON are ignored; an unknown newer version, or half of a pair of IDs, is UNREADABLE (never
+ * "absent"). IDs are hex strings. */
+USHER_MUST_CHECK enum usher_file_state usher_file_read(const char *data_dir, struct usher_file *out,
+                                                       struct usher_error *err);
 /* Would a write go through just now? Leaves nothing behind. */
 USHER_MUST_CHECK bool usher_file_can_write(const char *data_dir, struct usher_error *err);
 /* Under another name beside it, which is told: for notes that cannot be read, before others take their place. */

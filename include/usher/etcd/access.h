@@ -1,4 +1,5 @@
-/* What keeps us out of an etcd that lives: a reason of reason_access.h, from its refusal or from the way in which it did not answer. */
+/* What keeps us out of an etcd that lives: a reason of reason_access.h, from its refusal or from the way in which it
+ * did not answer. */
 #ifndef USHER_ETCD_ACCESS_H
 #define USHER_ETCD_ACCESS_H
 
@@ -6,7 +7,8 @@
 #include "usher/core/reasons/reason.h"
 #include "usher/http/http_client.h"
 
-/* `has_user`: a user was given for that address; `has_token`: it is logged in there. REASON_UNKNOWN: it is about something else. */
+/* `has_user`: a user was given for that address; `has_token`: it is logged in there. REASON_UNKNOWN: it is about
+ * something else. */
 enum reason access_of_refusal(enum etcd_refusal refusal, bool has_user, bool has_token);
 /* Of any reply that is not etcd's JSON: TLS, a port without the gateway. */
 enum reason access_of_reply(const struct http_reply *reply);

@@ -6,25 +6,27 @@
 #include "usher/core/operate/rescue_decision.h"
 #include "usher/etcd/etcd_client.h"
 
-/* Where the etcd-usher beside a member tells its own word: "https://etcd-1.etcd:2379" -> "http://etcd-1.etcd:2383/status?own". All listen at one port.
- * False: that is no URL with a port, or ours is not known. */
+/* Where the etcd-usher beside a member tells its own word: "https://etcd-1.etcd:2379" ->
+ * "http://etcd-1.etcd:2383/status?own". All listen at one port. False: that is no URL with a port, or ours is not
+ * known. */
 bool etcd_agent_url(const char *member_url, unsigned long port, char out_url[HTTP_URL_BYTES]);
 
 /* As struct world promises. A /status counts that is about that very member. */
-void etcd_agents(struct etcd_client *client, const struct member_list *list, struct deadline deadline, bool out_has[MEMBERS_MAX]);
+void etcd_agents(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
+                 bool out_has[MEMBERS_MAX]);
 void etcd_agents_snapshots(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
                            struct told_snapshot out[MEMBERS_MAX]);
 void etcd_agents_free_space(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
                             int64_t out_bytes[MEMBERS_MAX]);
 void etcd_agents_ends(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
                       struct told_end out[MEMBERS_MAX]);
-void etcd_agents_volumes(struct etcd_client *client, const char *const *client_urls, size_t count, struct deadline deadline,
-                         struct told_volume *out);
+void etcd_agents_volumes(struct etcd_client *client, const char *const *client_urls, size_t count,
+                         struct deadline deadline, struct told_volume *out);
 void etcd_neighbours(struct etcd_client *client, const char *const *client_urls, size_t count, struct deadline deadline,
                      struct neighbour *out_neighbours);
 
 /* As identify_agent() of struct world. */
-void etcd_identify_agent(struct etcd_client *client, const char *client_url, struct cluster_id ours, struct deadline deadline,
-                         struct agent_identity *out);
+void etcd_identify_agent(struct etcd_client *client, const char *client_url, struct cluster_id ours,
+                         struct deadline deadline, struct agent_identity *out);
 
 #endif

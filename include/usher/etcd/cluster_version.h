@@ -5,7 +5,7 @@
 #include "usher/etcd/etcd_client.h"
 
 /* As cluster_version() of struct world. */
-void etcd_cluster_version(struct etcd_client *client, const char *const *addresses, size_t count, struct deadline deadline,
-                          char out[VERSION_BYTES]);
+void etcd_cluster_version(struct etcd_client *client, const char *const *addresses, size_t count,
+                          struct deadline deadline, char out[VERSION_BYTES]);
 
 #endif

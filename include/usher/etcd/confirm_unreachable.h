@@ -5,8 +5,8 @@
 #include "usher/core/cluster/cluster_view.h"
 #include "usher/util/deadline.h"
 
-/* Of a view without a list. Where all endpoints seem to be unreachable, names that were not found and connections that were refused are looked into
- * once more; what does not stand becomes UNKNOWN, with its problem. */
+/* Of a view without a list. Where all endpoints seem to be unreachable, names that were not found and connections that
+ * were refused are looked into once more; what does not stand becomes UNKNOWN, with its problem. */
 enum live_cluster doubt_absence(struct cluster_view *view, struct deadline deadline);
 
 #endif

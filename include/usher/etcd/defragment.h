@@ -6,6 +6,7 @@
 
 void etcd_client_compact(struct etcd_client *client, const char *address, uint64_t revision, struct deadline deadline,
                          struct etcd_answer *out);
-void etcd_client_defragment(struct etcd_client *client, const char *address, struct deadline deadline, struct etcd_answer *out);
+void etcd_client_defragment(struct etcd_client *client, const char *address, struct deadline deadline,
+                            struct etcd_answer *out);
 
 #endif

@@ -1,4 +1,5 @@
-/* etcd's own gRPC in the place of its JSON gateway, which may be off, absent from the client port, or refuse our certificate for its common name. */
+/* etcd's own gRPC in the place of its JSON gateway, which may be off, absent from the client port, or refuse our
+ * certificate for its common name. */
 #ifndef USHER_ETCD_ETCD_GRPC_H
 #define USHER_ETCD_ETCD_GRPC_H
 

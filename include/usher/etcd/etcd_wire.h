@@ -1,5 +1,6 @@
-/* etcd's JSON gateway: text <-> values, no network. 64-bit IDs are decimal strings; zero and empty fields are left out by etcd. A reply with
- * anything odd (a wrong type, a duplicate ID, too many members, a blank in a URL) is rejected whole: half a member list is worse than none. */
+/* etcd's JSON gateway: text <-> values, no network. 64-bit IDs are decimal strings; zero and empty fields are left out
+ * by etcd. A reply with anything odd (a wrong type, a duplicate ID, too many members, a blank in a URL) is rejected
+ * whole: half a member list is worse than none. */
 #ifndef USHER_ETCD_ETCD_WIRE_H
 #define USHER_ETCD_ETCD_WIRE_H
 
@@ -13,7 +14,8 @@ struct etcd_header {
     struct member_id member;
 };
 
-USHER_MUST_CHECK bool etcd_wire_read_header(const char *text, size_t bytes, struct etcd_header *out, struct usher_error *err);
+USHER_MUST_CHECK bool etcd_wire_read_header(const char *text, size_t bytes, struct etcd_header *out,
+                                            struct usher_error *err);
 /* JSON, and an object: all that etcd's answer to transfer-leadership is ("{}", without a header, in every version). */
 USHER_MUST_CHECK bool etcd_wire_is_object(const char *text, size_t bytes);
 /* NULL: only whether it is one, and whose. */
@@ -21,28 +23,31 @@ USHER_MUST_CHECK bool etcd_wire_read_list(const char *text, size_t bytes, struct
                                           struct member_list *out_list_or_null, struct usher_error *err);
 /* What `etcd grpc-proxy` answers in the place of a member list: itself, without an ID. */
 bool etcd_wire_is_proxys_list(const char *text, size_t bytes);
-USHER_MUST_CHECK bool etcd_wire_read_status(const char *text, size_t bytes, struct etcd_status *out, struct usher_error *err);
+USHER_MUST_CHECK bool etcd_wire_read_status(const char *text, size_t bytes, struct etcd_status *out,
+                                            struct usher_error *err);
 /* Member add: the new member's ID. */
-USHER_MUST_CHECK bool etcd_wire_read_added(const char *text, size_t bytes, struct etcd_header *out_header, struct member_id *out_added,
+USHER_MUST_CHECK bool etcd_wire_read_added(const char *text, size_t bytes, struct etcd_header *out_header,
+                                           struct member_id *out_added, struct usher_error *err);
+USHER_MUST_CHECK bool etcd_wire_read_token(const char *text, size_t bytes, char *out_token, size_t token_bytes,
                                            struct usher_error *err);
-USHER_MUST_CHECK bool etcd_wire_read_token(const char *text, size_t bytes, char *out_token, size_t token_bytes, struct usher_error *err);
 /* Of a reply to auth/user/get. TRI_UNKNOWN: it is none. */
 enum tri etcd_wire_has_role(const char *text, size_t bytes, const char *role);
 
 /* Of a reply to maintenance/hashkv. */
 USHER_MUST_CHECK bool etcd_wire_read_key_hash(const char *text, size_t bytes, struct key_hash *out);
 
-/* etcd's refusal, by its message text (never by HTTP status: builds differ). out_message gets etcd's words, or the start of a body
- * that is not JSON. */
+/* etcd's refusal, by its message text (never by HTTP status: builds differ). out_message gets etcd's words, or the
+ * start of a body that is not JSON. */
 enum etcd_refusal etcd_wire_read_refusal(const char *text, size_t bytes, char *out_message, size_t message_bytes);
 /* Of a write: was the outcome left open by etcd itself (its own time-outs, a leader that went away)? */
 bool etcd_refusal_is_ambiguous(enum etcd_refusal refusal);
 
 /* Request bodies. Appended to `out`. */
-void etcd_wire_write_urls(struct bounded_text *out, const char *prefix, const struct url_list *urls, const char *suffix);
+void etcd_wire_write_urls(struct bounded_text *out, const char *prefix, const struct url_list *urls,
+                          const char *suffix);
 
-/* A member's own metrics -> its status, but for cluster, leader, term, alarms and whether it is a learner: 3.5 tells that by a gauge which stays 0 where
- * it came with a snapshot. False: something is missing (etcd_metrics.c). */
+/* A member's own metrics -> its status, but for cluster, leader, term, alarms and whether it is a learner: 3.5 tells
+ * that by a gauge which stays 0 where it came with a snapshot. False: something is missing (etcd_metrics.c). */
 bool etcd_wire_read_own_metrics(const char *text, size_t bytes, struct etcd_status *out, bool *out_sees_leader);
 /* This much of them holds all that these two read; most of them follows. */
 bool etcd_wire_has_own_metrics(const char *text, size_t bytes);

@@ -4,7 +4,8 @@
 
 #include "usher/etcd/etcd_client.h"
 
-/* `silence_ms`: it ends when nothing came for so long, whatever the deadline is. `is_over`, asked a few times a second, ends it as well; NULL = nobody does. */
+/* `silence_ms`: it ends when nothing came for so long, whatever the deadline is. `is_over`, asked a few times a second,
+ * ends it as well; NULL = nobody does. */
 struct snapshot_limits {
     struct deadline deadline;
     int64_t silence_ms;
@@ -12,8 +13,9 @@ struct snapshot_limits {
     void *self;
 };
 
-USHER_MUST_CHECK bool etcd_client_snapshot(struct etcd_client *client, const char *address, const struct snapshot_taker *taker,
-                                           const struct snapshot_limits *limits, struct usher_error *err);
+USHER_MUST_CHECK bool etcd_client_snapshot(struct etcd_client *client, const char *address,
+                                           const struct snapshot_taker *taker, const struct snapshot_limits *limits,
+                                           struct usher_error *err);
 void etcd_client_hash_keys(struct etcd_client *client, const char *address, uint64_t revision, struct deadline deadline,
                            struct key_hash *out);
 

@@ -5,11 +5,13 @@
 #include "usher/core/join/url_holder.h"
 #include "usher/etcd/etcd_client.h"
 
-/* Where each URL leads, all names looked up in parallel. Without an address: no URL with a port, or no name server that gave one in time. */
+/* Where each URL leads, all names looked up in parallel. Without an address: no URL with a port, or no name server that
+ * gave one in time. */
 void etcd_places(const char *const *urls, size_t count, struct deadline deadline, struct url_place *out_places);
 
-/* The list that an etcd gives to joiners at its peer port (/members) holds one of these. False also where nobody says so: silence, another
- * cluster, a balancer in front of nobody, or a certificate that is not taken. */
-bool etcd_knows_members(struct etcd_client *client, const char *peer_url, const struct member_list *list, struct deadline deadline);
+/* The list that an etcd gives to joiners at its peer port (/members) holds one of these. False also where nobody says
+ * so: silence, another cluster, a balancer in front of nobody, or a certificate that is not taken. */
+bool etcd_knows_members(struct etcd_client *client, const char *peer_url, const struct member_list *list,
+                        struct deadline deadline);
 
 #endif

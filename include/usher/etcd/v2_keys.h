@@ -5,6 +5,7 @@
 #include "usher/etcd/etcd_client.h"
 
 /* As has_v2_keys() of struct world. */
-enum tri etcd_has_v2_keys(struct etcd_client *client, const char *const *addresses, size_t count, struct deadline deadline);
+enum tri etcd_has_v2_keys(struct etcd_client *client, const char *const *addresses, size_t count,
+                          struct deadline deadline);
 
 #endif

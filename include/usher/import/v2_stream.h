@@ -1,5 +1,5 @@
-/* Splits the response to a recursive GET of the v2 API into its nodes while it arrives, so that only one node is in memory at a time.
- * It only finds where each JSON object begins and ends; jansson parses the objects. */
+/* Splits the response to a recursive GET of the v2 API into its nodes while it arrives, so that only one node is in
+ * memory at a time. It only finds where each JSON object begins and ends; jansson parses the objects. */
 #ifndef USHER_IMPORT_V2_STREAM_H
 #define USHER_IMPORT_V2_STREAM_H
 
@@ -8,13 +8,14 @@
 
 enum { V2_STREAM_DEPTH_MAX = 1024 }; /* of nodes, including the root */
 
-/* etcd writes a byte that is not UTF-8 as the escape \ufffd, and that character itself unescaped. To keep the two apart, the strings of
- * a visited node have the noncharacter U+FFFF in place of the escape. */
+/* etcd writes a byte that is not UTF-8 as the escape \ufffd, and that character itself unescaped. To keep the two
+ * apart, the strings of a visited node have the noncharacter U+FFFF in place of the escape. */
 #define V2_STREAM_LOST_BYTE "\xef\xbf\xbf"
 
 /* The nodes are borrowed for the call, and have no field "nodes". Returning false stops the stream. */
 struct v2_visitor {
-    /* Called before the children of a directory, with the fields that precede them. etcd sends the indexes only after them. */
+    /* Called before the children of a directory, with the fields that precede them. etcd sends the indexes only after
+     * them. */
     bool (*enter)(void *self, const json_t *directory);
     /* Called for every node, after its children. */
     bool (*visit)(void *self, const json_t *node, bool was_entered);
@@ -34,7 +35,8 @@ struct v2_stream;
 /* Copies the visitor. NULL without memory. */
 struct v2_stream *v2_stream_new(const struct v2_visitor *visitor, size_t max_node_bytes);
 void v2_stream_free(struct v2_stream *stream); /* NULL is fine */
-/* Takes the next piece, of any size. False once the stream has failed. Trust the visited nodes only if the final state is COMPLETE. */
+/* Takes the next piece, of any size. False once the stream has failed. Trust the visited nodes only if the final state
+ * is COMPLETE. */
 bool v2_stream_add(struct v2_stream *stream, const char *piece, size_t bytes);
 enum v2_stream_state v2_stream_state(const struct v2_stream *stream);
 

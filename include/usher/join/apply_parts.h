@@ -1,15 +1,17 @@
-/* The steps that one decision is made of. apply.c calls apply_record.c, that apply_plan.c, and each of them apply_state.c; none calls back. */
+/* The steps that one decision is made of. apply.c calls apply_record.c, that apply_plan.c, and each of them
+ * apply_state.c; none calls back. */
 #ifndef USHER_JOIN_APPLY_PARTS_H
 #define USHER_JOIN_APPLY_PARTS_H
 
 #include "usher/join/apply.h"
 
-/* Returns a copy of the record as last read, to edit. apply_record_swap() writes it by compare-and-swap; false: err says why not. */
+/* Returns a copy of the record as last read, to edit. apply_record_swap() writes it by compare-and-swap; false: err
+ * says why not. */
 struct set_record *apply_record_edit(struct usher *usher);
 USHER_MUST_CHECK bool apply_record_swap(struct usher *usher, struct deadline deadline, struct usher_error *err);
 
-/* Founding: our nonce durably beside the data, our claim in the set record by compare-and-swap, then the plan. Another's claim or a cluster ID there ends
- * it: false, and the next look shows why. */
+/* Founding: our nonce durably beside the data, our claim in the set record by compare-and-swap, then the plan.
+ * Another's claim or a cluster ID there ends it: false, and the next look shows why. */
 USHER_MUST_CHECK bool apply_found(struct usher *usher, const struct join_decision *decision, struct usher_error *err);
 /* The launcher starts a founding plan once. That it is still right was decided just now: it may start it again. */
 USHER_MUST_CHECK bool apply_found_again(struct usher *usher, struct usher_error *err);

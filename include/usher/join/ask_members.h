@@ -1,5 +1,5 @@
-/* Members in their own word. One may have several client URLs, an inner and an outer one say, of which some lead nowhere from here, or to somebody else: all
- * are asked at once, and who answers as its ID is believed. */
+/* Members in their own word. One may have several client URLs, an inner and an outer one say, of which some lead
+ * nowhere from here, or to somebody else: all are asked at once, and who answers as its ID is believed. */
 #ifndef USHER_JOIN_ASK_MEMBERS_H
 #define USHER_JOIN_ASK_MEMBERS_H
 
@@ -11,7 +11,7 @@ struct member_answers {
     struct etcd_status status[MEMBERS_MAX];
 };
 
-void ask_members(const struct world *world, const struct cluster_view *view, const bool wanted[MEMBERS_MAX], struct deadline deadline,
-                 struct member_answers *out);
+void ask_members(const struct world *world, const struct cluster_view *view, const bool wanted[MEMBERS_MAX],
+                 struct deadline deadline, struct member_answers *out);
 
 #endif

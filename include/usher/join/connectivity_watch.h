@@ -5,9 +5,9 @@
 #include "usher/core/sidecar/peer_connectivity.h"
 #include "usher/io/world.h"
 
-/* Reads the gauges of the view's voters (without `target` itself) once, in parallel, and says what is known by now. UNKNOWN, too, without a
- * list or memory: nothing was read then, and the watch stays as it was. */
-enum gauge_verdict gauge_watch_read(struct gauge_watch *watch, const struct world *world, const struct cluster_view *view,
-                                    struct member_id target, struct deadline deadline);
+/* Reads the gauges of the view's voters (without `target` itself) once, in parallel, and says what is known by now.
+ * UNKNOWN, too, without a list or memory: nothing was read then, and the watch stays as it was. */
+enum gauge_verdict gauge_watch_read(struct gauge_watch *watch, const struct world *world,
+                                    const struct cluster_view *view, struct member_id target, struct deadline deadline);
 
 #endif

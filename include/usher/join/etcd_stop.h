@@ -1,20 +1,23 @@
-/* Stops or restarts the etcd that the launcher started, from another container (agent/launcher/stop_socket.c has the other end). */
+/* Stops or restarts the etcd that the launcher started, from another container (agent/launcher/stop_socket.c has the
+ * other end). */
 #ifndef USHER_JOIN_ETCD_STOP_H
 #define USHER_JOIN_ETCD_STOP_H
 
 #include <stdbool.h>
 
-/* True if an etcd holds the stop socket in `plan_dir`, or a launcher that is about to become one. Does not disturb it. */
+/* True if an etcd holds the stop socket in `plan_dir`, or a launcher that is about to become one. Does not disturb it.
+ */
 bool etcd_stop_is_possible(const char *plan_dir);
 
-/* Has the kernel send SIGTERM to that etcd. Write a plan that holds etcd back first, or it starts again. False if nothing holds the socket:
- * no etcd runs, or it was started without the launcher, or by an older one. */
+/* Has the kernel send SIGTERM to that etcd. Write a plan that holds etcd back first, or it starts again. False if
+ * nothing holds the socket: no etcd runs, or it was started without the launcher, or by an older one. */
 bool etcd_stop_request(const char *plan_dir);
 
 /* True if a launcher is etcd's parent, and has not restarted it yet. */
 bool etcd_restart_is_possible(const char *plan_dir);
 
-/* Asks that launcher to send etcd SIGTERM and to start it again with the same arguments; the container keeps running. False if none listens. */
+/* Asks that launcher to send etcd SIGTERM and to start it again with the same arguments; the container keeps running.
+ * False if none listens. */
 bool etcd_restart_request(const char *plan_dir);
 
 #endif

@@ -1,4 +1,5 @@
-/* What etcd itself said when it ended, as the launcher left it in the plan directory (core/join/plan.h). It is quoted, and nothing is decided by it. */
+/* What etcd itself said when it ended, as the launcher left it in the plan directory (core/join/plan.h). It is quoted,
+ * and nothing is decided by it. */
 #ifndef USHER_JOIN_EXIT_LOG_H
 #define USHER_JOIN_EXIT_LOG_H
 

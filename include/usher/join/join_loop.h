@@ -1,5 +1,5 @@
-/* observe -> decide -> apply -> publish -> wait, until etcd may start (or must not). Used by init, by `sidecar --with-init`, and turn by turn
- * by the sidecar while etcd was never started. */
+/* observe -> decide -> apply -> publish -> wait, until etcd may start (or must not). Used by init, by `sidecar
+ * --with-init`, and turn by turn by the sidecar while etcd was never started. */
 #ifndef USHER_JOIN_JOIN_LOOP_H
 #define USHER_JOIN_JOIN_LOOP_H
 
@@ -12,10 +12,12 @@ struct join_turn {
     int64_t again_in_ms; /* when not finished */
 };
 
-/* One whole turn. False: this machine failed (err); trying again may help. The message for people is in usher->message. */
+/* One whole turn. False: this machine failed (err); trying again may help. The message for people is in usher->message.
+ */
 USHER_MUST_CHECK bool join_turn(struct usher *usher, struct join_turn *out_turn, struct usher_error *err);
 
-/* Turns until finished, refused, asked to stop, or the deadline. Logs each new wait, and again every 10 s with how long it has waited. */
+/* Turns until finished, refused, asked to stop, or the deadline. Logs each new wait, and again every 10 s with how long
+ * it has waited. */
 enum usher_exit join_run(struct usher *usher, struct deadline deadline, struct usher_error *err);
 
 #endif

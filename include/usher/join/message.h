@@ -1,4 +1,5 @@
-/* What a decision says to a person: what was seen, what it means, what to do next, and the exact permit command where one would help. */
+/* What a decision says to a person: what was seen, what it means, what to do next, and the exact permit command where
+ * one would help. */
 #ifndef USHER_JOIN_MESSAGE_H
 #define USHER_JOIN_MESSAGE_H
 
@@ -11,15 +12,16 @@
 /* Extra words of this machine that the facts do not hold; any may be NULL or empty. */
 struct message_details {
     const char *wal_problem, *place_detail, *record_problem, *notes_problem, *set_record;
-    const char *restore_advice;           /* replaces the remedy where only a restore helps; NULL or "" = none */
-    const char *whom;                     /* for whom or what a join waits, with names and numbers: said in the first sentence */
+    const char *restore_advice; /* replaces the remedy where only a restore helps; NULL or "" = none */
+    const char *whom;           /* for whom or what a join waits, with names and numbers: said in the first sentence */
     const char *data_dir, *pod_namespace; /* for the permit command */
-    struct member_id gone_learner;        /* whom this join waits for, when nothing listens where it should be, for long; 0 = none */
+    struct member_id
+        gone_learner; /* whom this join waits for, when nothing listens where it should be, for long; 0 = none */
 };
 
 /* One paragraph, no newline at its end; cut at out_bytes. */
-void message_for_join(const struct join_facts *facts, const struct join_decision *decision, const struct message_details *details,
-                      char *out_text, size_t out_bytes);
+void message_for_join(const struct join_facts *facts, const struct join_decision *decision,
+                      const struct message_details *details, char *out_text, size_t out_bytes);
 /* "http://10.0.0.1:2379: unreachable (...); http://10.0.0.2:2379: no quorum" */
 void message_add_endpoints(struct bounded_text *text, const struct cluster_view *view);
 

@@ -1,5 +1,6 @@
-/* Fills the facts of the join decision from disk, plan directory, set record and etcd. Decides nothing; a part that could not be read stays
- * unknown. Looks at etcd for at most `look` of time; when data exists that we did not leave, that is LOOK_WITH_DATA_MS (I10). */
+/* Fills the facts of the join decision from disk, plan directory, set record and etcd. Decides nothing; a part that
+ * could not be read stays unknown. Looks at etcd for at most `look` of time; when data exists that we did not leave,
+ * that is LOOK_WITH_DATA_MS (I10). */
 #ifndef USHER_JOIN_OBSERVE_H
 #define USHER_JOIN_OBSERVE_H
 
@@ -31,9 +32,11 @@ void observe_etcd_version(struct usher *usher);
 void observe_log(struct usher *usher);
 /* facts.has_v2_keys, for an etcd that would end on them; nobody is asked otherwise. */
 void observe_v2_keys(struct usher *usher);
-/* facts.founding, where the facts so far say that this pod founds, or nobody has said a word; nobody is asked otherwise. */
+/* facts.founding, where the facts so far say that this pod founds, or nobody has said a word; nobody is asked
+ * otherwise. */
 void observe_founding(struct usher *usher);
-/* facts.restore, where the facts so far say that this one founds from a snapshot: begins to fetch that, and tells how far it is (observe_restore.c). */
+/* facts.restore, where the facts so far say that this one founds from a snapshot: begins to fetch that, and tells how
+ * far it is (observe_restore.c). */
 void observe_restore(struct usher *usher);
 /* facts.quota_bytes, where the facts so far say ADD; nobody is asked otherwise. */
 void observe_quota(struct usher *usher);
@@ -45,20 +48,22 @@ void observe_reach(struct usher *usher, struct deadline deadline);
 void observe_trial(struct usher *usher);
 /* facts.voters_in_sync, where all else says that this pod is added as a voter (observe_sync.c). */
 void observe_sync(struct usher *usher);
-/* facts.here: who of the view's list is registered at our peer URL under another spelling. Names are looked up only where none is ours to the letter. */
+/* facts.here: who of the view's list is registered at our peer URL under another spelling. Names are looked up only
+ * where none is ours to the letter. */
 void observe_here(struct usher *usher);
 /* Does one of these lead where our peer URLs lead? */
 bool observe_leads_here(const struct usher *usher, const struct url_list *urls, struct deadline deadline);
 /* Whose registered peer URL do ours lead to? `except`: our own entry, if there is one. */
 struct url_holder observe_url_holder(const struct usher *usher, struct member_id except, struct deadline deadline);
-/* Into usher->view. False: the look itself could not be done, and the view holds nothing: what was seen before is no answer. */
+/* Into usher->view. False: the look itself could not be done, and the view holds nothing: what was seen before is no
+ * answer. */
 USHER_MUST_CHECK bool observe_look(struct usher *usher, const struct look_request *request, struct deadline deadline,
                                    struct usher_error *err);
 /* Everybody that we know of: --endpoints and the client URLs last seen. */
 void observe_cluster(struct usher *usher, struct deadline deadline);
 
-/* For a look: one address (a second time, or an empty one: ignored), and all that we know of: --endpoints, and the client URLs last seen as
- * the notes beside the data and the set record hold them. */
+/* For a look: one address (a second time, or an empty one: ignored), and all that we know of: --endpoints, and the
+ * client URLs last seen as the notes beside the data and the set record hold them. */
 void observe_add_address(struct look_request *request, const char *text, bool is_remembered);
 void observe_add_known_addresses(const struct usher *usher, struct look_request *request);
 

@@ -1,6 +1,6 @@
-/* The question that a pod asks a person: a decision that a permit would let pass. It is published for `kubectl usher approve`, as one JSON
- * object with "reason", "message", "seen", "next", "permit" (such as "archive=570cef034c4d201") and "config_map" (null unless the set record
- * is a ConfigMap). */
+/* The question that a pod asks a person: a decision that a permit would let pass. It is published for `kubectl usher
+ * approve`, as one JSON object with "reason", "message", "seen", "next", "permit" (such as "archive=570cef034c4d201")
+ * and "config_map" (null unless the set record is a ConfigMap). */
 #ifndef USHER_JOIN_QUESTION_H
 #define USHER_JOIN_QUESTION_H
 
@@ -12,8 +12,8 @@
 /* "permit" and "config_map" as a new object. NULL if the decision offers no permit, or memory is short. */
 json_t *question_fields(const struct settings *settings, const struct join_decision *decision);
 
-/* Writes question.json in the plan directory, or removes it if the decision offers no permit. Does nothing while the question stays the
- * same. A failure is logged, and tried again at the next call. */
+/* Writes question.json in the plan directory, or removes it if the decision offers no permit. Does nothing while the
+ * question stays the same. A failure is logged, and tried again at the next call. */
 void question_publish(struct usher *usher, const struct join_decision *decision, const char *message);
 void question_withdraw(struct usher *usher);
 

@@ -1,4 +1,5 @@
-/* The facts, steps and messages of a restore that the join loop, the sidecar and `etcd-usher restore` share (docs/design.md, Restore). */
+/* The facts, steps and messages of a restore that the join loop, the sidecar and `etcd-usher restore` share
+ * (docs/design.md, Restore). */
 #ifndef USHER_JOIN_RESTORE_H
 #define USHER_JOIN_RESTORE_H
 
@@ -10,31 +11,36 @@ enum { ASKED_VOLUMES_MAX = ENDPOINTS_MAX + REMEMBERED_MAX };
 /* What the agents beside all known client URLs report. About 1 MB: allocate it with calloc. */
 struct asked_volumes {
     size_t count;
-    const char *urls[ASKED_VOLUMES_MAX]; /* borrowed from the usher's view and record: valid until either is read again */
+    const char
+        *urls[ASKED_VOLUMES_MAX]; /* borrowed from the usher's view and record: valid until either is read again */
     struct told_volume volumes[ASKED_VOLUMES_MAX];
 };
 
 /* -- observe_restore.c -- */
-/* Fills facts.snapshot from `path`, and the limits that restore_object() compares it with. Call observe_disk() first. */
+/* Fills facts.snapshot from `path`, and the limits that restore_object() compares it with. Call observe_disk() first.
+ */
 void observe_snapshot_file(struct usher *usher, const char *path);
-/* Asks the agents at the endpoints of the last poll and of the record; 2 s at most. Being asked also makes each of them read the set record
- * in its next iteration, which is how a new request reaches them quickly. An agent at an endpoint from before our last restore is included
- * only if it has replaced our cluster. */
+/* Asks the agents at the endpoints of the last poll and of the record; 2 s at most. Being asked also makes each of them
+ * read the set record in its next iteration, which is how a new request reaches them quickly. An agent at an endpoint
+ * from before our last restore is included only if it has replaced our cluster. */
 void observe_volumes(const struct usher *usher, struct asked_volumes *out);
 /* The same, only to have the other agents read the set record. */
 void observe_prompt_agents(const struct usher *usher);
-/* Fills facts.restored while this set waits for another site, or while the record cannot be read and another cluster answers.
- * Call it before answers of other clusters are dropped from the view. */
+/* Fills facts.restored while this set waits for another site, or while the record cannot be read and another cluster
+ * answers. Call it before answers of other clusters are dropped from the view. */
 void observe_restored_cluster(struct usher *usher);
 
-/* -- apply_restore.c: JOIN_CONFIRM_STOP, JOIN_WITHDRAW_RESTORE and JOIN_BEGIN_RESTORE. False: try again after a new observation. -- */
-USHER_MUST_CHECK bool apply_restore_step(struct usher *usher, const struct join_decision *decision, struct usher_error *err);
+/* -- apply_restore.c: JOIN_CONFIRM_STOP, JOIN_WITHDRAW_RESTORE and JOIN_BEGIN_RESTORE. False: try again after a new
+ * observation. -- */
+USHER_MUST_CHECK bool apply_restore_step(struct usher *usher, const struct join_decision *decision,
+                                         struct usher_error *err);
 
 /* -- restore_text.c -- */
 /* Why restore_object() objects, with the figures and the remedy; "" if it does not. */
 void restore_describe_objection(const struct join_facts *facts, char *out, size_t out_bytes);
 /* The evidence for a decision of the restore rows; "" if there is none. */
-void restore_describe_decision(const struct usher *usher, const struct join_decision *decision, char *out, size_t out_bytes);
+void restore_describe_decision(const struct usher *usher, const struct join_decision *decision, char *out,
+                               size_t out_bytes);
 /* "the volume of etcd-2 (revision 52)" or "snapshot s3://... (revision 40, 3h old)". */
 void restore_describe_source(const struct restore_source *source, char *out, size_t out_bytes);
 /* "45s", "12m", "3h" or "9d" since `at_s` (seconds since 1970); "unknown" for 0. Returns `out`. */
@@ -42,13 +48,13 @@ const char *restore_age_text(int64_t at_s, char out[24]);
 
 /* -- restore_advice.c -- */
 /* Appends, in backticks, the command that restores this source: the plugin's in Kubernetes, the agent's elsewhere. */
-void restore_add_command(struct bounded_text *text, const struct settings *settings, const struct restore_source *source);
-/* During an outage: names the newest source and the one command that restores it, or --join if another site was restored.
- * Asks the other agents at most every 10 s. The text
- * belongs to `usher`, and is "" if no source is known. */
+void restore_add_command(struct bounded_text *text, const struct settings *settings,
+                         const struct restore_source *source);
+/* During an outage: names the newest source and the one command that restores it, or --join if another site was
+ * restored. Asks the other agents at most every 10 s. The text belongs to `usher`, and is "" if no source is known. */
 const char *restore_advice(struct usher *usher);
-/* The same, and logs it once a minute; `line_at_ms` starts at 0, and is kept between calls. "" during a restore, and while the outage is
- * short enough to be a restart or an election. */
+/* The same, and logs it once a minute; `line_at_ms` starts at 0, and is kept between calls. "" during a restore, and
+ * while the outage is short enough to be a restart or an election. */
 const char *restore_advise_in_outage(struct usher *usher, int64_t outage_ms, int64_t *line_at_ms);
 
 #endif

@@ -13,10 +13,10 @@ struct kube_data {
     json_t *object;   /* owned */
 };
 
-/* An object that the API server reports as missing is returned empty, with `exists` false. Any other failure returns false. Call
- * kube_data_done() either way. */
-USHER_MUST_CHECK bool kube_data_read(struct kube_client *client, enum kube_data_kind kind, const char *name, struct kube_data *out,
-                                     struct usher_error *err);
+/* An object that the API server reports as missing is returned empty, with `exists` false. Any other failure returns
+ * false. Call kube_data_done() either way. */
+USHER_MUST_CHECK bool kube_data_read(struct kube_client *client, enum kube_data_kind kind, const char *name,
+                                     struct kube_data *out, struct usher_error *err);
 void kube_data_done(struct kube_data *data);
 
 bool kube_data_has(const struct kube_data *data, const char *key);

@@ -1,5 +1,5 @@
-/* Events on our own pod (kubectl describe pod). Best effort: one POST, no answer is waited for longer than a second, at most EVENTS_A_MINUTE,
- * and none for a minute after one that failed. */
+/* Events on our own pod (kubectl describe pod). Best effort: one POST, no answer is waited for longer than a second, at
+ * most EVENTS_A_MINUTE, and none for a minute after one that failed. */
 #ifndef USHER_KUBE_KUBE_EVENT_H
 #define USHER_KUBE_KUBE_EVENT_H
 
@@ -13,7 +13,8 @@ struct kube_events {
     int64_t minute_began_ms, quiet_until_ms;
     unsigned in_this_minute, count;
     uint64_t instance;             /* makes names unique */
-    bool namespace_is_terminating; /* an event was refused for that reason; a pod has no permission to read its namespace */
+    bool namespace_is_terminating; /* an event was refused for that reason; a pod has no permission to read its
+                                      namespace */
 };
 
 /* `type` is Normal or Warning, `reason` CamelCase. */

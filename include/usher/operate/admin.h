@@ -1,5 +1,5 @@
-/* An order of a person to the whole cluster, from any place that reaches it: look, decide one step, do it, look again. One file an order in
- * agent/operate/; what it may do is decided in core/operate/. */
+/* An order of a person to the whole cluster, from any place that reaches it: look, decide one step, do it, look again.
+ * One file an order in agent/operate/; what it may do is decided in core/operate/. */
 #ifndef USHER_OPERATE_ADMIN_H
 #define USHER_OPERATE_ADMIN_H
 
@@ -40,45 +40,48 @@ struct order {
 struct order_kind {
     const char *done_prefix; /* printed before the final message; NULL = none */
     bool wants_members;      /* its words name members: they are looked for in the first list */
-    /* Once, by the first list, before anything is changed. It may add to `whom`; false: the order ends as err says. NULL = nothing to check. */
+    /* Once, by the first list, before anything is changed. It may add to `whom`; false: the order ends as err says.
+     * NULL = nothing to check. */
     bool (*check)(struct order *order, struct usher_error *err);
     void (*observe)(struct order *order); /* reads further facts after each poll of the members; NULL = none */
     struct order_decision (*decide)(const struct order *order);
-    /* Its own steps: all but ORDER_MOVE_LEADER. Tells the step, and takes it; with --dry-run the last look shall say that it was taken. True = taken. NULL =
-     * it has none. */
+    /* Its own steps: all but ORDER_MOVE_LEADER. Tells the step, and takes it; with --dry-run the last look shall say
+     * that it was taken. True = taken. NULL = it has none. */
     bool (*take)(struct order *order, const struct order_decision *decision);
     /* In place of these two, for an order that changes no member. */
     enum usher_exit (*run)(struct order *order, struct usher_error *err);
 };
 
 /* `order` comes zeroed, from calloc: it is as large as struct usher. Borrowed: all the rest. */
-void order_init(struct order *order, const struct settings *settings, const struct world *world, const struct record_store *store_or_null);
+void order_init(struct order *order, const struct settings *settings, const struct world *world,
+                const struct record_store *store_or_null);
 
-/* A barrier read, and a word of every member: 2 s at most where one keeps silent, unless the order hurries. What it showed stands in usher.view and facts; a look that failed
- * shows no quorum. */
+/* A barrier read, and a word of every member: 2 s at most where one keeps silent, unless the order hurries. What it
+ * showed stands in usher.view and facts; a look that failed shows no quorum. */
 void order_look(struct order *order);
 
-/* Until it is done, refused, or --timeout is over (0: ORDER_PATIENCE_MS without a step forward). With --dry-run each step is told and taken to have
- * worked, and nothing is changed. err has what keeps it from going on, in a person's words. */
+/* Until it is done, refused, or --timeout is over (0: ORDER_PATIENCE_MS without a step forward). With --dry-run each
+ * step is told and taken to have worked, and nothing is changed. err has what keeps it from going on, in a person's
+ * words. */
 enum usher_exit order_run(struct order *order, const struct order_kind *kind, struct usher_error *err);
 
 enum { ORDER_PATIENCE_MS = 60 * 1000 };
 
 /* For who reads: looks until `decide` wants no more waiting, or the time is over. Returns the last decision. */
-struct order_decision order_await(struct order *order, struct order_decision (*decide)(struct order *order, void *self), void *self,
-                                  struct deadline by);
+struct order_decision order_await(struct order *order, struct order_decision (*decide)(struct order *order, void *self),
+                                  void *self, struct deadline by);
 /* What a decision means and what to do, with its target's name, into err. Returns `exit`. */
 enum usher_exit order_explain(const struct order *order, const struct order_decision *decision, enum usher_exit exit,
                               struct usher_error *err);
 /* Whom a word means, added to order->whom. False: err says whom the cluster has. */
 USHER_MUST_CHECK bool order_find_whom(struct order *order, const char *word, struct usher_error *err);
 
-/* Silence is never death (docs/design.md, Dead members): of these members, by index in the last look's list, whom do the gauges of a quorum of voters show
- * down, twice? Takes 2 s where anybody is silent. `out` comes zeroed. */
+/* Silence is never death (docs/design.md, Dead members): of these members, by index in the last look's list, whom do
+ * the gauges of a quorum of voters show down, twice? Takes 2 s where anybody is silent. `out` comes zeroed. */
 void order_find_dead(const struct order *order, const bool is_silent[MEMBERS_MAX], bool out_is_dead[MEMBERS_MAX]);
 
-/* A line for each pair that is out of touch, as of the last look, with the URL that is not reached. False: nobody knows of one. Takes a read of the voters' gauges a
- * member. */
+/* A line for each pair that is out of touch, as of the last look, with the URL that is not reached. False: nobody knows
+ * of one. Takes a read of the voters' gauges a member. */
 bool order_say_network(const struct order *order);
 /* The order waits, for this. After 20 s it says once who does not reach whom, and what to do. */
 void order_linger(struct order *order, enum reason reason);

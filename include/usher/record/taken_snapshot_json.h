@@ -1,4 +1,5 @@
-/* A snapshot that was taken, as JSON: the line that `etcd-usher snapshot --output=json` prints, the set record's key `snapshot`, and /status.
+/* A snapshot that was taken, as JSON: the line that `etcd-usher snapshot --output=json` prints, the set record's key
+ * `snapshot`, and /status.
  * {"place", "time", "revision", "bytes", "sha256", "member"}, and "cluster-id" where it is known. */
 #ifndef USHER_RECORD_TAKEN_SNAPSHOT_JSON_H
 #define USHER_RECORD_TAKEN_SNAPSHOT_JSON_H

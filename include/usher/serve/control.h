@@ -1,5 +1,5 @@
-/* Both ends of the control socket (control_protocol.h). The server end has no thread of its own: whoever polls its descriptors runs
- * it (serve.h). */
+/* Both ends of the control socket (control_protocol.h). The server end has no thread of its own: whoever polls its
+ * descriptors runs it (serve.h). */
 #ifndef USHER_SERVE_CONTROL_H
 #define USHER_SERVE_CONTROL_H
 
@@ -33,8 +33,9 @@ USHER_MUST_CHECK bool control_new(const struct control_parts *parts, const char 
 /* Whoever still waits is told that no verdict came. Removes the socket file. NULL is fine. */
 void control_free(struct control *control);
 
-size_t control_polls(const struct control *control, struct pollfd out_polls[CONTROL_POLLS_MAX]); /* how many were filled */
-int control_wait_ms(const struct control *control);                                              /* -1 = only when a descriptor is ready */
+size_t control_polls(const struct control *control,
+                     struct pollfd out_polls[CONTROL_POLLS_MAX]); /* how many were filled */
+int control_wait_ms(const struct control *control);               /* -1 = only when a descriptor is ready */
 /* Call after each poll, and when the leave request gave notice: takes lines, answers, ends what is overdue. */
 void control_run(struct control *control);
 
@@ -46,10 +47,12 @@ struct control_verdict {
 
 typedef void (*control_on_progress)(void *self, const char *text);
 
-/* Sends one line (without its newline) and waits for `done`. out_text_or_null gets the text of `done`. False: no sidecar listens
- * there, it went away, or the deadline came (err->exit = USHER_EXIT_TIMEOUT); for a leave the outcome is then not known. */
-USHER_MUST_CHECK bool control_ask(const char *plan_dir, const char *line, struct deadline deadline, control_on_progress on_progress_or_null,
-                                  void *progress_self, struct control_verdict *out_verdict, struct bounded_text *out_text_or_null,
+/* Sends one line (without its newline) and waits for `done`. out_text_or_null gets the text of `done`. False: no
+ * sidecar listens there, it went away, or the deadline came (err->exit = USHER_EXIT_TIMEOUT); for a leave the outcome
+ * is then not known. */
+USHER_MUST_CHECK bool control_ask(const char *plan_dir, const char *line, struct deadline deadline,
+                                  control_on_progress on_progress_or_null, void *progress_self,
+                                  struct control_verdict *out_verdict, struct bounded_text *out_text_or_null,
                                   struct usher_error *err);
 
 #endif

@@ -1,12 +1,14 @@
-/* Probes, status and metrics over HTTP (libmicrohttpd), without a thread of its own: whoever polls its descriptor runs it
- * (serve.h). GET and HEAD only, bodies are thrown away, every connection has a share of memory, of time and of the places that
- * there are.
+/* Probes, status and metrics over HTTP (libmicrohttpd), without a thread of its own: whoever polls its descriptor runs
+ * it (serve.h). GET and HEAD only, bodies are thrown away, every connection has a share of memory, of time and of the
+ * places that there are.
  *
  * Limits:
- * - HTTP_CONNECTIONS_MAX places, HTTP_PER_ADDRESS_MAX for one address, 8 KiB each. From HTTP_CROWDED_AT on each newcomer takes the place of
- *   whoever waits for longest, so that thousands of slow clients do not keep a probe out (`make bench`, row n);
- * - HTTP_REQUEST_MS from the last answer (or the connect) to the next complete answer, whatever trickles in meanwhile: one byte a second renews an
- *   idle timeout for ever. /prestop is out of both while it waits, with HTTP_PRESTOPS_MAX places of its own. */
+ * - HTTP_CONNECTIONS_MAX places, HTTP_PER_ADDRESS_MAX for one address, 8 KiB each. From HTTP_CROWDED_AT on each
+ * newcomer takes the place of whoever waits for longest, so that thousands of slow clients do not keep a probe out
+ * (`make bench`, row n);
+ * - HTTP_REQUEST_MS from the last answer (or the connect) to the next complete answer, whatever trickles in meanwhile:
+ * one byte a second renews an idle timeout for ever. /prestop is out of both while it waits, with HTTP_PRESTOPS_MAX
+ * places of its own. */
 #ifndef USHER_SERVE_HTTP_SERVER_H
 #define USHER_SERVE_HTTP_SERVER_H
 
@@ -32,8 +34,8 @@ struct http_server_parts { /* all borrowed, and outlive the server */
 };
 
 /* Takes the listening socket over, also on failure. */
-USHER_MUST_CHECK bool http_server_new(const struct http_server_parts *parts, int listen_socket, struct http_server **out_server,
-                                      struct usher_error *err);
+USHER_MUST_CHECK bool http_server_new(const struct http_server_parts *parts, int listen_socket,
+                                      struct http_server **out_server, struct usher_error *err);
 /* Callers of /prestop that still wait are answered first: this sidecar ends, the member stays as it is. */
 void http_server_free(struct http_server *server); /* NULL is fine */
 

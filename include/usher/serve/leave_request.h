@@ -1,13 +1,14 @@
-/* Requests to leave, shared by everyone who asks (GET /prestop, the control socket): ONE evaluation answers all who asked before it
- * last looked. The callers' side runs on the serving thread, the loop's side on the member loop's thread; both are safe from any
- * thread.
+/* Requests to leave, shared by everyone who asks (GET /prestop, the control socket): ONE evaluation answers all who
+ * asked before it last looked. The callers' side runs on the serving thread, the loop's side on the member loop's
+ * thread; both are safe from any thread.
  *
- * A caller is answered only by an evaluation that looked after he asked: a hook that comes one moment after the pod got its
- * deletionTimestamp must not get the STAY of an evaluation that read the pod one moment before. So the loop calls
- * leave_request_pending() at the start of each turn, BEFORE it observes, and leave_request_done() answers those who were there at
- * the last such call.
+ * A caller is answered only by an evaluation that looked after he asked: a hook that comes one moment after the pod got
+ * its deletionTimestamp must not get the STAY of an evaluation that read the pod one moment before. So the loop calls
+ * leave_request_pending() at the start of each turn, BEFORE it observes, and leave_request_done() answers those who
+ * were there at the last such call.
  *
- * A final verdict, "we have left", answers all later callers without a new evaluation. A STAY never does: the pod may be dying by then. */
+ * A final verdict, "we have left", answers all later callers without a new evaluation. A STAY never does: the pod may
+ * be dying by then. */
 #ifndef USHER_SERVE_LEAVE_REQUEST_H
 #define USHER_SERVE_LEAVE_REQUEST_H
 
@@ -30,7 +31,8 @@ struct leave_verdict {
 struct leave_request;
 
 /* `wake_or_null` is borrowed: poked when somebody asks. */
-USHER_MUST_CHECK bool leave_request_new(struct wake *wake_or_null, struct leave_request **out_request, struct usher_error *err);
+USHER_MUST_CHECK bool leave_request_new(struct wake *wake_or_null, struct leave_request **out_request,
+                                        struct usher_error *err);
 void leave_request_free(struct leave_request *request); /* NULL is fine */
 
 /* -- the callers' side -- */
@@ -45,9 +47,11 @@ int leave_request_notice_fd(const struct leave_request *request);
 void leave_request_clear_notice(struct leave_request *request);
 
 /* -- the loop's side -- */
-/* Does anyone wait? out_how = the strongest way it was asked. Whoever is there now is answered by the next leave_request_done(). */
+/* Does anyone wait? out_how = the strongest way it was asked. Whoever is there now is answered by the next
+ * leave_request_done(). */
 bool leave_request_pending(struct leave_request *request, enum leave_asked *out_how);
 void leave_request_say(struct leave_request *request, const char *text);
-void leave_request_done(struct leave_request *request, enum usher_exit exit, enum reason reason, const char *text, bool is_final);
+void leave_request_done(struct leave_request *request, enum usher_exit exit, enum reason reason, const char *text,
+                        bool is_final);
 
 #endif

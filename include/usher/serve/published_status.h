@@ -1,11 +1,12 @@
-/* What the sidecar publishes, as ONE value: the member loop builds it at the end of each turn and publishes it; HTTP and the
- * control socket read the last one and nothing else. So a probe costs no call to etcd, and a reader can never see half a turn.
+/* What the sidecar publishes, as ONE value: the member loop builds it at the end of each turn and publishes it; HTTP
+ * and the control socket read the last one and nothing else. So a probe costs no call to etcd, and a reader can never
+ * see half a turn.
  *
- * The struct holds facts and times, no verdict that ages: "live" and "ready" are worked out at the moment of the request
- * (probe_verdict.h), because a loop that hangs publishes nothing and must still turn not ready.
+ * The struct holds facts and times, no verdict that ages: "live" and "ready" are worked out at the moment of the
+ * request (probe_verdict.h), because a loop that hangs publishes nothing and must still turn not ready.
  *
- * Times are monotonic milliseconds (deadline.h), -1 = never. A zeroed snapshot is "nothing is known": neither live nor ready.
- * Text is cut at the field's size. */
+ * Times are monotonic milliseconds (deadline.h), -1 = never. A zeroed snapshot is "nothing is known": neither live nor
+ * ready. Text is cut at the field's size. */
 #ifndef USHER_SERVE_PUBLISHED_STATUS_H
 #define USHER_SERVE_PUBLISHED_STATUS_H
 
@@ -87,7 +88,8 @@ struct snapshot_member {
     char slot[NAME_BYTES];         /* by the set record; "" = it stands for none, or the record is not known */
     char client_url[URL_BYTES];    /* the first; "" = never started */
     char peer_url[URL_BYTES];      /* the first */
-    int64_t heard_at_ms;           /* when it was last asked: what stands above but for its entry in the list is of then; -1 = never */
+    int64_t heard_at_ms; /* when it was last asked: what stands above but for its entry in the list is of then; -1 =
+                            never */
 
     /* -- by the last round (below); unknown when none was made lately -- */
     bool has_lag, has_connections;
@@ -111,8 +113,8 @@ struct snapshot {
     char client_url[URL_BYTES]; /* of our etcd, as --client-url has it; "" = not told */
     enum wal_state volume;      /* what it holds; a founder elsewhere asks */
     bool has_free_bytes;
-    uint64_t free_bytes;       /* on the data volume; `shrink` asks */
-    enum tri stands_first;     /* nobody stands before us in --endpoints; unknown: not looked yet, or nobody has to know */
+    uint64_t free_bytes;   /* on the data volume; `shrink` asks */
+    enum tri stands_first; /* nobody stands before us in --endpoints; unknown: not looked yet, or nobody has to know */
     char reader[READER_BYTES]; /* how we signed beside the set record by which we may found; "" = we did not */
 
     /* -- what the verdicts are made from (its now_ms is filled at the request) -- */
@@ -166,8 +168,8 @@ struct snapshot {
 
     struct { /* from the set record, as last read */
         enum restore_phase phase;
-        bool bootstraps;       /* a member of this set is to bootstrap the restored cluster, which is not recorded yet */
-        bool is_stopped;       /* this member has confirmed the stop of its etcd to a pending request */
+        bool bootstraps; /* a member of this set is to bootstrap the restored cluster, which is not recorded yet */
+        bool is_stopped; /* this member has confirmed the stop of its etcd to a pending request */
         uint64_t min_revision; /* the next restore starts above it; 0 = none */
         size_t replaced_count;
         struct cluster_id replaced[FORGOTTEN_MAX];
@@ -186,9 +188,11 @@ void snapshot_init(struct snapshot *snapshot);
 void snapshot_add_warning(struct snapshot *snapshot, const char *format, ...) USHER_PRINTF(2, 3);
 
 /* Healthy = TRI_YES; unknown is not healthy. */
-void snapshot_count_members(const struct snapshot *snapshot, size_t *out_voters, size_t *out_learners, size_t *out_healthy_voters);
+void snapshot_count_members(const struct snapshot *snapshot, size_t *out_voters, size_t *out_learners,
+                            size_t *out_healthy_voters);
 
-const char *snapshot_membership_word(enum snapshot_membership membership); /* "voter", "learner", "not-listed", "unknown" */
+const char *
+snapshot_membership_word(enum snapshot_membership membership); /* "voter", "learner", "not-listed", "unknown" */
 
 /* Where the last snapshot hangs. One writer, any readers; the lock is held for one copy. */
 struct snapshot_board;
@@ -202,7 +206,8 @@ uint64_t snapshot_board_version(const struct snapshot_board *board);
 /* Copies the last value (a zeroed and inited one before the first publish) and returns its number. */
 uint64_t snapshot_board_read(struct snapshot_board *board, struct snapshot *out_snapshot);
 
-/* Asks the loop to read the set record in its next iteration. Anyone may ask: the record alone says what is to be done. */
+/* Asks the loop to read the set record in its next iteration. Anyone may ask: the record alone says what is to be done.
+ */
 void snapshot_board_prompt(struct snapshot_board *board);
 /* True if that was asked since the last call. */
 bool snapshot_board_take_prompt(struct snapshot_board *board);
@@ -212,8 +217,8 @@ bool snapshot_board_take_prompt(struct snapshot_board *board);
 void snapshot_board_look(struct snapshot_board *board);
 /* Whoever makes the rounds polls it, and clears it by reading (an eventfd). */
 int snapshot_board_look_fd(const struct snapshot_board *board);
-/* What a round brought: a snapshot that was read before it, with more in its members. For ROUND_KEPT_MS all who read the board see it, beside what the
- * loop has published since. */
+/* What a round brought: a snapshot that was read before it, with more in its members. For ROUND_KEPT_MS all who read
+ * the board see it, beside what the loop has published since. */
 void snapshot_board_take_round(struct snapshot_board *board, const struct snapshot *round);
 
 #endif

@@ -1,5 +1,5 @@
-/* The one thread that serves: HTTP (http_server.h) and the control socket (control.h), on one poll. The member loop and this thread
- * meet only in the snapshot board and in the leave request. */
+/* The one thread that serves: HTTP (http_server.h) and the control socket (control.h), on one poll. The member loop and
+ * this thread meet only in the snapshot board and in the leave request. */
 #ifndef USHER_SERVE_SERVE_H
 #define USHER_SERVE_SERVE_H
 
@@ -18,8 +18,8 @@ struct serve_parts {      /* borrowed; board and leave outlive the thread */
 
 struct serve;
 
-/* Opens both sockets, then starts the thread (all signals blocked in it). With glibc it also confines malloc to one arena, so that
- * the second thread does not cost a heap of its own: call it before other threads exist. */
+/* Opens both sockets, then starts the thread (all signals blocked in it). With glibc it also confines malloc to one
+ * arena, so that the second thread does not cost a heap of its own: call it before other threads exist. */
 USHER_MUST_CHECK bool serve_start(const struct serve_parts *parts, struct serve **out_serve, struct usher_error *err);
 uint16_t serve_port(const struct serve *serve); /* of HTTP; 0 = none */
 /* Answers whoever still waits, ends the thread, closes everything. NULL is fine. */

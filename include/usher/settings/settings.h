@@ -1,6 +1,6 @@
-/* Settings: ONE table in settings.c holds flag, environment names, parser, default and unit (docs/design.md, Settings). Flag > environment >
- * default; the flag --peer-url is also USHER_PEER_URL; etcd's and etcdctl's own variables serve as they are. All bad
- * settings are reported at once, each with source, value and what is allowed. */
+/* Settings: ONE table in settings.c holds flag, environment names, parser, default and unit (docs/design.md, Settings).
+ * Flag > environment > default; the flag --peer-url is also USHER_PEER_URL; etcd's and etcdctl's own variables serve as
+ * they are. All bad settings are reported at once, each with source, value and what is allowed. */
 #ifndef USHER_SETTINGS_SETTINGS_H
 #define USHER_SETTINGS_SETTINGS_H
 
@@ -17,11 +17,16 @@
 enum { SETTING_TEXT_BYTES = 1024, PATH_BYTES = 1024, ENDPOINT_TEXTS_MAX = 32, ORDER_WORDS_MAX = 32 };
 
 /* `etcd-usher status`. */
-enum status_output { STATUS_OUTPUT_UNKNOWN = 0, /* a table on a terminal, else JSON */ STATUS_OUTPUT_TABLE, STATUS_OUTPUT_JSON };
+enum status_output {
+    STATUS_OUTPUT_UNKNOWN = 0,
+    /* a table on a terminal, else JSON */ STATUS_OUTPUT_TABLE,
+    STATUS_OUTPUT_JSON
+};
 
 struct tls_settings {
     char cacert[PATH_BYTES], cert[PATH_BYTES], key[PATH_BYTES], server_name[NAME_BYTES];
-    char user[NAME_BYTES], password_file[PATH_BYTES]; /* ETCDCTL_USER "name:password" and ETCDCTL_PASSWORD land in `password` */
+    char user[NAME_BYTES],
+        password_file[PATH_BYTES]; /* ETCDCTL_USER "name:password" and ETCDCTL_PASSWORD land in `password` */
     char password[NAME_BYTES];
 };
 
@@ -29,10 +34,18 @@ struct tls_settings {
 enum s3_addressing { S3_ADDRESSING_UNKNOWN = 0, S3_ADDRESSING_PATH, S3_ADDRESSING_VIRTUAL };
 /* The server-side encryption to request. UNKNOWN leaves it to the bucket. */
 enum s3_encryption { S3_ENCRYPTION_UNKNOWN = 0, S3_ENCRYPTION_AES256, S3_ENCRYPTION_KMS };
-/* Where temporary credentials come from if there are no static ones. UNKNOWN is "auto": WEB or CONTAINER, if their variables are set. */
-enum s3_identity_kind { S3_IDENTITY_UNKNOWN = 0, S3_IDENTITY_WEB, S3_IDENTITY_CONTAINER, S3_IDENTITY_EC2, S3_IDENTITY_GKE };
+/* Where temporary credentials come from if there are no static ones. UNKNOWN is "auto": WEB or CONTAINER, if their
+ * variables are set. */
+enum s3_identity_kind {
+    S3_IDENTITY_UNKNOWN = 0,
+    S3_IDENTITY_WEB,
+    S3_IDENTITY_CONTAINER,
+    S3_IDENTITY_EC2,
+    S3_IDENTITY_GKE
+};
 
-/* Of a server for s3://BUCKET/PREFIX, as written and not looked at; "" = not given. The secrets stand in no setting (include/usher/store/store.h). */
+/* Of a server for s3://BUCKET/PREFIX, as written and not looked at; "" = not given. The secrets stand in no setting
+ * (include/usher/store/store.h). */
 struct s3_settings {
     char endpoint[PATH_BYTES], region[PATH_BYTES], cacert[PATH_BYTES], credentials_file[PATH_BYTES];
     char kms_key_id[PATH_BYTES];
@@ -49,7 +62,8 @@ struct restore_settings {
 
 /* Of `etcd-usher secrets`: names of objects in the pod's namespace; "" = not wanted. */
 struct secrets_settings {
-    char inventory[NAME_BYTES], password_secret[NAME_BYTES], ca_secret[NAME_BYTES], server_secret[NAME_BYTES], peer_secret[NAME_BYTES];
+    char inventory[NAME_BYTES], password_secret[NAME_BYTES], ca_secret[NAME_BYTES], server_secret[NAME_BYTES],
+        peer_secret[NAME_BYTES];
     char hosts[4 * SETTING_TEXT_BYTES]; /* as written */
 };
 
@@ -116,10 +130,10 @@ struct settings {
     struct s3_settings s3;
     struct restore_settings restore;
     struct secrets_settings secrets;
-    bool enables_auth;                       /* --enable-auth */
-    size_t word_count;                       /* of an order: what stands without a flag (members, a file); borrowed from argv */
-    struct url_list reach_urls;              /* preflight --reach */
-    int64_t listen_for_ms;                   /* preflight --listen-for */
+    bool enables_auth;          /* --enable-auth */
+    size_t word_count;          /* of an order: what stands without a flag (members, a file); borrowed from argv */
+    struct url_list reach_urls; /* preflight --reach */
+    int64_t listen_for_ms;      /* preflight --listen-for */
     char etcd_flags[4 * SETTING_TEXT_BYTES]; /* preflight --etcd-flags */
     char ignored_checks[SETTING_TEXT_BYTES]; /* preflight --ignore-checks */
     const char *words[ORDER_WORDS_MAX];
@@ -149,13 +163,15 @@ enum settings_command {
     SETTINGS_FOR_CHECK_AUTH,
 };
 
-/* Fills *out from argv (after the subcommand's name) and environ; it comes zeroed, from calloc: most of its room is never written. `environment`
- * is a NULL-terminated KEY=VALUE array. False: *out is of no use; err lists ALL bad settings, one a line, exit = USHER_EXIT_USAGE. --help and
+/* Fills *out from argv (after the subcommand's name) and environ; it comes zeroed, from calloc: most of its room is
+ * never written. `environment` is a NULL-terminated KEY=VALUE array. False: *out is of no use; err lists ALL bad
+ * settings, one a line, exit = USHER_EXIT_USAGE. --help and
  * --version are the caller's. */
-USHER_MUST_CHECK bool settings_read(enum settings_command command, int argc, char *const argv[], char *const environment[],
-                                    struct settings *out, struct usher_error *err);
-/* `environment` with each flag that was given as its variable, so that another command of ours takes the same settings, and no secret stands in its words. Ends with NULL;
- * free() frees all of it; NULL = no memory. Borrows from `environment`. */
+USHER_MUST_CHECK bool settings_read(enum settings_command command, int argc, char *const argv[],
+                                    char *const environment[], struct settings *out, struct usher_error *err);
+/* `environment` with each flag that was given as its variable, so that another command of ours takes the same settings,
+ * and no secret stands in its words. Ends with NULL; free() frees all of it; NULL = no memory. Borrows from
+ * `environment`. */
 char **settings_environment(const struct settings *settings, char *const environment[]);
 /* "USHER_BOOSTRAP=never" is no setting, and one slip away from USHER_BOOTSTRAP. */
 bool settings_is_typo(const char *variable, char out_meant[64]);
@@ -166,6 +182,7 @@ void settings_print_flags(FILE *to, enum settings_command command, const char *o
 /* Wraps `text` at HELP_COLUMNS. The cursor is at column `indent`, and further lines start there. */
 void help_print_wrapped(FILE *to, const char *text, size_t indent);
 
-USHER_MUST_CHECK bool duration_parse(const char *text, int64_t *out_ms, struct usher_error *err); /* 250ms, 5s, 2m, 1h; 0 alone */
+USHER_MUST_CHECK bool duration_parse(const char *text, int64_t *out_ms,
+                                     struct usher_error *err); /* 250ms, 5s, 2m, 1h; 0 alone */
 
 #endif

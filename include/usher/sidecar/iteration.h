@@ -1,4 +1,5 @@
-/* What a turn of the sidecar's loop saw: `const` for every duty. The look (agent/sidecar/poll.c) and the loop alone write it. */
+/* What a turn of the sidecar's loop saw: `const` for every duty. The look (agent/sidecar/poll.c) and the loop alone
+ * write it. */
 #ifndef USHER_SIDECAR_ITERATION_H
 #define USHER_SIDECAR_ITERATION_H
 
@@ -27,7 +28,8 @@ struct own_etcd {
 struct sidecar;
 
 struct turn {
-    struct usher *usher;     /* our way to etcd, the notes, the set record and the API; `view` is what this turn's look brought */
+    struct usher
+        *usher; /* our way to etcd, the notes, the set record and the API; `view` is what this turn's look brought */
     struct sidecar *sidecar; /* for the functions of task.h */
 
     /* -- our member -- */
@@ -62,7 +64,8 @@ struct turn {
     int64_t record_again_at_ms; /* when the set record is brought up to date (reconcile.c) */
 };
 
-/* A barrier read of our cluster lists our member, and our etcd answers: what is kept true outside of etcd may follow it. */
+/* A barrier read of our cluster lists our member, and our etcd answers: what is kept true outside of etcd may follow
+ * it. */
 bool turn_is_listed(const struct turn *turn);
 
 #endif

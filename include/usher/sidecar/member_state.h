@@ -1,4 +1,5 @@
-/* How our member stands: in the list, at its start, in the set record. It keeps from turn to turn, and changes in these ways alone. */
+/* How our member stands: in the list, at its start, in the set record. It keeps from turn to turn, and changes in these
+ * ways alone. */
 #ifndef USHER_SIDECAR_MEMBER_STATE_H
 #define USHER_SIDECAR_MEMBER_STATE_H
 
@@ -8,9 +9,10 @@ struct standing {
     bool removal_was_asked; /* by us: a list without us means that we have left */
     bool has_left;          /* by our own leave */
     bool was_removed;       /* by somebody else */
-    bool rejoins;           /* removed before this pod's etcd was seen in the list: it joins anew, whatever --rejoin=at-start holds back */
-    bool start_is_settled;  /* the plan says `existing`, the nonce is used */
-    bool is_recorded;       /* our cluster stands in the set record, or there is none to stand in */
+    bool rejoins; /* removed before this pod's etcd was seen in the list: it joins anew, whatever --rejoin=at-start
+                     holds back */
+    bool start_is_settled; /* the plan says `existing`, the nonce is used */
+    bool is_recorded;      /* our cluster stands in the set record, or there is none to stand in */
     bool other_cluster_is_recorded;
     bool pod_ends; /* as the Kubernetes API last told who asked us to leave */
 };

@@ -23,7 +23,7 @@ struct report {
     /* -- promote.c -- */
     struct promote_decision promote; /* the last one */
     int64_t learner_since_ms;        /* -1 = our member is none */
-    bool is_reached;                 /* the others reach our member at its peer URL, as was shown since its etcd's start */
+    bool is_reached; /* the others reach our member at its peer URL, as was shown since its etcd's start */
 
     /* -- peers.c -- */
     bool peers_are_not_created;

@@ -1,11 +1,12 @@
-/* The sidecar's loop: look -> duties -> publish -> wait. One thread turns it; HTTP and the control socket see only what is published, and ask for a
- * leave through the door. What it looks after is in task.h, what it sees in turn.h. */
+/* The sidecar's loop: look -> duties -> publish -> wait. One thread turns it; HTTP and the control socket see only what
+ * is published, and ask for a leave through the door. What it looks after is in task.h, what it sees in turn.h. */
 #ifndef USHER_SIDECAR_SIDECAR_H
 #define USHER_SIDECAR_SIDECAR_H
 
 #include "usher/sidecar/task.h"
 
-/* How requests to leave reach the loop, and how their verdict gets out. Implemented over serve/ by command/sidecar.c. */
+/* How requests to leave reach the loop, and how their verdict gets out. Implemented over serve/ by command/sidecar.c.
+ */
 struct leave_door {
     void *self;
     /* Is anyone waiting for an evaluation? *out_how = the strongest way it was asked. Called before a turn observes. */
@@ -61,13 +62,15 @@ struct sidecar {
 
 /* `sidecar` comes zeroed, from calloc, as for usher_init. False: no memory. sidecar_done() in any case. */
 USHER_MUST_CHECK bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, const struct world *world,
-                                   const struct record_store *store_or_null, const struct leave_door *door, struct usher_error *err);
+                                   const struct record_store *store_or_null, const struct leave_door *door,
+                                   struct usher_error *err);
 void sidecar_done(struct sidecar *sidecar);
 
 /* Turns until etcd is gone after a stop signal, or the leave deadline. Returns the exit code of the process. */
 enum usher_exit sidecar_run(struct sidecar *sidecar, struct usher_error *err);
 
-/* What a turn sees, from the world to `turn` and the view: our own etcd, and the others when they are needed (agent/sidecar/poll.c). */
+/* What a turn sees, from the world to `turn` and the view: our own etcd, and the others when they are needed
+ * (agent/sidecar/poll.c). */
 void sidecar_look(struct sidecar *sidecar);
 /* Who we are, as this volume has it: before anybody was asked. */
 void sidecar_remember(struct sidecar *sidecar);

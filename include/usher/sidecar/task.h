@@ -1,9 +1,10 @@
-/* A duty is one thing that the sidecar looks after, turn by turn. Each has a file of its own in agent/sidecar/, and a line in the table of loop.c.
+/* A duty is one thing that the sidecar looks after, turn by turn. Each has a file of its own in agent/sidecar/, and a
+ * line in the table of loop.c.
  *
- * What it remembers is a struct that its own file alone can name. What it sees is `struct turn`. What it asks of etcd and of the API, and does there,
- * goes through `turn->usher->world` (io/world.h; usher_address_of() has a member's address), the notes and the set record through `turn->usher`.
- * A warning is log_warn() and, for who looks at the pod, usher_event(): once, until it is over. A decision is told, and the loop steered, by the
- * functions below. */
+ * What it remembers is a struct that its own file alone can name. What it sees is `struct turn`. What it asks of etcd
+ * and of the API, and does there, goes through `turn->usher->world` (io/world.h; usher_address_of() has a member's
+ * address), the notes and the set record through `turn->usher`. A warning is log_warn() and, for who looks at the pod,
+ * usher_event(): once, until it is over. A decision is told, and the loop steered, by the functions below. */
 #ifndef USHER_SIDECAR_TASK_H
 #define USHER_SIDECAR_TASK_H
 
@@ -12,17 +13,20 @@
 
 struct duty {
     void (*take_turn)(void *memory, const struct turn *turn);
-    void (*report)(const void *memory, struct report *out); /* its own lines of the report; NULL = it has nothing to show */
-    size_t memory_bytes;                                    /* zeroed when the sidecar starts */
+    void (*report)(const void *memory,
+                   struct report *out); /* its own lines of the report; NULL = it has nothing to show */
+    size_t memory_bytes;                /* zeroed when the sidecar starts */
 };
 
-extern const struct duty duty_restore, duty_join, duty_keep, duty_clusters, duty_promote, duty_peers, duty_last_data, duty_orphan,
-    duty_blocker, duty_ghost, duty_janitor, duty_urls, duty_data, duty_flags, duty_certificates, duty_grace, duty_snapshot, duty_quota,
-    duty_room, duty_lead, duty_leave;
-extern const struct duty duty_archives, duty_inherited_alarms, duty_alarms, duty_split_brain, duty_auth, duty_missed_publish;
+extern const struct duty duty_restore, duty_join, duty_keep, duty_clusters, duty_promote, duty_peers, duty_last_data,
+    duty_orphan, duty_blocker, duty_ghost, duty_janitor, duty_urls, duty_data, duty_flags, duty_certificates,
+    duty_grace, duty_snapshot, duty_quota, duty_room, duty_lead, duty_leave;
+extern const struct duty duty_archives, duty_inherited_alarms, duty_alarms, duty_split_brain, duty_auth,
+    duty_missed_publish;
 
 /* -- what any duty may say and ask for (agent/sidecar/iteration.c) -- */
-/* A decision, for /status and the log (as INFO); "" = the reason's own sentence. turn_note() only remembers one that was logged already. */
+/* A decision, for /status and the log (as INFO); "" = the reason's own sentence. turn_note() only remembers one that
+ * was logged already. */
 void turn_say(const struct turn *turn, const char *action, enum reason reason, const char *text);
 void turn_note(const struct turn *turn, const char *action, enum reason reason, const char *text);
 /* When the next turn comes: the soonest that anybody wants; a second where nobody does. */

@@ -14,7 +14,7 @@ struct store_place {
     enum store_kind kind;
     bool is_one;                     /* a snapshot, not a folder of them */
     char bucket[STORE_BUCKET_BYTES]; /* of S3 */
-    char path[STORE_PATH_BYTES];     /* of S3 without a slash at either end, "" = the whole bucket; of a file absolute */
+    char path[STORE_PATH_BYTES]; /* of S3 without a slash at either end, "" = the whole bucket; of a file absolute */
 };
 
 /* Does it name a place at all, be it in a wrong way? Anything else is a file's name. */

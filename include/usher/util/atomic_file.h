@@ -1,6 +1,7 @@
-/* A file of any size that is seen only when it is whole: what stood under its name stays until then, and is replaced in one step. Meanwhile it has no
- * name at all, so that not even a kill -9 leaves half of it. Where the file system knows no nameless files (NFS), it has one beside `path`, WHOLE_FILE_PART and six
- * letters, which every other end takes away; after a kill -9 the next whole_file_begin() in that directory does. */
+/* A file of any size that is seen only when it is whole: what stood under its name stays until then, and is replaced in
+ * one step. Meanwhile it has no name at all, so that not even a kill -9 leaves half of it. Where the file system knows
+ * no nameless files (NFS), it has one beside `path`, WHOLE_FILE_PART and six letters, which every other end takes away;
+ * after a kill -9 the next whole_file_begin() in that directory does. */
 #ifndef USHER_UTIL_ATOMIC_FILE_H
 #define USHER_UTIL_ATOMIC_FILE_H
 
@@ -18,8 +19,8 @@ struct whole_file {
     uint64_t unsynced_bytes;
 };
 
-/* Mode 0600. False also when `path` names what is no regular file: nobody means to replace a device or a directory. From now on a limit on files' sizes is an
- * error as a full disk is, and no signal that ends the process. */
+/* Mode 0600. False also when `path` names what is no regular file: nobody means to replace a device or a directory.
+ * From now on a limit on files' sizes is an error as a full disk is, and no signal that ends the process. */
 USHER_MUST_CHECK bool whole_file_begin(struct whole_file *file, const char *path, struct usher_error *err);
 /* Would so many bytes fit, and leave WHOLE_FILE_SPARE_BYTES? */
 USHER_MUST_CHECK bool whole_file_has_room(const struct whole_file *file, uint64_t bytes, struct usher_error *err);

@@ -1,5 +1,5 @@
-/* One program beside ours: started, listened to, told to end. It ends with the thread that started it, holds none of our descriptors, and nobody ever
- * waits for it but child_done(). */
+/* One program beside ours: started, listened to, told to end. It ends with the thread that started it, holds none of
+ * our descriptors, and nobody ever waits for it but child_done(). */
 #ifndef USHER_UTIL_CHILD_H
 #define USHER_UTIL_CHILD_H
 
@@ -24,15 +24,18 @@ struct child {
     char errors[CHILD_WORDS_BYTES]; /* what it said last */
 };
 
-/* `path` (without a slash: looked for on our PATH) is run with these words and variables, both ending with NULL, at low priority; at the deadline it is told to end. `child` is zeroed or done. */
+/* `path` (without a slash: looked for on our PATH) is run with these words and variables, both ending with NULL, at low
+ * priority; at the deadline it is told to end. `child` is zeroed or done. */
 USHER_MUST_CHECK bool child_start(struct child *child, const char *path, char *const words[], char *const environment[],
                                   struct deadline deadline, struct usher_error *err);
-/* The same with files of the caller's: what it reads, and where its output goes in the place of `child->output`; -1 = none. */
+/* The same with files of the caller's: what it reads, and where its output goes in the place of `child->output`; -1 =
+ * none. */
 struct child_files {
     int input_fd, output_fd;
 };
-USHER_MUST_CHECK bool child_start_on(struct child *child, const char *path, char *const words[], char *const environment[],
-                                     const struct child_files *files, struct deadline deadline, struct usher_error *err);
+USHER_MUST_CHECK bool child_start_on(struct child *child, const char *path, char *const words[],
+                                     char *const environment[], const struct child_files *files,
+                                     struct deadline deadline, struct usher_error *err);
 /* Listens, and never waits. True: it has ended, and all that it said is there; or there is none. */
 bool child_has_ended(struct child *child);
 bool child_did_well(const struct child *child); /* it ended by itself, with 0 */

@@ -13,7 +13,8 @@ int64_t monotonic_ms(void);                          /* CLOCK_MONOTONIC */
 struct deadline deadline_in_ms(int64_t from_now_ms); /* negative = already over */
 struct deadline deadline_never(void);
 struct deadline deadline_earlier(struct deadline a, struct deadline b);
-int64_t deadline_left_ms(struct deadline deadline); /* 0 when over; at most INT32_MAX, so that poll() and curl take it */
+int64_t
+deadline_left_ms(struct deadline deadline); /* 0 when over; at most INT32_MAX, so that poll() and curl take it */
 bool deadline_is_over(struct deadline deadline);
 
 #endif

@@ -22,7 +22,8 @@ struct usher_error {
     char text[ERROR_TEXT_BYTES];
 };
 
-/* Sets text and exit = USHER_EXIT_FAILED. `err` may be NULL. Always returns false, so that `return usher_error_set(...)` reads well. */
+/* Sets text and exit = USHER_EXIT_FAILED. `err` may be NULL. Always returns false, so that `return
+ * usher_error_set(...)` reads well. */
 bool usher_error_set(struct usher_error *err, const char *format, ...) USHER_PRINTF(2, 3);
 /* Puts "context: " before the text that stands there. */
 bool usher_error_wrap(struct usher_error *err, const char *format, ...) USHER_PRINTF(2, 3);

@@ -11,7 +11,8 @@ enum { NET_CLIENTS_FILE_BYTES = 2 * 1024 * 1024 };
 void net_clients_read(const char *net_dir, const struct tcp_ports *ports, struct tcp_clients *out);
 void net_callers_read(const char *net_dir, uint16_t port, struct tcp_callers *out);
 
-/* For each reading the kernel walks its table of all connections of the machine: milliseconds, in which no probe is answered. */
+/* For each reading the kernel walks its table of all connections of the machine: milliseconds, in which no probe is
+ * answered. */
 enum { NET_CLIENTS_KEPT_MS = 1000 };
 
 struct net_clients_kept { /* zeroed = nothing */
@@ -20,7 +21,9 @@ struct net_clients_kept { /* zeroed = nothing */
     int64_t until_ms;
 };
 
-/* net_clients_read() into `kept->clients`, unless these are of the same ports and younger than NET_CLIENTS_KEPT_MS. For where anybody may ask. */
-void net_clients_renew(struct net_clients_kept *kept, const char *net_dir, const struct tcp_ports *ports, int64_t now_ms);
+/* net_clients_read() into `kept->clients`, unless these are of the same ports and younger than NET_CLIENTS_KEPT_MS. For
+ * where anybody may ask. */
+void net_clients_renew(struct net_clients_kept *kept, const char *net_dir, const struct tcp_ports *ports,
+                       int64_t now_ms);
 
 #endif

@@ -19,14 +19,15 @@ struct pki_request {
 /* Creates a self-signed CA that is valid for PKI_CA_DAYS. */
 USHER_MUST_CHECK bool pki_create_ca(const char *common_name, struct pki_pair *out, struct usher_error *err);
 
-/* Issues a server and client certificate with a new key, valid for PKI_LEAF_DAYS. Fails if the CA is unusable or has expired, or if a host
- * is neither a DNS name nor an IP address. */
+/* Issues a server and client certificate with a new key, valid for PKI_LEAF_DAYS. Fails if the CA is unusable or has
+ * expired, or if a host is neither a DNS name nor an IP address. */
 USHER_MUST_CHECK bool pki_issue(const struct pki_pair *ca, const struct pki_request *request, struct pki_pair *out,
                                 struct usher_error *err);
 
-/* Why `leaf` has to be issued again, as static text; NULL if it has its key, was signed by `ca`, has all hosts of the request, and is
- * valid for more than PKI_RENEW_DAYS. */
-const char *pki_renewal_cause(const struct pki_pair *leaf, const struct pki_pair *ca, const struct pki_request *request);
+/* Why `leaf` has to be issued again, as static text; NULL if it has its key, was signed by `ca`, has all hosts of the
+ * request, and is valid for more than PKI_RENEW_DAYS. */
+const char *pki_renewal_cause(const struct pki_pair *leaf, const struct pki_pair *ca,
+                              const struct pki_request *request);
 
 /* Is the first certificate of `certificate` among those of `bundle`? */
 bool pki_bundle_contains(const char *bundle, const char *certificate);

@@ -11,7 +11,8 @@ struct certificate_times {
 
 enum { CERTIFICATE_WARN_S = 14 * 24 * 3600 };
 
-/* From then on whoever renews it should have: two weeks before its end, or in the last tenth of a short life. 0 = nothing is known. */
+/* From then on whoever renews it should have: two weeks before its end, or in the last tenth of a short life. 0 =
+ * nothing is known. */
 int64_t certificate_warn_from_s(const struct certificate_times *times);
 
 #endif

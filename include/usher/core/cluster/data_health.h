@@ -1,4 +1,5 @@
-/* Is the data of an etcd whole? Shown by reading it as etcd does (disk/data_health.c), never guessed from an etcd that ends. */
+/* Is the data of an etcd whole? Shown by reading it as etcd does (disk/data_health.c), never guessed from an etcd that
+ * ends. */
 #ifndef USHER_CORE_DATA_HEALTH_H
 #define USHER_CORE_DATA_HEALTH_H
 

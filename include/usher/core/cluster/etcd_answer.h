@@ -5,8 +5,8 @@
 #include "usher/core/cluster/cluster_view.h"
 
 enum call_outcome {
-    CALL_UNKNOWN = 0, /* sent, no usable answer: it may be applied later. Read again before any next write (measured: a remove
-                         given up after 2 s was applied 3 times of 3) */
+    CALL_UNKNOWN = 0, /* sent, no usable answer: it may be applied later. Read again before any next write (measured: a
+                         remove given up after 2 s was applied 3 times of 3) */
     CALL_NOT_SENT,    /* certain: nothing reached etcd */
     CALL_OK,          /* answered with success by the member that was meant */
     CALL_REFUSED,     /* etcd said no, and `refusal` says which no */

@@ -1,4 +1,5 @@
-/* The flags of an etcd that matter to others in its cluster, or to a join; read from a command line and from ETCD_ variables. */
+/* The flags of an etcd that matter to others in its cluster, or to a join; read from a command line and from ETCD_
+ * variables. */
 #ifndef USHER_CORE_ETCD_FLAGS_H
 #define USHER_CORE_ETCD_FLAGS_H
 
@@ -30,19 +31,20 @@ enum etcd_flag {
 };
 
 struct etcd_flags {
-    bool is_whole;                       /* what has no value here has etcd's default; false: it may have been given in another way */
-    bool has_file;                       /* --config-file: etcd heeds nothing else, so no value here counts */
-    bool has_launcher;                   /* our pod's: etcd-usher-exec starts it */
+    bool is_whole;     /* what has no value here has etcd's default; false: it may have been given in another way */
+    bool has_file;     /* --config-file: etcd heeds nothing else, so no value here counts */
+    bool has_launcher; /* our pod's: etcd-usher-exec starts it */
     char value[FLAGS][FLAG_VALUE_BYTES]; /* "" = not given */
 };
 
 const char *etcd_flag_name(enum etcd_flag flag);  /* "heartbeat-interval" */
 const char *etcd_flag_usual(enum etcd_flag flag); /* etcd's default; "" = none */
 
-/* One word of a command line, and the next one (NULL at its end), which is the value in "--flag value". Words that mean nothing here are passed
- * over, a value that is too long is cut. */
+/* One word of a command line, and the next one (NULL at its end), which is the value in "--flag value". Words that mean
+ * nothing here are passed over, a value that is too long is cut. */
 void etcd_flags_take(struct etcd_flags *flags, const char *word, const char *next_or_null);
-/* "ETCD_HEARTBEAT_INTERVAL=150" is --heartbeat-interval=150. To be taken before the command line: a flag goes before its variable. */
+/* "ETCD_HEARTBEAT_INTERVAL=150" is --heartbeat-interval=150. To be taken before the command line: a flag goes before
+ * its variable. */
 void etcd_flags_take_variable(struct etcd_flags *flags, const char *variable);
 /* A whole command line as one text, with blanks between its words. */
 void etcd_flags_take_text(struct etcd_flags *flags, const char *text);
@@ -50,10 +52,12 @@ void etcd_flags_take_text(struct etcd_flags *flags, const char *text);
 const char *etcd_flags_value(const struct etcd_flags *flags, enum etcd_flag flag);
 /* As a number; `otherwise` when it is none, or not known. */
 long long etcd_flags_number(const struct etcd_flags *flags, enum etcd_flag flag, long long otherwise);
-/* How large the database may become: INT64_MAX = as large as it likes, 0 = not known. At its quota a member stops all writes of its cluster. */
+/* How large the database may become: INT64_MAX = as large as it likes, 0 = not known. At its quota a member stops all
+ * writes of its cluster. */
 int64_t etcd_flags_quota(const struct etcd_flags *flags);
-/* This word of a command line (`next_or_null` as above), or this variable, makes etcd found or find a cluster beside the start plan, or start no member at all:
- * the launcher refuses such an etcd, so nobody joins with it. What is empty or off means nothing, as to etcd. */
+/* This word of a command line (`next_or_null` as above), or this variable, makes etcd found or find a cluster beside
+ * the start plan, or start no member at all: the launcher refuses such an etcd, so nobody joins with it. What is empty
+ * or off means nothing, as to etcd. */
 bool etcd_flag_misleads(const char *word, const char *next_or_null);
 bool etcd_variable_misleads(const char *variable);
 /* With a config file etcd ignores all flags and variables: is it the one of this plan directory? */

@@ -26,8 +26,14 @@ static inline bool member_id_is_known(struct member_id id) { return id.value != 
 static inline bool cluster_id_is_known(struct cluster_id id) { return id.value != 0; }
 
 /* Equal and known: two unknown IDs are not the same member. */
-static inline bool member_id_equals(struct member_id a, struct member_id b) { return a.value != 0 && a.value == b.value; }
-static inline bool cluster_id_equals(struct cluster_id a, struct cluster_id b) { return a.value != 0 && a.value == b.value; }
+static inline bool member_id_equals(struct member_id a, struct member_id b)
+{
+    return a.value != 0 && a.value == b.value;
+}
+static inline bool cluster_id_equals(struct cluster_id a, struct cluster_id b)
+{
+    return a.value != 0 && a.value == b.value;
+}
 
 /* Both known, and different: the only ground on which data may be called foreign. */
 static inline bool cluster_id_differs(struct cluster_id a, struct cluster_id b)
@@ -40,7 +46,8 @@ enum { ID_TEXT_BYTES = 17 }; /* 16 hex digits and the final zero */
 /* Lower-case hex without padding, as etcd's own log, `etcdctl member list` and metrics labels show it. */
 void id_to_hex(uint64_t value, char out_text[ID_TEXT_BYTES]);
 
-/* Hex, leading zeros optional, upper or lower case, 1 to 16 digits, nothing else. False (out untouched) otherwise, and for 0. */
+/* Hex, leading zeros optional, upper or lower case, 1 to 16 digits, nothing else. False (out untouched) otherwise, and
+ * for 0. */
 bool id_from_hex(const char *text, uint64_t *out_value);
 
 #endif

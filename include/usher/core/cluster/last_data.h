@@ -1,5 +1,6 @@
-/* What a member's own volume holds, for who has to choose among the volumes of a lost quorum (core/operate/rescue_decision.h). Its etcd-usher tells it in /status once its
- * etcd has had no quorum for LAST_DATA_AFTER_MS: an election is no lost quorum. Zeroed = not told. */
+/* What a member's own volume holds, for who has to choose among the volumes of a lost quorum
+ * (core/operate/rescue_decision.h). Its etcd-usher tells it in /status once its etcd has had no quorum for
+ * LAST_DATA_AFTER_MS: an election is no lost quorum. Zeroed = not told. */
 #ifndef USHER_CORE_LAST_DATA_H
 #define USHER_CORE_LAST_DATA_H
 

@@ -39,17 +39,19 @@ struct member_list {
     struct member members[MEMBERS_MAX];
 };
 
-/* Started = its client URLs are known. A name alone proves nothing: members of an initial bootstrap have one before they ever ran. */
+/* Started = its client URLs are known. A name alone proves nothing: members of an initial bootstrap have one before
+ * they ever ran. */
 bool member_is_started(const struct member *member);
 
 /* NULL when absent. The result points into the list. */
 const struct member *member_list_find(const struct member_list *list, struct member_id id);
 
-/* Any peer URL in common with `urls`, as etcd's own check (it refuses an add on overlap, not on equality): capitals and one
- * trailing slash aside, to the letter. NULL when nobody has one. */
+/* Any peer URL in common with `urls`, as etcd's own check (it refuses an add on overlap, not on equality): capitals and
+ * one trailing slash aside, to the letter. NULL when nobody has one. */
 const struct member *member_list_find_by_peer_url(const struct member_list *list, const struct url_list *urls);
 
-/* The learner other than `except` that takes the place that the next joiner waits for: one that never started first. NULL = none. */
+/* The learner other than `except` that takes the place that the next joiner waits for: one that never started first.
+ * NULL = none. */
 const struct member *member_list_find_learner(const struct member_list *list, struct member_id except);
 
 bool url_equals(const char *a, const char *b);

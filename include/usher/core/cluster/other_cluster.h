@@ -1,4 +1,5 @@
-/* Another etcd cluster that answers at an address of ours. Is it the other half of a split brain, or an unrelated etcd that got a reused pod IP? */
+/* Another etcd cluster that answers at an address of ours. Is it the other half of a split brain, or an unrelated etcd
+ * that got a reused pod IP? */
 #ifndef USHER_CORE_OTHER_CLUSTER_H
 #define USHER_CORE_OTHER_CLUSTER_H
 
@@ -27,9 +28,9 @@ struct agent_identity {
 struct other_cluster_facts {
     struct cluster_id ours, theirs;
     struct former_clusters our_former, their_former;
-    bool was_related;                 /* an earlier check found this cluster ID related */
-    bool is_fixed_endpoint;           /* the address is a URL in --endpoints, and nothing but that list defines our cluster */
-    bool ips_are_reused;              /* in Kubernetes */
+    bool was_related;       /* an earlier check found this cluster ID related */
+    bool is_fixed_endpoint; /* the address is a URL in --endpoints, and nothing but that list defines our cluster */
+    bool ips_are_reused;    /* in Kubernetes */
     const struct member *our_entry;   /* the member of our cluster that has this client URL; NULL = none */
     const struct member *their_entry; /* the answering member in its own cluster's list; NULL = unknown */
 };
@@ -37,7 +38,8 @@ struct other_cluster_facts {
 /* Unknown unless the record was read and names a cluster. */
 struct former_clusters former_clusters_of(const struct set_record *record);
 
-/* True if one of the two clusters replaced the other, or the other one has taken the place of one of our members or endpoints. */
+/* True if one of the two clusters replaced the other, or the other one has taken the place of one of our members or
+ * endpoints. */
 bool other_cluster_is_related(const struct other_cluster_facts *facts);
 
 #endif

@@ -1,5 +1,5 @@
-/* What an etcd-usher tells those beside other members (/status): that its pod ends, since their Kubernetes API may not know it, and that its side wants to lead.
- * Zeroed = it says nothing of either. */
+/* What an etcd-usher tells those beside other members (/status): that its pod ends, since their Kubernetes API may not
+ * know it, and that its side wants to lead. Zeroed = it says nothing of either. */
 #ifndef USHER_CORE_POD_END_H
 #define USHER_CORE_POD_END_H
 

@@ -1,4 +1,5 @@
-/* What answers an HTTP request at a URL, whoever listens there: a peer port, a client port, or a preflight that holds the port of an etcd to come. */
+/* What answers an HTTP request at a URL, whoever listens there: a peer port, a client port, or a preflight that holds
+ * the port of an etcd to come. */
 #ifndef USHER_CORE_PORT_ANSWER_H
 #define USHER_CORE_PORT_ANSWER_H
 
@@ -18,8 +19,9 @@ enum port_word {
 
 struct port_answer {
     enum port_word word;
-    int64_t took_ms;          /* of an answer; on a connection that stood before it is the round trip */
-    int64_t clock_off_ms;     /* their clock is ahead of ours by at least so much, or behind (negative); 0 = it may be right */
+    int64_t took_ms; /* of an answer; on a connection that stood before it is the round trip */
+    int64_t
+        clock_off_ms; /* their clock is ahead of ours by at least so much, or behind (negative); 0 = it may be right */
     char text[PROBLEM_BYTES]; /* a greeting, or the network's words */
 };
 

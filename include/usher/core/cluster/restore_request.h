@@ -1,5 +1,6 @@
-/* A restore request: the key `restore` of the set record (docs/design.md, Restore). `etcd-usher restore` writes it after its checks, and the
- * agents carry it out. It names the cluster that it replaces, so it can be carried out only once. Afterwards it stays as a receipt. */
+/* A restore request: the key `restore` of the set record (docs/design.md, Restore). `etcd-usher restore` writes it
+ * after its checks, and the agents carry it out. It names the cluster that it replaces, so it can be carried out only
+ * once. Afterwards it stays as a receipt. */
 #ifndef USHER_CORE_RESTORE_REQUEST_H
 #define USHER_CORE_RESTORE_REQUEST_H
 
@@ -27,14 +28,17 @@ struct restore_member {
 
 struct restore_request {
     enum restore_request_state state;
-    char id[NONCE_BYTES];  /* also the nonce of the bootstrap claim; "" = a restore by the permit restore=, which uses only min_revision */
+    char id[NONCE_BYTES];  /* also the nonce of the bootstrap claim; "" = a restore by the permit restore=, which uses
+                              only min_revision */
     int64_t at_s;          /* when it was made, in seconds since 1970 */
-    char slot[NAME_BYTES]; /* the pod that holds the snapshot and bootstraps; "" = this set joins a cluster restored at another site */
+    char slot[NAME_BYTES]; /* the pod that holds the snapshot and bootstraps; "" = this set joins a cluster restored at
+                              another site */
     struct cluster_id replaces;
     char location[PLACE_TEXT_BYTES]; /* where the snapshot came from: s3://..., file:/..., "stdin" or "volume:POD" */
     char sha256[SHA256_TEXT_BYTES];
-    uint64_t revision;       /* of the snapshot */
-    uint64_t min_revision;   /* the new cluster starts at this revision or higher; never decreases from one request to the next */
+    uint64_t revision;     /* of the snapshot */
+    uint64_t min_revision; /* the new cluster starts at this revision or higher; never decreases from one request to the
+                              next */
     bool accepts_newer_data; /* the user agreed to give up writes that are newer than the snapshot */
     size_t member_count;
     struct restore_member members[MEMBERS_MAX];

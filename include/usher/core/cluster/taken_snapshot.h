@@ -1,4 +1,5 @@
-/* A snapshot that lies whole where it belongs: what the set record, /status and `etcd-usher snapshot --output=json` tell of it. Zeroed = none. */
+/* A snapshot that lies whole where it belongs: what the set record, /status and `etcd-usher snapshot --output=json`
+ * tell of it. Zeroed = none. */
 #ifndef USHER_CORE_TAKEN_SNAPSHOT_H
 #define USHER_CORE_TAKEN_SNAPSHOT_H
 

@@ -4,7 +4,8 @@
 
 #include "usher/core/join/join_decision.h"
 
-/* The first one that is about this pod; NULL when there is none, or when a next step may still use it. Points into the facts. */
+/* The first one that is about this pod; NULL when there is none, or when a next step may still use it. Points into the
+ * facts. */
 const struct permit *idle_permit(const struct join_facts *facts, const struct join_decision *decision);
 
 #endif

@@ -1,5 +1,5 @@
-/* Everything that the join decision may look at (docs/design.md, Join). Built by join/observe.c, never edited by a decision. A zeroed struct is
- * all-unknown and leads to WAIT. Pointers are borrowed and may be NULL (= not read). */
+/* Everything that the join decision may look at (docs/design.md, Join). Built by join/observe.c, never edited by a
+ * decision. A zeroed struct is all-unknown and leads to WAIT. Pointers are borrowed and may be NULL (= not read). */
 #ifndef USHER_CORE_JOIN_FACTS_H
 #define USHER_CORE_JOIN_FACTS_H
 
@@ -26,7 +26,8 @@ struct wal_facts {
     bool is_denied; /* WAL_UNREADABLE: this user may not read it */
 };
 
-/* Who can read the requests in etcd's log on our volume that are newer than its last snapshot? Anybody older than that, too. */
+/* Who can read the requests in etcd's log on our volume that are newer than its last snapshot? Anybody older than that,
+ * too. */
 enum log_language {
     LOG_UNKNOWN = 0, /* not read */
     LOG_FOR_ALL,
@@ -39,7 +40,8 @@ enum { KNOWN_MEMBERS_MAX = 64 };
 /* What etcd's database says of its cluster: as of the last moment that this data has seen. Zeroed = not read. */
 struct database_facts {
     uint64_t applied_index; /* of raft's log */
-    size_t member_count;    /* how many of `known` are members; those after them were removed, and may not be all that were */
+    size_t
+        member_count; /* how many of `known` are members; those after them were removed, and may not be all that were */
     size_t known_count;
     struct member_id known[KNOWN_MEMBERS_MAX];
     struct member_id corrupt; /* whom an alarm CORRUPT names, the last of several; 0 = nobody */
@@ -75,7 +77,8 @@ struct volume_facts {
 };
 
 enum bootstrap_mode { BOOTSTRAP_UNKNOWN = 0, BOOTSTRAP_NEVER, BOOTSTRAP_RECORD, BOOTSTRAP_ONCE };
-/* The snapshot that --restore-from names, while this one would found: in time the founder has it, or says why not. It never founds without. */
+/* The snapshot that --restore-from names, while this one would found: in time the founder has it, or says why not. It
+ * never founds without. */
 enum restore_state {
     RESTORE_UNKNOWN = 0, /* not looked yet */
     RESTORE_COMES,       /* it is being fetched */
@@ -139,19 +142,23 @@ struct join_facts {
     struct wal_facts wal;
     struct database_facts database; /* WAL_IDS */
     enum log_language log;          /* WAL_IDS, for an etcd of 3.6 or newer */
-    enum tri has_v2_keys; /* the members show keys of the v2 API; asked only where an etcd of 3.6 or newer would be added beside 3.5 */
+    enum tri has_v2_keys; /* the members show keys of the v2 API; asked only where an etcd of 3.6 or newer would be
+                             added beside 3.5 */
     struct volume_facts volume;
     const struct cluster_view *view; /* NULL = not looked yet */
-    struct members_here here; /* whose registered URL is another spelling of ours; found where no URL of the list is ours to the letter */
-    bool has_own_list;        /* no quorum, yet `view` has the list as its member list_from keeps it: a ground for J9 alone */
-    enum tri is_called;       /* somebody connects to our peer port, where no etcd runs yet; asked only where all else says START_AWAITED */
+    struct members_here here; /* whose registered URL is another spelling of ours; found where no URL of the list is
+                                 ours to the letter */
+    bool has_own_list;  /* no quorum, yet `view` has the list as its member list_from keeps it: a ground for J9 alone */
+    enum tri is_called; /* somebody connects to our peer port, where no etcd runs yet; asked only where all else says
+                           START_AWAITED */
     const struct set_record *record; /* NULL = not read yet */
     int64_t record_unread_ms;        /* for so long it could not be read; 0 = it was, or this is the first try */
     struct permit_list file_permits;
-    bool
-        is_start_permitted; /* a permit start= has said that this data is ours, and may lead: join_ask_permits() alone sets it, in a copy */
-    bool has_api;           /* there is a Kubernetes API to ask */
-    bool set_was_ready;     /* since this process looks, a pod of our StatefulSet has been ready: a cluster lives, or did a moment ago */
+    bool is_start_permitted; /* a permit start= has said that this data is ours, and may lead: join_ask_permits() alone
+                                sets it, in a copy */
+    bool has_api;            /* there is a Kubernetes API to ask */
+    bool set_was_ready; /* since this process looks, a pod of our StatefulSet has been ready: a cluster lives, or did a
+                           moment ago */
     struct founding_facts founding;
     enum restore_state restore;
     struct snapshot_file snapshot; /* to bootstrap from; this and the next two are read only where this member would */
@@ -161,20 +168,21 @@ struct join_facts {
         struct cluster_id cluster;
         char address[URL_BYTES];
     } restored;
-    bool is_cluster_restored; /* the cluster that answers came from a snapshot; determined only while the record is unreadable */
+    bool is_cluster_restored; /* the cluster that answers came from a snapshot; determined only while the record is
+                                 unreadable */
     bool is_record_denied;    /* the record is unreadable because it is forbidden or does not exist */
     bool plan_restores;       /* the current start plan bootstraps from a snapshot */
-    bool
-        others_may_run; /* of a set that gives its cluster up: a pod still ends, and where its node is cut off, its etcd goes on; or nobody says */
+    bool others_may_run; /* of a set that gives its cluster up: a pod still ends, and where its node is cut off, its
+                            etcd goes on; or nobody says */
     struct stateful_set_facts set;    /* ours; asked only where an empty volume could found */
     char etcd_version[VERSION_BYTES]; /* that this pod will run: "3.6.17", "3.6" or "" = not known */
     char downgrade_to[VERSION_BYTES]; /* members of 3.6 or newer say that a downgrade is on; "" = none said so */
     enum gauge_verdict our_gauge;     /* for our entry's ID (J3, J13) */
-    bool our_id_is_heard;             /* the leader goes on receiving bytes from that ID: an etcd runs as it (gauge_hears) */
-    int64_t looked_for_ms;            /* since the first look that found this state: J3's and J14's 10 s */
-    int64_t since_our_removal_ms;     /* since our last REMOVE of this run; -1 = none. ADD waits until > 1 s */
-    size_t learners_refused;          /* etcd refused our ADD with so many learners in the list; 0 = it did not, or long ago */
-    int64_t learner_gone_ms;          /* for so long nothing has listened where the list's learner should be; 0 = not so */
+    bool our_id_is_heard;  /* the leader goes on receiving bytes from that ID: an etcd runs as it (gauge_hears) */
+    int64_t looked_for_ms; /* since the first look that found this state: J3's and J14's 10 s */
+    int64_t since_our_removal_ms; /* since our last REMOVE of this run; -1 = none. ADD waits until > 1 s */
+    size_t learners_refused; /* etcd refused our ADD with so many learners in the list; 0 = it did not, or long ago */
+    int64_t learner_gone_ms; /* for so long nothing has listened where the list's learner should be; 0 = not so */
     enum gauge_verdict learner_gauge; /* for that learner, once it has been so for long */
     int64_t free_bytes;               /* on the data volume; -1 unknown */
     int64_t quota_bytes;              /* of the etcd that will run here (etcd_flags_quota); 0 = not known */

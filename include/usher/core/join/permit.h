@@ -1,5 +1,5 @@
-/* A permit: a single-use yes of a person for one unsafe step, naming what it is for (docs/design.md, Permits). From the key `permit` of the set
- * record, or the file `usher-permit` beside the data; separated by commas or line breaks. */
+/* A permit: a single-use yes of a person for one unsafe step, naming what it is for (docs/design.md, Permits). From the
+ * key `permit` of the set record, or the file `usher-permit` beside the data; separated by commas or line breaks. */
 #ifndef USHER_CORE_PERMIT_H
 #define USHER_CORE_PERMIT_H
 

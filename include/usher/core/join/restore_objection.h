@@ -1,5 +1,6 @@
-/* Can this member bootstrap a cluster from the snapshot on its volume? Pure. `etcd-usher restore` asks before any member stops, and the join
- * decision asks again before the old cluster is given up, so both always apply the same rules. */
+/* Can this member bootstrap a cluster from the snapshot on its volume? Pure. `etcd-usher restore` asks before any
+ * member stops, and the join decision asks again before the old cluster is given up, so both always apply the same
+ * rules. */
 #ifndef USHER_CORE_RESTORE_OBJECTION_H
 #define USHER_CORE_RESTORE_OBJECTION_H
 
@@ -14,18 +15,20 @@ enum restore_objection {
     OBJECTION_QUOTA,           /* etcd would raise NOSPACE at once */
     OBJECTION_SPACE,           /* too little free space for the restored copy */
     OBJECTION_NO_TOOL,         /* etcd's image cannot restore snapshots */
-    OBJECTION_CREDENTIALS,     /* authentication is enabled in it, and the agent could not manage the restored cluster */
-    OBJECTION_VOLUME,          /* the data on this volume may not be archived */
+    OBJECTION_CREDENTIALS, /* authentication is enabled in it, and the agent could not manage the restored cluster */
+    OBJECTION_VOLUME,      /* the data on this volume may not be archived */
     OBJECTION_NONE,
 };
 
-/* Judges facts->snapshot. A limit that is unknown (quota, free space, version, tool) raises no objection: the launcher checks it again. */
+/* Judges facts->snapshot. A limit that is unknown (quota, free space, version, tool) raises no objection: the launcher
+ * checks it again. */
 enum restore_objection restore_object(const struct join_facts *facts);
 
 /* The free space that the restore needs on the data volume, besides the snapshot itself. */
 int64_t restore_needed_bytes(const struct join_facts *facts);
 
-/* The value for etcdutl's --bump-revision: at least `configured`, and enough to reach `min_revision`. 0 if `configured` is 0. */
+/* The value for etcdutl's --bump-revision: at least `configured`, and enough to reach `min_revision`. 0 if `configured`
+ * is 0. */
 uint64_t restore_revision_bump(const struct snapshot_file *snapshot, uint64_t min_revision, uint64_t configured);
 
 #endif

@@ -1,5 +1,5 @@
-/* Decides whether `etcd-usher secrets` creates, renews, keeps or refuses one Secret (docs/design.md, Generated Secrets). It refuses
- * whatever would lock running members out. */
+/* Decides whether `etcd-usher secrets` creates, renews, keeps or refuses one Secret (docs/design.md, Generated
+ * Secrets). It refuses whatever would lock running members out. */
 #ifndef USHER_CORE_SECRET_DECISION_H
 #define USHER_CORE_SECRET_DECISION_H
 
@@ -13,7 +13,8 @@ struct secret_facts {
     bool is_listed;         /* password, CA: the inventory ConfigMap lists it, so it was in use before */
     bool is_complete;       /* password: it has the key `password`; CA: its ca.crt contains its own certificate */
     bool has_certificates;  /* CA: the server's or the peer's Secret exists */
-    bool is_signer_trusted; /* CA, certificate: the signing CA is in the ca.crt that running members may have read, or there is none */
+    bool is_signer_trusted; /* CA, certificate: the signing CA is in the ca.crt that running members may have read, or
+                               there is none */
     bool needs_renewal;     /* certificate: pki_renewal_cause() gives a cause */
     bool has_current_ca;    /* certificate: its ca.crt equals that of the CA's Secret */
 };

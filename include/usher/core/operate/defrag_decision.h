@@ -1,4 +1,5 @@
-/* Making the database small: who writes its file anew next, and may it stand still for that? (docs/design.md, Orders) */
+/* Making the database small: who writes its file anew next, and may it stand still for that? (docs/design.md, Orders)
+ */
 #ifndef USHER_CORE_DEFRAG_DECISION_H
 #define USHER_CORE_DEFRAG_DECISION_H
 
@@ -7,8 +8,10 @@
 
 /* What this order has done so far. Zeroed = nothing. */
 struct shrink_progress {
-    bool history_is_settled; /* dropped on every voter, the room inside their files included; or it was said that it stays */
-    bool is_counted;         /* what is in use: etcd tells of it as of the last write but one, which on a quiet cluster was long ago */
+    bool history_is_settled; /* dropped on every voter, the room inside their files included; or it was said that it
+                                stays */
+    bool is_counted; /* what is in use: etcd tells of it as of the last write but one, which on a quiet cluster was long
+                        ago */
     size_t done_count;
     struct member_id done[MEMBERS_MAX]; /* written anew, or left alone */
     struct member_id open;              /* it was told to begin, and did not say that it is done */
@@ -24,7 +27,8 @@ struct shrink_facts {
     bool holds_lock;           /* taken before `seen` was polled */
 };
 
-/* LEAVE_ALONE, COMPACT, RECOUNT and DEFRAGMENT are to be noted in the progress; the next look then leads to the next step. A WAIT names whom it is for. */
+/* LEAVE_ALONE, COMPACT, RECOUNT and DEFRAGMENT are to be noted in the progress; the next look then leads to the next
+ * step. A WAIT names whom it is for. */
 struct order_decision shrink_decide(const struct shrink_facts *facts);
 
 /* The free space that a defragmentation needs: a copy of the data in use, and etcd's next WAL segment. 0 = unknown. */

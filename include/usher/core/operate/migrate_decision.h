@@ -1,5 +1,6 @@
-/* The next step of a move of etcd from one side to another (docs/design.md, Move): told by the member list and the two StatefulSets alone, so that a
- * move that was killed goes on where it was, from anywhere. A side is the members of one set; going back is the same move with the sides exchanged. */
+/* The next step of a move of etcd from one side to another (docs/design.md, Move): told by the member list and the two
+ * StatefulSets alone, so that a move that was killed goes on where it was, from anywhere. A side is the members of one
+ * set; going back is the same move with the sides exchanged. */
 #ifndef USHER_CORE_MIGRATE_DECISION_H
 #define USHER_CORE_MIGRATE_DECISION_H
 
@@ -19,12 +20,13 @@ struct move_facts {
     const struct set_record *record; /* of the set in whose pod this runs: tells its members from all others */
     bool we_are_source;              /* that set is the one that is left: the way back */
     struct move_side source, target;
-    /* Of the source, as the API has them: "NAME/ADDRESS,..."; NULL = not known. Those that are ready, and those that its StatefulSet wants: they come
-     * back. The member of such a pod is never taken out as dead. */
+    /* Of the source, as the API has them: "NAME/ADDRESS,..."; NULL = not known. Those that are ready, and those that
+     * its StatefulSet wants: they come back. The member of such a pod is never taken out as dead. */
     const char *kept_pods;
     size_t dead_count;
-    struct member_id dead[MEMBERS_MAX]; /* of the source: none answers, and the gauges of a quorum show each of them down */
-    bool is_prepared;                   /* preflight, snapshot and shrinking are done */
+    struct member_id
+        dead[MEMBERS_MAX]; /* of the source: none answers, and the gauges of a quorum show each of them down */
+    bool is_prepared;      /* preflight, snapshot and shrinking are done */
     bool clients_have_moved;
 };
 

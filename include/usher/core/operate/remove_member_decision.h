@@ -1,6 +1,7 @@
-/* May these members be taken out of the cluster, because a person said so (docs/design.md, Orders)? They have no etcd-usher that would do it: old
- * machines, a plain StatefulSet, a control plane of kubeadm. A wrong yes destroys somebody's cluster. So it is asked twice: whose each of them is, once,
- * before anything is changed; then one step after another, each by a new list. */
+/* May these members be taken out of the cluster, because a person said so (docs/design.md, Orders)? They have no
+ * etcd-usher that would do it: old machines, a plain StatefulSet, a control plane of kubeadm. A wrong yes destroys
+ * somebody's cluster. So it is asked twice: whose each of them is, once, before anything is changed; then one step
+ * after another, each by a new list. */
 #ifndef USHER_CORE_REMOVE_MEMBER_DECISION_H
 #define USHER_CORE_REMOVE_MEMBER_DECISION_H
 
@@ -20,12 +21,12 @@ struct retire_facts {
 /* Is it of this pod's own set, by all that is known? A no is no proof: see retire_objection(). */
 bool retire_is_ours(const struct retire_facts *facts, size_t index);
 
-/* What speaks against taking out this member, however healthy the rest is; UNKNOWN = nothing. Of a member that was named by nobody it has to be sure that
- * it is not ours. */
+/* What speaks against taking out this member, however healthy the rest is; UNKNOWN = nothing. Of a member that was
+ * named by nobody it has to be sure that it is not ours. */
 enum reason retire_objection(const struct retire_facts *facts, size_t index);
 
-/* The next step, for those of `whom` that the list still has: who is gone is done, so a run that was killed goes on by the same IDs. Of the facts it takes
- * the view, the health, cluster, leader, record and preferences. */
+/* The next step, for those of `whom` that the list still has: who is gone is done, so a run that was killed goes on by
+ * the same IDs. Of the facts it takes the view, the health, cluster, leader, record and preferences. */
 struct order_decision retire_decide(const struct leave_facts *facts, const struct member_id *whom, size_t whom_count);
 
 /* The voters when `target` is out, and how many of them may fail then. */

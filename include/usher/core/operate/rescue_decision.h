@@ -1,7 +1,8 @@
-/* `etcd-usher rescue`: a quorum is lost for good. Whose volume has the newest data, and may a cluster be made of it? Pure.
+/* `etcd-usher rescue`: a quorum is lost for good. Whose volume has the newest data, and may a cluster be made of it?
+ * Pure.
  *
- * What a member has applied was committed, and what was committed is the same everywhere: the volume with the highest applied index has all that the
- * others have. A volume that nobody hears of may have more. */
+ * What a member has applied was committed, and what was committed is the same everywhere: the volume with the highest
+ * applied index has all that the others have. A volume that nobody hears of may have more. */
 #ifndef USHER_CORE_RESCUE_DECISION_H
 #define USHER_CORE_RESCUE_DECISION_H
 
@@ -31,18 +32,20 @@ struct told_volume {
 
 enum volume_fate {
     VOLUME_SILENT = 0, /* nobody is heard of beside it: it may come back, and be newer */
-    VOLUME_UNREAD,     /* somebody is, and does not tell how new it is: not yet, never (an older release), or it is damaged */
+    VOLUME_UNREAD, /* somebody is, and does not tell how new it is: not yet, never (an older release), or it is damaged
+                    */
     VOLUME_HERE,
     VOLUME_LOST, /* it is empty; or its slot came up with an empty one, by the set record */
 };
 
 struct rescue_facts {
     enum live_cluster live;
-    bool has_quorum;         /* an etcd-usher says so, be its etcd out of our reach */
-    bool awaits_restore;     /* the cluster was given up for a snapshot, and the next one is to come */
-    bool has_two_clusters;   /* and no set record to say which one is meant */
-    struct member_list list; /* as the newest volume has it; then, as no voters, all others that the record or a volume tells of */
-    size_t listed_count;     /* so many of them are in the newest volume's list */
+    bool has_quorum;       /* an etcd-usher says so, be its etcd out of our reach */
+    bool awaits_restore;   /* the cluster was given up for a snapshot, and the next one is to come */
+    bool has_two_clusters; /* and no set record to say which one is meant */
+    struct member_list
+        list; /* as the newest volume has it; then, as no voters, all others that the record or a volume tells of */
+    size_t listed_count;                 /* so many of them are in the newest volume's list */
     enum volume_fate fates[MEMBERS_MAX]; /* by its index, as all that follow */
     bool is_given_up[MEMBERS_MAX];       /* a person says that its etcd never serves again (--gone) */
     uint64_t applied[MEMBERS_MAX], revisions[MEMBERS_MAX];
@@ -55,10 +58,12 @@ bool told_volume_replaced(const struct told_volume *volume, struct cluster_id ol
 bool told_volume_succeeds(const struct told_volume *volume, struct cluster_id old);
 
 /* Fills all but `live` and `is_given_up`. Data of another cluster than the record's does not count. */
-void rescue_gather(const struct told_volume *volumes, size_t count, const struct set_record *record, struct rescue_facts *out);
+void rescue_gather(const struct told_volume *volumes, size_t count, const struct set_record *record,
+                   struct rescue_facts *out);
 
-/* READ: `target` has the newest data that is left. REFUSE: a quorum lives, or its volumes are there; or `target` may have newer data. Who is given up is
- * not waited for, and is no part of a quorum; what its volume tells counts all the same. */
+/* READ: `target` has the newest data that is left. REFUSE: a quorum lives, or its volumes are there; or `target` may
+ * have newer data. Who is given up is not waited for, and is no part of a quorum; what its volume tells counts all the
+ * same. */
 struct order_decision rescue_decide(const struct rescue_facts *facts);
 
 #endif

@@ -1,5 +1,6 @@
-/* The next step of `etcd-usher restore` (docs/design.md, Restore). restore_decide() covers everything up to the request, and changes
- * nothing when it refuses. restore_follow() judges a request that was made, up to the verified result. Pure; zeroed facts refuse. */
+/* The next step of `etcd-usher restore` (docs/design.md, Restore). restore_decide() covers everything up to the
+ * request, and changes nothing when it refuses. restore_follow() judges a request that was made, up to the verified
+ * result. Pure; zeroed facts refuse. */
 #ifndef USHER_CORE_RESTORE_DECISION_H
 #define USHER_CORE_RESTORE_DECISION_H
 
@@ -44,7 +45,8 @@ struct restore_facts {
     bool is_again;      /* --again */
     const char *folder; /* the backup location, if the user asked for its newest snapshot; else NULL */
 
-    const struct join_facts *local; /* this member's own; local->record is the set record, local->snapshot the staged file */
+    const struct join_facts
+        *local; /* this member's own; local->record is the set record, local->snapshot the staged file */
     bool is_staged;
     bool has_request_file;        /* the snapshot of the record's request is on this volume */
     struct restore_source chosen; /* its name is set before it is staged, its revision afterwards */

@@ -25,7 +25,7 @@ struct member_facts {
 struct restore_members {
     struct member_list list; /* a member known only by its slot or URL has a made-up ID */
     struct member_facts of[MEMBERS_MAX];
-    uint64_t min_revision;      /* the highest lower bound for revisions that an agent of any site has in its set record */
+    uint64_t min_revision; /* the highest lower bound for revisions that an agent of any site has in its set record */
     bool is_replaced_elsewhere; /* an agent of another set has replaced the cluster, or is about to */
     bool is_incomplete;         /* there are more than MEMBERS_MAX */
     bool may_lack_pods;         /* no member list is left, and the wanted pods are unknown */
@@ -36,7 +36,8 @@ struct agent_answers {
     size_t count;
     const char *const *urls;
     const struct told_volume *volumes;
-    const bool *is_our_pod; /* it is known to be the pod of that name in our StatefulSet: other sites have pods of the same names */
+    const bool *is_our_pod; /* it is known to be the pod of that name in our StatefulSet: other sites have pods of the
+                               same names */
 };
 
 /* The pods that the StatefulSet wants; none where there is no StatefulSet. */
@@ -46,11 +47,12 @@ struct wanted_pods {
     char names[MEMBERS_MAX][NAME_BYTES];
 };
 
-/* Lists the record's slots, then the members of other sites: from the member list of `view` or `volumes`, or from the record's endpoints
- * if no list is left. Only then are the wanted pods added that the record does not know. The caller adds is_gone, and refines
- * PRESENCE_SILENT with what the Kubernetes API says. */
-void restore_members_gather(const struct set_record *record, const struct cluster_view *view, const struct rescue_facts *volumes,
-                            const struct agent_answers *answers, const struct wanted_pods *wanted, struct restore_members *out);
+/* Lists the record's slots, then the members of other sites: from the member list of `view` or `volumes`, or from the
+ * record's endpoints if no list is left. Only then are the wanted pods added that the record does not know. The caller
+ * adds is_gone, and refines PRESENCE_SILENT with what the Kubernetes API says. */
+void restore_members_gather(const struct set_record *record, const struct cluster_view *view,
+                            const struct rescue_facts *volumes, const struct agent_answers *answers,
+                            const struct wanted_pods *wanted, struct restore_members *out);
 
 /* The index of this set's member in that slot, or list.count. */
 size_t restore_members_find(const struct restore_members *members, const char *slot);

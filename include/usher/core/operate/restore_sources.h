@@ -19,17 +19,21 @@ struct restore_sources {
     struct restore_source list[RESTORE_SOURCES_MAX];
 };
 
-/* The cluster that a restore would replace: the recorded one or, if a restore could not finish, the one that it gave up. 0 = none. */
+/* The cluster that a restore would replace: the recorded one or, if a restore could not finish, the one that it gave
+ * up. 0 = none. */
 struct cluster_id restore_target_cluster(const struct set_record *record);
 
 /* Adds a source, unless its revision is unknown, the list is full, or it is listed already. */
 void restore_sources_add(struct restore_sources *sources, const struct restore_source *source);
 /* Starts the list with the volumes in `volumes` and the snapshot in `record`. */
-void restore_sources_gather(const struct rescue_facts *volumes, const struct set_record *record, struct restore_sources *out);
+void restore_sources_gather(const struct rescue_facts *volumes, const struct set_record *record,
+                            struct restore_sources *out);
 
 /* True if `source` has writes of the target cluster that `chosen` lacks. Data of any other cluster never has. */
-bool restore_source_is_newer(const struct set_record *record, const struct restore_source *source, const struct restore_source *chosen);
+bool restore_source_is_newer(const struct set_record *record, const struct restore_source *source,
+                             const struct restore_source *chosen);
 /* The source that no other is newer than; of equal ones a volume. NULL if the list is empty. */
-const struct restore_source *restore_sources_newest(const struct restore_sources *sources, const struct set_record *record);
+const struct restore_source *restore_sources_newest(const struct restore_sources *sources,
+                                                    const struct set_record *record);
 
 #endif

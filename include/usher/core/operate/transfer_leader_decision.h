@@ -5,8 +5,8 @@
 #include "usher/core/operate/admin_decision.h"
 #include "usher/core/sidecar/leave_decision.h"
 
-/* `to`: who shall lead. Unknown: anybody who is fit but `facts->ours`, which is then whom the leadership shall leave. Of the facts it takes the view,
- * the health, cluster, leader, record and preferences. */
+/* `to`: who shall lead. Unknown: anybody who is fit but `facts->ours`, which is then whom the leadership shall leave.
+ * Of the facts it takes the view, the health, cluster, leader, record and preferences. */
 struct order_decision handover_decide(const struct leave_facts *facts, struct member_id to);
 
 #endif

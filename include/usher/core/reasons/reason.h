@@ -1,15 +1,18 @@
-/* Every reason a decision can have: a stable number, a short name (log field, metrics label, event, /status), one sentence, and what a person
- * does about it. Numbers are never reused. One file a topic, reason_*.h: 1xx guards and join, 2xx founding, 3xx promote, 4xx leave, 5xx seats,
- * 6xx health, 7xx waits that etcd itself asks for, 8xx what keeps us out of a living cluster, 9xx what a person ordered. `etcd-usher explain --reasons` prints this
- * table; docs/reasons.md is made from it. */
+/* Every reason a decision can have: a stable number, a short name (log field, metrics label, event, /status), one
+ * sentence, and what a person does about it. Numbers are never reused. One file a topic, reason_*.h: 1xx guards and
+ * join, 2xx founding, 3xx promote, 4xx leave, 5xx seats, 6xx health, 7xx waits that etcd itself asks for, 8xx what
+ * keeps us out of a living cluster, 9xx what a person ordered. `etcd-usher explain --reasons` prints this table;
+ * docs/reasons.md is made from it. */
 #ifndef USHER_CORE_REASON_H
 #define USHER_CORE_REASON_H
 
 /* OrderedReady: the controller replaces no pod that is not ready, be its template corrected or not. */
-#define ROLL_OUT_WAITS ". If you have already corrected the StatefulSet, delete the pod: a rollout does not replace an unready pod"
+#define ROLL_OUT_WAITS                                                                                                 \
+    ". If you have already corrected the StatefulSet, delete the pod: a rollout does not replace an unready pod"
 
-#define REJOIN_AFTER_REMOVAL                                                                                                               \
-    "to rejoin as a new member, delete the pod (without Kubernetes: empty --plan-dir and run `etcd-usher init` again). If the removal "    \
+#define REJOIN_AFTER_REMOVAL                                                                                           \
+    "to rejoin as a new member, delete the pod (without Kubernetes: empty --plan-dir and run `etcd-usher init` "       \
+    "again). If the removal "                                                                                          \
     "was intended, scale the StatefulSet down"
 
 #include "usher/core/cluster/etcd_releases.h"
@@ -41,32 +44,32 @@
 enum { REASON_SENTENCE_BYTES = 90 };
 
 /* X(number, symbol, short name, its row or section in docs/design.md, sentence, what to do) */
-#define USHER_REASONS(X)                                                                                                                   \
-    USHER_REASONS_GUARD(X)                                                                                                                 \
-    USHER_REASONS_JOIN(X)                                                                                                                  \
-    USHER_REASONS_VERSIONS(X)                                                                                                              \
-    USHER_REASONS_FOUNDING(X)                                                                                                              \
-    USHER_REASONS_RESTORE(X)                                                                                                               \
-    USHER_REASONS_PROMOTE(X)                                                                                                               \
-    USHER_REASONS_LEAVE(X)                                                                                                                 \
-    USHER_REASONS_RESTART(X)                                                                                                               \
-    USHER_REASONS_SEATS(X)                                                                                                                 \
-    USHER_REASONS_ACCESS(X)                                                                                                                \
-    USHER_REASONS_HEALTH(X)                                                                                                                \
-    USHER_REASONS_REPORT(X)                                                                                                                \
-    USHER_REASONS_ORDER(X)                                                                                                                 \
-    USHER_REASONS_RETIRE(X)                                                                                                                \
-    USHER_REASONS_REPLACE(X)                                                                                                               \
-    USHER_REASONS_ROOM(X)                                                                                                                  \
-    USHER_REASONS_SHRINK(X)                                                                                                                \
-    USHER_REASONS_MOVE(X)                                                                                                                  \
-    USHER_REASONS_RETIRED(X)                                                                                                               \
-    USHER_REASONS_KEEP(X)                                                                                                                  \
-    USHER_REASONS_STORE(X)                                                                                                                 \
-    USHER_REASONS_SCHEDULE(X)                                                                                                              \
-    USHER_REASONS_IMPORT(X)                                                                                                                \
-    X(700, CALL_AMBIGUOUS, "call-ambiguous", "I8", "the outcome of a membership change is unknown: reading the member list again",         \
-      "nothing")
+#define USHER_REASONS(X)                                                                                               \
+    USHER_REASONS_GUARD(X)                                                                                             \
+    USHER_REASONS_JOIN(X)                                                                                              \
+    USHER_REASONS_VERSIONS(X)                                                                                          \
+    USHER_REASONS_FOUNDING(X)                                                                                          \
+    USHER_REASONS_RESTORE(X)                                                                                           \
+    USHER_REASONS_PROMOTE(X)                                                                                           \
+    USHER_REASONS_LEAVE(X)                                                                                             \
+    USHER_REASONS_RESTART(X)                                                                                           \
+    USHER_REASONS_SEATS(X)                                                                                             \
+    USHER_REASONS_ACCESS(X)                                                                                            \
+    USHER_REASONS_HEALTH(X)                                                                                            \
+    USHER_REASONS_REPORT(X)                                                                                            \
+    USHER_REASONS_ORDER(X)                                                                                             \
+    USHER_REASONS_RETIRE(X)                                                                                            \
+    USHER_REASONS_REPLACE(X)                                                                                           \
+    USHER_REASONS_ROOM(X)                                                                                              \
+    USHER_REASONS_SHRINK(X)                                                                                            \
+    USHER_REASONS_MOVE(X)                                                                                              \
+    USHER_REASONS_RETIRED(X)                                                                                           \
+    USHER_REASONS_KEEP(X)                                                                                              \
+    USHER_REASONS_STORE(X)                                                                                             \
+    USHER_REASONS_SCHEDULE(X)                                                                                          \
+    USHER_REASONS_IMPORT(X)                                                                                            \
+    X(700, CALL_AMBIGUOUS, "call-ambiguous", "I8",                                                                     \
+      "the outcome of a membership change is unknown: reading the member list again", "nothing")
 
 enum reason {
     REASON_UNKNOWN = 0,

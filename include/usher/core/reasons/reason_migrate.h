@@ -2,33 +2,42 @@
 #ifndef USHER_CORE_REASON_MIGRATE_H
 #define USHER_CORE_REASON_MIGRATE_H
 
-#define USHER_REASONS_MOVE(X)                                                                                                              \
-    X(980, MOVE_DONE, "move-done", "Move", "the migration is complete: all members run on the new side", "nothing")                        \
-    X(981, MOVE_PREPARE, "move-prepare", "Move", "preparing the migration: run the checks, take a snapshot, and defragment", "nothing")    \
-    X(982, MOVE_GROW, "move-grow", "Move", "scaling up the new side", "nothing")                                                           \
-    X(983, MOVE_JOINING, "move-joining", "Move", "the members of the new side are joining, one at a time", "nothing")                      \
-    X(984, MOVE_NOT_HEALTHY, "move-not-healthy", "Move",                                                                                   \
-      "the migration is waiting for an unreachable member; the old side is left unchanged",                                                \
-      "check that pod's log. If its address has changed, `kubectl usher hosts` lists the DNS names that the other site needs. If it is "   \
-      "permanently gone, remove it with `etcd-usher remove-member ID`")                                                                    \
-    X(985, MOVE_LEADER, "move-leader", "Move", "transferring the leadership to the new side", "nothing")                                   \
-    X(986, MOVE_CLIENTS, "move-clients", "Move", "both sides serve the same data: switch the clients to the new side now",                 \
-      "point all clients at the endpoints of the new side")                                                                                \
-    X(987, MOVE_LEAVE, "move-leave", "Move", "removing the members of the old side, one at a time", "nothing")                             \
-    X(988, MOVE_LEAVING, "move-leaving", "Move", "waiting for a member of the old side to leave the cluster", "nothing")                   \
-    X(989, MOVE_OFF, "move-off", "Move", "the old side has no members left: scaling it to 0", "nothing")                                   \
-    X(990, MOVE_NO_NUMBER, "move-no-number", "Move", "cannot determine how many members each side of the migration should have",           \
-      "set --members N, and check that both StatefulSets can be read")                                                                     \
-    X(991, MOVE_STRANGERS, "move-strangers", "Move", "the cluster has more members than the two sides of the migration have pods",         \
-      "compare `etcdctl member list` with the pods of both sides, and remove any member that belongs to neither with `etcd-usher "         \
-      "remove-member ID`. Until then, the migration removes no member")                                                                    \
-    X(992, MOVE_NO_RECORD, "move-no-record", "Move",                                                                                       \
-      "cannot tell the members of the two sides apart: the set record is unreadable or incomplete",                                        \
-      "check that the agent can read the ConfigMap named by --set-record, and that it lists the members of its StatefulSet")               \
-    X(993, MOVE_NO_WAY_BACK, "move-no-way-back", "Move",                                                                                   \
-      "cannot roll back: the original members were removed, and have no agent to rejoin them",                                             \
-      "add etcd-usher to that StatefulSet (docs/drop-in.md), so that its pods join again. Then run the same command")                      \
-    X(994, MOVE_SOURCE_AWAY, "move-source-away", "Move", "the old side was scaled down before the new side was ready to take over",        \
+#define USHER_REASONS_MOVE(X)                                                                                          \
+    X(980, MOVE_DONE, "move-done", "Move", "the migration is complete: all members run on the new side", "nothing")    \
+    X(981, MOVE_PREPARE, "move-prepare", "Move",                                                                       \
+      "preparing the migration: run the checks, take a snapshot, and defragment", "nothing")                           \
+    X(982, MOVE_GROW, "move-grow", "Move", "scaling up the new side", "nothing")                                       \
+    X(983, MOVE_JOINING, "move-joining", "Move", "the members of the new side are joining, one at a time", "nothing")  \
+    X(984, MOVE_NOT_HEALTHY, "move-not-healthy", "Move",                                                               \
+      "the migration is waiting for an unreachable member; the old side is left unchanged",                            \
+      "check that pod's log. If its address has changed, `kubectl usher hosts` lists the DNS names that the other "    \
+      "site needs. If it is "                                                                                          \
+      "permanently gone, remove it with `etcd-usher remove-member ID`")                                                \
+    X(985, MOVE_LEADER, "move-leader", "Move", "transferring the leadership to the new side", "nothing")               \
+    X(986, MOVE_CLIENTS, "move-clients", "Move",                                                                       \
+      "both sides serve the same data: switch the clients to the new side now",                                        \
+      "point all clients at the endpoints of the new side")                                                            \
+    X(987, MOVE_LEAVE, "move-leave", "Move", "removing the members of the old side, one at a time", "nothing")         \
+    X(988, MOVE_LEAVING, "move-leaving", "Move", "waiting for a member of the old side to leave the cluster",          \
+      "nothing")                                                                                                       \
+    X(989, MOVE_OFF, "move-off", "Move", "the old side has no members left: scaling it to 0", "nothing")               \
+    X(990, MOVE_NO_NUMBER, "move-no-number", "Move",                                                                   \
+      "cannot determine how many members each side of the migration should have",                                      \
+      "set --members N, and check that both StatefulSets can be read")                                                 \
+    X(991, MOVE_STRANGERS, "move-strangers", "Move",                                                                   \
+      "the cluster has more members than the two sides of the migration have pods",                                    \
+      "compare `etcdctl member list` with the pods of both sides, and remove any member that belongs to neither with " \
+      "`etcd-usher "                                                                                                   \
+      "remove-member ID`. Until then, the migration removes no member")                                                \
+    X(992, MOVE_NO_RECORD, "move-no-record", "Move",                                                                   \
+      "cannot tell the members of the two sides apart: the set record is unreadable or incomplete",                    \
+      "check that the agent can read the ConfigMap named by --set-record, and that it lists the members of its "       \
+      "StatefulSet")                                                                                                   \
+    X(993, MOVE_NO_WAY_BACK, "move-no-way-back", "Move",                                                               \
+      "cannot roll back: the original members were removed, and have no agent to rejoin them",                         \
+      "add etcd-usher to that StatefulSet (docs/drop-in.md), so that its pods join again. Then run the same command")  \
+    X(994, MOVE_SOURCE_AWAY, "move-source-away", "Move",                                                               \
+      "the old side was scaled down before the new side was ready to take over",                                       \
       "scale the old side back up to its number of members; the migration then continues")
 
 #endif

@@ -2,26 +2,30 @@
 #ifndef USHER_CORE_REASON_RESTART_H
 #define USHER_CORE_REASON_RESTART_H
 
-#define USHER_REASONS_RESTART(X)                                                                                                           \
-    X(450, RESTART_QUORUM, "restart-quorum", "Restart", "delaying this restart: stopping this member now would cost the quorum",           \
-      "start the missing members. etcd keeps running until they are back or the grace period ends")                                        \
-    X(451, RESTART_TURN, "restart-turn", "Restart",                                                                                        \
-      "delaying this restart: another pod is terminating, and stopping both would cost the quorum", "nothing")                             \
-    X(452, RESTART_ELECTION, "restart-election", "Restart",                                                                                \
-      "delaying this restart for up to 10 s: the quorum was just lost, possibly to an election", "nothing")                                \
-    X(453, RESTART_MOVE_LEADER, "restart-move-leader", "Restart",                                                                          \
-      "this member is the leader: transferring the leadership before it restarts", "nothing")                                              \
-    X(454, URL_CORRECTED, "url-corrected", "J3", "updated this member's peer URL in the member list", "nothing")                           \
-    X(455, URL_UNREACHABLE, "url-unreachable", "J3",                                                                                       \
-      "this member's new peer URLs are unreachable, so the member list keeps the previous ones",                                           \
-      "set --peer-url to an address at which the other members can reach this one")                                                        \
-    X(456, URL_TAKEN, "url-taken", "J3", "cannot update this member's peer URL: another member uses the new one", "correct --peer-url")    \
-    X(457, URL_WAITS, "url-waits", "Quorum rule", "postponing the update of this member's peer URL: too few other voters are healthy",     \
-      "start the other voters. The previous URL still works, and the agent updates it when they form a quorum without this member")        \
-    X(458, ADDRESS_MOVED, "address-moved", "J1",                                                                                           \
-      "no quorum: this member's peer URL has changed, and the others still use the previous one",                                          \
-      "start this member with its previous peer URL. When the quorum is back, change the URLs one member at a time")                       \
-    X(459, LEAD_COMES_BACK, "lead-comes-back", "Who leads",                                                                                \
+#define USHER_REASONS_RESTART(X)                                                                                       \
+    X(450, RESTART_QUORUM, "restart-quorum", "Restart",                                                                \
+      "delaying this restart: stopping this member now would cost the quorum",                                         \
+      "start the missing members. etcd keeps running until they are back or the grace period ends")                    \
+    X(451, RESTART_TURN, "restart-turn", "Restart",                                                                    \
+      "delaying this restart: another pod is terminating, and stopping both would cost the quorum", "nothing")         \
+    X(452, RESTART_ELECTION, "restart-election", "Restart",                                                            \
+      "delaying this restart for up to 10 s: the quorum was just lost, possibly to an election", "nothing")            \
+    X(453, RESTART_MOVE_LEADER, "restart-move-leader", "Restart",                                                      \
+      "this member is the leader: transferring the leadership before it restarts", "nothing")                          \
+    X(454, URL_CORRECTED, "url-corrected", "J3", "updated this member's peer URL in the member list", "nothing")       \
+    X(455, URL_UNREACHABLE, "url-unreachable", "J3",                                                                   \
+      "this member's new peer URLs are unreachable, so the member list keeps the previous ones",                       \
+      "set --peer-url to an address at which the other members can reach this one")                                    \
+    X(456, URL_TAKEN, "url-taken", "J3", "cannot update this member's peer URL: another member uses the new one",      \
+      "correct --peer-url")                                                                                            \
+    X(457, URL_WAITS, "url-waits", "Quorum rule",                                                                      \
+      "postponing the update of this member's peer URL: too few other voters are healthy",                             \
+      "start the other voters. The previous URL still works, and the agent updates it when they form a quorum "        \
+      "without this member")                                                                                           \
+    X(458, ADDRESS_MOVED, "address-moved", "J1",                                                                       \
+      "no quorum: this member's peer URL has changed, and the others still use the previous one",                      \
+      "start this member with its previous peer URL. When the quorum is back, change the URLs one member at a time")   \
+    X(459, LEAD_COMES_BACK, "lead-comes-back", "Who leads",                                                            \
       "the leader is at another site: transferring the leadership here (--leader-side=ours)", "nothing")
 
 #endif

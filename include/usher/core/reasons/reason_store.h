@@ -1,27 +1,31 @@
-/* 1200 to 1209: the result of reading a stored snapshot (`snapshot --check`, `snapshot --list`, `receive`). Columns as in reason.h. */
+/* 1200 to 1209: the result of reading a stored snapshot (`snapshot --check`, `snapshot --list`, `receive`). Columns as
+ * in reason.h. */
 #ifndef USHER_CORE_REASON_STORE_H
 #define USHER_CORE_REASON_STORE_H
 
-#define USHER_REASONS_STORE(X)                                                                                                             \
-    X(1200, STORE_VERIFIED, "snapshot-verified", "Snapshots", "the snapshot is complete and its database is structurally sound",           \
-      "nothing")                                                                                                                           \
-    X(1201, STORE_UNREADABLE, "snapshot-unreadable", "Snapshots", "the snapshot or its location could not be read or copied",              \
-      "correct the error that the message reports, such as the location, the credentials or the network")                                  \
-    X(1202, STORE_NOT_FOUND, "snapshot-not-found", "Snapshots", "there is no snapshot at this location",                                   \
-      "check the location; `etcd-usher snapshot LOCATION --list` shows what a folder contains")                                            \
-    X(1203, STORE_AMBIGUOUS, "snapshot-ambiguous", "Snapshots", "the newest snapshot in this folder cannot be chosen safely",              \
-      "name one snapshot; `etcd-usher snapshot LOCATION --list` shows them")                                                               \
-    X(1204, STORE_INCOMPLETE, "snapshot-incomplete", "Snapshots", "the snapshot is truncated, or its checksum does not match",             \
-      "transfer it again, or use another snapshot")                                                                                        \
-    X(1205, STORE_UNSUPPORTED, "snapshot-format-unsupported", "Snapshots",                                                                 \
-      "the snapshot is compressed or archived in a format that etcd-usher cannot read",                                                    \
-      "unpack it with the command that the message names")                                                                                 \
-    X(1206, STORE_DAMAGED, "snapshot-database-damaged", "Snapshots", "the snapshot is complete, but the database in it is corrupt",        \
-      "use an earlier snapshot, or take a new one from another member")                                                                    \
-    X(1207, STORE_NO_SPACE, "snapshot-no-space", "Snapshots", "the volume has too little free space for the snapshot",                     \
-      "free some space on the volume, or expand it")                                                                                       \
-    X(1208, STORE_UNVERIFIED, "snapshot-structure-unverified", "Snapshots",                                                                \
-      "the snapshot is complete, but its database is too large to verify",                                                                 \
+#define USHER_REASONS_STORE(X)                                                                                         \
+    X(1200, STORE_VERIFIED, "snapshot-verified", "Snapshots",                                                          \
+      "the snapshot is complete and its database is structurally sound", "nothing")                                    \
+    X(1201, STORE_UNREADABLE, "snapshot-unreadable", "Snapshots",                                                      \
+      "the snapshot or its location could not be read or copied",                                                      \
+      "correct the error that the message reports, such as the location, the credentials or the network")              \
+    X(1202, STORE_NOT_FOUND, "snapshot-not-found", "Snapshots", "there is no snapshot at this location",               \
+      "check the location; `etcd-usher snapshot LOCATION --list` shows what a folder contains")                        \
+    X(1203, STORE_AMBIGUOUS, "snapshot-ambiguous", "Snapshots",                                                        \
+      "the newest snapshot in this folder cannot be chosen safely",                                                    \
+      "name one snapshot; `etcd-usher snapshot LOCATION --list` shows them")                                           \
+    X(1204, STORE_INCOMPLETE, "snapshot-incomplete", "Snapshots",                                                      \
+      "the snapshot is truncated, or its checksum does not match", "transfer it again, or use another snapshot")       \
+    X(1205, STORE_UNSUPPORTED, "snapshot-format-unsupported", "Snapshots",                                             \
+      "the snapshot is compressed or archived in a format that etcd-usher cannot read",                                \
+      "unpack it with the command that the message names")                                                             \
+    X(1206, STORE_DAMAGED, "snapshot-database-damaged", "Snapshots",                                                   \
+      "the snapshot is complete, but the database in it is corrupt",                                                   \
+      "use an earlier snapshot, or take a new one from another member")                                                \
+    X(1207, STORE_NO_SPACE, "snapshot-no-space", "Snapshots", "the volume has too little free space for the snapshot", \
+      "free some space on the volume, or expand it")                                                                   \
+    X(1208, STORE_UNVERIFIED, "snapshot-structure-unverified", "Snapshots",                                            \
+      "the snapshot is complete, but its database is too large to verify",                                             \
       "nothing: it can be restored, but corruption in it would only be noticed by etcd")
 
 #endif

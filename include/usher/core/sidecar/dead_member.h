@@ -1,5 +1,6 @@
-/* May a member that seems dead be taken out by somebody else? What the two cares for dead members share (ghost_decision.h, janitor_decision.h):
- * it was down in every round for long enough, the gauges of a quorum of voters show it down, and enough healthy voters stay without it. */
+/* May a member that seems dead be taken out by somebody else? What the two cares for dead members share
+ * (ghost_decision.h, janitor_decision.h): it was down in every round for long enough, the gauges of a quorum of voters
+ * show it down, and enough healthy voters stay without it. */
 #ifndef USHER_CORE_DEAD_MEMBER_H
 #define USHER_CORE_DEAD_MEMBER_H
 
@@ -48,7 +49,7 @@ struct dead_decision dead_forget(struct dead_watch *watch);
 void dead_watch_turn_to(struct dead_watch *watch, struct member_id target);
 
 /* A round that saw `target` down. */
-struct dead_decision dead_decide(struct dead_watch *watch, struct member_id target, const struct dead_facts *facts, int64_t after_ms,
-                                 const struct dead_reasons *reasons);
+struct dead_decision dead_decide(struct dead_watch *watch, struct member_id target, const struct dead_facts *facts,
+                                 int64_t after_ms, const struct dead_reasons *reasons);
 
 #endif

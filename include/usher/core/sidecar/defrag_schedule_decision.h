@@ -1,5 +1,6 @@
-/* Room on disk (--shrink-at; docs/design.md, Room): etcd's file never gets smaller by itself, and its quota counts the file, however empty it is. Is it worth
- * to have all of them written anew now? The one beside the leader decides; `etcd-usher shrink` does the work, by rules of its own. */
+/* Room on disk (--shrink-at; docs/design.md, Room): etcd's file never gets smaller by itself, and its quota counts the
+ * file, however empty it is. Is it worth to have all of them written anew now? The one beside the leader decides;
+ * `etcd-usher shrink` does the work, by rules of its own. */
 #ifndef USHER_CORE_DEFRAG_SCHEDULE_DECISION_H
 #define USHER_CORE_DEFRAG_SCHEDULE_DECISION_H
 
@@ -7,12 +8,13 @@
 
 enum {
     DAY_MINUTES = 24 * 60,
-    ROOM_LED_MS = 60 * 1000,             /* for so long: who took over from a shrink's own step does not begin another one */
+    ROOM_LED_MS = 60 * 1000, /* for so long: who took over from a shrink's own step does not begin another one */
     ROOM_AGAIN_MS = 20 * 60 * 60 * 1000, /* after one, well or not: once in a night */
     ROOM_LEAST_BYTES = 100 * 1000 * 1000,
 };
 
-/* Minutes of the day, in UTC: from the first on, and not the last; across midnight where it is the smaller one. Both 0 = never. */
+/* Minutes of the day, in UTC: from the first on, and not the last; across midnight where it is the smaller one. Both 0
+ * = never. */
 struct day_span {
     int from, until;
 };

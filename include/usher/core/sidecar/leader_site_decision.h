@@ -1,5 +1,6 @@
-/* Does the leadership come to our member (`--leader-side=ours`; docs/design.md, Who leads)? Restarts, and elections after a failure, take it wherever they like, and each
- * write of a client pays for the way to the leader. Where the clients are only a person knows; so it comes back to the side that was named, in a calm minute. */
+/* Does the leadership come to our member (`--leader-side=ours`; docs/design.md, Who leads)? Restarts, and elections
+ * after a failure, take it wherever they like, and each write of a client pays for the way to the leader. Where the
+ * clients are only a person knows; so it comes back to the side that was named, in a calm minute. */
 #ifndef USHER_CORE_LEADER_SITE_DECISION_H
 #define USHER_CORE_LEADER_SITE_DECISION_H
 

@@ -1,6 +1,6 @@
-/* What the Kubernetes API's word is worth (docs/design.md, Leave): is this seat given up, and may a seat be taken away whose pod is gone? Half an answer
- * proves nothing: 403, a time-out and a malformed reply are "unknown", and so is a 404 about our own pod. A StatefulSet that is gone (404) was
- * uninstalled: a pause. */
+/* What the Kubernetes API's word is worth (docs/design.md, Leave): is this seat given up, and may a seat be taken away
+ * whose pod is gone? Half an answer proves nothing: 403, a time-out and a malformed reply are "unknown", and so is a
+ * 404 about our own pod. A StatefulSet that is gone (404) was uninstalled: a pause. */
 #ifndef USHER_CORE_LEAVE_PROOF_H
 #define USHER_CORE_LEAVE_PROOF_H
 

@@ -1,7 +1,8 @@
 /* Whether to restart a learner's etcd that has missed its own publish entry (docs/design.md, Promote).
  *
- * A new etcd publishes its name through Raft, and serves once it has applied that entry. If the entry reaches it inside the leader's snapshot,
- * it never applies it, and waits for a timeout of 5 s plus two election timeouts. A restarted etcd publishes again at once. */
+ * A new etcd publishes its name through Raft, and serves once it has applied that entry. If the entry reaches it inside
+ * the leader's snapshot, it never applies it, and waits for a timeout of 5 s plus two election timeouts. A restarted
+ * etcd publishes again at once. */
 #ifndef USHER_CORE_MISSED_PUBLISH_DECISION_H
 #define USHER_CORE_MISSED_PUBLISH_DECISION_H
 

@@ -1,6 +1,8 @@
-/* An alarm NOSPACE stands: some member's database has reached its quota, and no member takes a write any more. Can that be cured without taking anything away
- * (--shrink-at; docs/design.md, Room)? As etcd's guide does it: write the files anew, without the room that is free in them, then take the alarm off. The history
- * of keys is dropped by who said so alone, by auto-compaction or by hand. The one beside the leader decides, anew at each look: who leads changes in between. */
+/* An alarm NOSPACE stands: some member's database has reached its quota, and no member takes a write any more. Can that
+ * be cured without taking anything away
+ * (--shrink-at; docs/design.md, Room)? As etcd's guide does it: write the files anew, without the room that is free in
+ * them, then take the alarm off. The history of keys is dropped by who said so alone, by auto-compaction or by hand.
+ * The one beside the leader decides, anew at each look: who leads changes in between. */
 #ifndef USHER_CORE_NO_SPACE_DECISION_H
 #define USHER_CORE_NO_SPACE_DECISION_H
 
@@ -8,7 +10,8 @@
 
 enum {
     NO_SPACE_AGAIN_MS =
-        60 * 60 * 1000,              /* after a cure, well or not: one that does not last is no cure, and costs each member a standstill */
+        60 * 60 *
+        1000, /* after a cure, well or not: one that does not last is no cure, and costs each member a standstill */
     DISARM_AGAIN_MS = 5 * 60 * 1000, /* where the files are small, and the alarm is back at once */
     NEARLY_FULL_PERCENT = 90,        /* the file: from here on the quota is near, and below it an alarm is taken off */
 };

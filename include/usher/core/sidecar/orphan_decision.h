@@ -1,4 +1,5 @@
-/* A learner of our own set that nobody promotes, because its own sidecar is gone or never was (docs/design.md, Promote): a voter's sidecar does it after
+/* A learner of our own set that nobody promotes, because its own sidecar is gone or never was (docs/design.md,
+ * Promote): a voter's sidecar does it after
  * --orphan-after. Learners of other sets are somebody's on purpose and stay as they are. */
 #ifndef USHER_CORE_ORPHAN_DECISION_H
 #define USHER_CORE_ORPHAN_DECISION_H
@@ -14,12 +15,13 @@ struct orphan_watch {
     int64_t ready_since_ms;
 };
 
-/* The first started learner, other than ours, that the record gives a slot of our set. 0: none, or anything is not known. */
+/* The first started learner, other than ours, that the record gives a slot of our set. 0: none, or anything is not
+ * known. */
 struct member_id orphan_choose(const struct cluster_view *view, const struct set_record *record, struct member_id ours);
 
-/* One poll of `target`; another target starts anew. The facts are as for our own learner, with the orphan in our place. NOW only after it
- * has been ready for after_ms: its own sidecar comes first. */
-struct promote_decision orphan_decide(struct orphan_watch *watch, struct member_id target, const struct promote_facts *facts,
-                                      int64_t after_ms);
+/* One poll of `target`; another target starts anew. The facts are as for our own learner, with the orphan in our place.
+ * NOW only after it has been ready for after_ms: its own sidecar comes first. */
+struct promote_decision orphan_decide(struct orphan_watch *watch, struct member_id target,
+                                      const struct promote_facts *facts, int64_t after_ms);
 
 #endif

@@ -1,4 +1,5 @@
-/* What the set record means for a member that runs (docs/design.md, Founding), and whether a running pod lost its seat. */
+/* What the set record means for a member that runs (docs/design.md, Founding), and whether a running pod lost its seat.
+ */
 #ifndef USHER_CORE_RECORD_VERDICT_H
 #define USHER_CORE_RECORD_VERDICT_H
 
@@ -17,8 +18,9 @@ enum record_verdict record_judge(const struct set_record *record, struct cluster
 /* What could not be read takes nothing back: who was held back stays so until the record takes our cluster. */
 bool record_still_names_another(bool did_so_before, enum record_verdict verdict);
 
-/* We founded, and have not been a voter of a recorded cluster yet: not ready until the record holds our cluster, and another one there ends it.
- * `nonce` is what lies beside the data. A member of old serves on, whatever somebody writes into the record; its next start asks a person (G4). */
+/* We founded, and have not been a voter of a recorded cluster yet: not ready until the record holds our cluster, and
+ * another one there ends it. `nonce` is what lies beside the data. A member of old serves on, whatever somebody writes
+ * into the record; its next start asks a person (G4). */
 bool founding_is_unconfirmed(const char *nonce, bool was_voter);
 bool founding_must_stop(enum record_verdict verdict, bool is_unconfirmed);
 
@@ -33,8 +35,8 @@ struct seat_facts {
     bool is_settled;        /* we know already: left, or removed */
 };
 
-/* Did somebody, or we ourselves, take our member out while this pod runs? An entry that never started and is gone is no removal: that pod joins
- * again, unless it was we who took it back. */
+/* Did somebody, or we ourselves, take our member out while this pod runs? An entry that never started and is gone is no
+ * removal: that pod joins again, unless it was we who took it back. */
 bool seat_is_lost(const struct seat_facts *facts);
 
 #endif

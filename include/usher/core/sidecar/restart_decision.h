@@ -1,34 +1,39 @@
-/* Decides whether our etcd may stop for a restart. The member stays in the list, so a voter is missing until the pod is back. If that would cost
- * the quorum, the pod's termination is held, with etcd running, until it is safe or the grace period ends. It makes no difference which site
- * the missing voters belong to, or how long they have been missing. A leader transfers the leadership before it stops.
+/* Decides whether our etcd may stop for a restart. The member stays in the list, so a voter is missing until the pod is
+ * back. If that would cost the quorum, the pod's termination is held, with etcd running, until it is safe or the grace
+ * period ends. It makes no difference which site the missing voters belong to, or how long they have been missing. A
+ * leader transfers the leadership before it stops.
  *
- * Pods that terminate together take turns in an order that all of them agree on. Agents of other StatefulSets report their termination in /status.
+ * Pods that terminate together take turns in an order that all of them agree on. Agents of other StatefulSets report
+ * their termination in /status.
  *
- * Nothing is held where waiting cannot help: outside Kubernetes, for a container restart (a hung etcd must be restartable), when the whole
- * StatefulSet is stopped, with one or two voters and no third on its way, or when the missing pods cannot be created while ours exists. */
+ * Nothing is held where waiting cannot help: outside Kubernetes, for a container restart (a hung etcd must be
+ * restartable), when the whole StatefulSet is stopped, with one or two voters and no third on its way, or when the
+ * missing pods cannot be created while ours exists. */
 #ifndef USHER_CORE_RESTART_DECISION_H
 #define USHER_CORE_RESTART_DECISION_H
 
 #include "usher/core/sidecar/leave_decision.h"
 
-/* Another member's pod: of our set, as the API told of it last, or of another set, as its own etcd-usher did. Zeroed = nobody told. */
+/* Another member's pod: of our set, as the API told of it last, or of another set, as its own etcd-usher did. Zeroed =
+ * nobody told. */
 struct other_pod {
     enum api_answer answer; /* NOT_FOUND only for a pod of our set */
     bool is_ending;
     bool is_unread; /* a pod of our set that the API has just failed to report on, so it may be terminating */
     int64_t ordinal;
     int64_t gone_for_ms; /* NOT_FOUND: since that was heard first */
-    int set_order;       /* 0 = of our set; below 0 its set goes before ours, above 0 behind it: the same in everybody's eyes */
+    int set_order; /* 0 = of our set; below 0 its set goes before ours, above 0 behind it: the same in everybody's eyes
+                    */
 };
 
 struct restart_facts {
     const struct leave_facts *leave; /* as the verdict STAY rested on; its `health` is not read */
     struct quorum_health health;
-    bool has_api;                         /* there is a Kubernetes API that may tell, be it that it does not answer just now */
-    bool set_ends;                        /* all of it: scaled to 0, deleted, gone */
-    bool is_orphaned;                     /* our pod has no StatefulSet, so no controller recreates the pods of our set */
-    bool has_lost_third_voter;            /* two voters are left, and there were more within RESTART_REPLACEMENT_MS */
-    int64_t without_quorum_ms;            /* since our etcd last answered a quorum read; -1 = it never did */
+    bool has_api;              /* there is a Kubernetes API that may tell, be it that it does not answer just now */
+    bool set_ends;             /* all of it: scaled to 0, deleted, gone */
+    bool is_orphaned;          /* our pod has no StatefulSet, so no controller recreates the pods of our set */
+    bool has_lost_third_voter; /* two voters are left, and there were more within RESTART_REPLACEMENT_MS */
+    int64_t without_quorum_ms; /* since our etcd last answered a quorum read; -1 = it never did */
     struct other_pod others[MEMBERS_MAX]; /* by index in the view's list */
     int64_t others_end_for_ms;            /* from when the first of them was seen to end until `health` was observed */
 };
@@ -48,8 +53,8 @@ struct restart_decision {
 
 struct restart_decision restart_decide(const struct restart_facts *facts);
 
-/* Does this member keep us waiting: a voter that is down and may come back, or whose pod ends before ours; a learner that has to become the third voter
- * first? `index` in the view's list. */
+/* Does this member keep us waiting: a voter that is down and may come back, or whose pod ends before ours; a learner
+ * that has to become the third voter first? `index` in the view's list. */
 bool restart_waits_for(const struct restart_facts *facts, size_t index);
 
 /* Is a removed voter expected to be replaced by a pod that is not in the member list yet? */
@@ -61,7 +66,8 @@ enum { RESTART_ELECTION_MS = ELECTION_OVER_MS };
 enum { RESTART_REPLACEMENT_MS = 2 * 60 * 1000 };
 /* Who was let go a moment before we saw his pod's end has closed his etcd by then. */
 enum { RESTART_MOMENT_MS = 2000 };
-/* A controller recreates a missing pod within this time. It applies only if our pod is orphaned, or if all pods of our set are terminating. */
+/* A controller recreates a missing pod within this time. It applies only if our pod is orphaned, or if all pods of our
+ * set are terminating. */
 enum { RESTART_GONE_MS = 10 * 1000 };
 
 #endif

@@ -1,6 +1,7 @@
-/* Snapshots by a schedule (--snapshot-every; docs/design.md, Snapshots): is one due, and who takes it? Each sidecar decides by itself, from the member list
- * and the newest snapshot that it knows of. Nobody agrees with anybody: two at once do no harm, since their names differ. So a clock that is wrong
- * costs a snapshot more, and never all that would follow. */
+/* Snapshots by a schedule (--snapshot-every; docs/design.md, Snapshots): is one due, and who takes it? Each sidecar
+ * decides by itself, from the member list and the newest snapshot that it knows of. Nobody agrees with anybody: two at
+ * once do no harm, since their names differ. So a clock that is wrong costs a snapshot more, and never all that would
+ * follow. */
 #ifndef USHER_CORE_SCHEDULE_DECISION_H
 #define USHER_CORE_SCHEDULE_DECISION_H
 
@@ -36,27 +37,29 @@ struct schedule_decision {
     int64_t again_in_ms; /* WAIT */
 };
 
-/* By the clock `now_s`. A snapshot that is more than one schedule ahead of it is nobody's word about time: one is due. */
+/* By the clock `now_s`. A snapshot that is more than one schedule ahead of it is nobody's word about time: one is due.
+ */
 bool schedule_is_due(const struct taken_snapshot *last, int64_t every_ms, int64_t now_s);
 
 /* Is `told` of our cluster, and news beside `known`? */
-bool schedule_is_news(const struct taken_snapshot *told, const struct taken_snapshot *known, struct cluster_id ours, int64_t every_ms,
-                      int64_t now_s);
+bool schedule_is_news(const struct taken_snapshot *told, const struct taken_snapshot *known, struct cluster_id ours,
+                      int64_t every_ms, int64_t now_s);
 
-/* Is `snapshot` directly inside `folder`, a valid --snapshot-to as it was typed? Each destination keeps its own schedule. */
+/* Is `snapshot` directly inside `folder`, a valid --snapshot-to as it was typed? Each destination keeps its own
+ * schedule. */
 bool schedule_is_stored_in(const struct taken_snapshot *snapshot, const char *folder);
 
-/* Does this member share our schedule? Each StatefulSet has its own, even with an equal --snapshot-to: at another site the same text can mean
- * another volume or another S3 server. Without a record all members share one. */
+/* Does this member share our schedule? Each StatefulSet has its own, even with an equal --snapshot-to: at another site
+ * the same text can mean another volume or another S3 server. Without a record all members share one. */
 bool schedule_is_of_our_set(const struct set_record *record_or_null, struct member_id ours, struct member_id id);
 
-/* One is due: whose turn is it? The fit members of our set go in the order of their IDs, who leads last, each a part of the schedule after the one before it.
- * Who keeps silent gets an eighth of a part, and while a learner joins all begin a part later. Who hears that another one is at it waits: a large database
- * takes longer than a part. */
+/* One is due: whose turn is it? The fit members of our set go in the order of their IDs, who leads last, each a part of
+ * the schedule after the one before it. Who keeps silent gets an eighth of a part, and while a learner joins all begin
+ * a part later. Who hears that another one is at it waits: a large database takes longer than a part. */
 struct schedule_decision schedule_decide(const struct schedule_facts *facts);
 
-/* One is being read from our member, and its etcd has answered no quorum read for so long: it is given up. A defragmentation waits for every reader, and all
- * that the member does waits for the defragmentation. */
+/* One is being read from our member, and its etcd has answered no quorum read for so long: it is given up. A
+ * defragmentation waits for every reader, and all that the member does waits for the defragmentation. */
 bool schedule_must_let_go(int64_t since_quorum_read_ms);
 
 #endif

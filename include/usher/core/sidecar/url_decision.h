@@ -1,9 +1,10 @@
-/* Does the member list still name our own member where it is? A peer URL changes when TLS is switched on, with another machine or network, or when
- * the first member was started with etcd's default http://localhost:2380. etcd then goes by the list alone: the others look for us at the old URL, and
- * the etcd of whoever joins next does not start. So a voter corrects its own entry, through its own etcd, while it has the quorum.
+/* Does the member list still name our own member where it is? A peer URL changes when TLS is switched on, with another
+ * machine or network, or when the first member was started with etcd's default http://localhost:2380. etcd then goes by
+ * the list alone: the others look for us at the old URL, and the etcd of whoever joins next does not start. So a voter
+ * corrects its own entry, through its own etcd, while it has the quorum.
  *
- * Only to where it can be reached, one member at a time, and never with an empty list; a learner's entry is made anew instead (J3). An entry that names
- * some of our URLs is left alone: operators add further ones by hand. */
+ * Only to where it can be reached, one member at a time, and never with an empty list; a learner's entry is made anew
+ * instead (J3). An entry that names some of our URLs is left alone: operators add further ones by hand. */
 #ifndef USHER_CORE_URL_DECISION_H
 #define USHER_CORE_URL_DECISION_H
 
@@ -32,23 +33,26 @@ enum url_action {
 struct url_decision {
     enum url_action action;
     enum reason reason;
-    bool needs_other_spelling; /* of UPDATE: another member, which lives elsewhere, still has ours in the list, and etcd takes none twice */
+    bool needs_other_spelling; /* of UPDATE: another member, which lives elsewhere, still has ours in the list, and etcd
+                                  takes none twice */
 };
 
-/* The same place in other letters: http://Etcd-0:2380, http://[::ffff:10.0.0.1]:2380. False (out untouched) for an IPv6 address. */
+/* The same place in other letters: http://Etcd-0:2380, http://[::ffff:10.0.0.1]:2380. False (out untouched) for an IPv6
+ * address. */
 USHER_MUST_CHECK bool url_respell(const char *url, char out_url[URL_BYTES]);
 
 /* Does the list name our voter, and none of its URLs? The rest needs to be known only then. */
 bool url_entry_is_stale(const struct url_facts *facts);
 
-/* True if the entry is stale only in its scheme: TLS was switched on or off at the same hosts and ports. The leader then cannot send this member
- * the snapshot that it may need to catch up, so the entry may be corrected through another member.
- * That is safe only here: the entry cannot belong to a copy of this member that runs at another address. */
+/* True if the entry is stale only in its scheme: TLS was switched on or off at the same hosts and ports. The leader
+ * then cannot send this member the snapshot that it may need to catch up, so the entry may be corrected through another
+ * member. That is safe only here: the entry cannot belong to a copy of this member that runs at another address. */
 bool url_scheme_is_stale(const struct url_facts *facts);
 
 struct url_decision url_decide(const struct url_facts *facts);
 
-/* Was this member registered where it no longer is? `registered`: its entry when it last saw one (usher.json); false while nothing is known. */
+/* Was this member registered where it no longer is? `registered`: its entry when it last saw one (usher.json); false
+ * while nothing is known. */
 bool url_has_moved(const struct url_list *registered, const struct url_list *peer_urls);
 
 #endif
