@@ -1,5 +1,7 @@
-/* Applying the join decision: the data, the member list, the start. Founding and the set record are in apply_record.c,
- * plans in apply_plan.c, what the volume remembers in apply_notes.c. */
+/*
+ * Applies the join decision to the data, the member list and the start plan. Bootstrap and the set record are in
+ * apply_record.c, plans in apply_plan.c, and usher.json in apply_state.c.
+ */
 #include "usher/join/apply.h"
 
 #include <stdio.h>
@@ -15,18 +17,21 @@
 #include "usher/util/text_file.h"
 #include "usher/util/text_parts.h"
 
-/* How long a voter may be away before it is asked for, and how often then. etcd wants each voter connected for 5 s. */
+/*
+ * When to start identifying an unavailable voter, and how often to repeat that. etcd requires each voter to have been
+ * connected for 5 s.
+ */
 enum { AWAY_AFTER_MS = 8000, AWAY_EVERY_MS = 10000 };
 enum { RESTORE_STEP_AGAIN_MS = 250 };
 
-/* How a membership call ended, in the loop's words. `err` gets etcd's message. */
+/* Maps the outcome of a membership call to an apply_result. `err` receives etcd's message. */
 static enum apply_result judge_answer(struct usher *usher, const struct etcd_answer *answer, const char *what,
                                       int64_t *out_again_in_ms, struct usher_error *err)
 {
     enum call_outcome outcome = answer->outcome;
 
     if (outcome == CALL_OK && cluster_id_differs(answer->cluster, usher->view.cluster))
-        outcome = CALL_UNKNOWN; /* another cluster answered: whatever it did, it was not what was decided */
+        outcome = CALL_UNKNOWN; /* another cluster responded, so the decision was not applied to ours */
     if (outcome == CALL_OK) {
         usher->attempts = 0;
         *out_again_in_ms = 0;
@@ -54,7 +59,7 @@ static enum apply_result no_voter(int64_t *out_again_in_ms, struct usher_error *
     return APPLY_REFUSED;
 }
 
-/* etcd takes one learner at a time and does not say which one it has; the list does. */
+/* etcd accepts one learner at a time. Its error does not name the current one, so take that from the member list. */
 static void wait_for_turn(struct usher *usher, struct usher_error *err)
 {
     char text[LEARNER_TEXT_BYTES];
@@ -68,7 +73,8 @@ static void wait_for_turn(struct usher *usher, struct usher_error *err)
             text);
 }
 
-/* A voter that restarts is back within seconds, and asking takes time. Later it is asked every ten seconds who it is.
+/*
+ * A restarting voter is back within seconds, and the check is slow. So it runs only for a lasting refusal, every 10 s.
  */
 static void name_who_is_away(struct usher *usher, const char *address, struct usher_error *err)
 {
@@ -86,8 +92,10 @@ static void name_who_is_away(struct usher *usher, const char *address, struct us
     usher_error_set(err, "%s" TEXT_SEEN "%s", reason_sentence(REASON_VOTER_AWAY), usher->away);
 }
 
-/* The leader first. A voter refuses where it has no connection to another voter; one that has them all takes the
- * learner. */
+/*
+ * Tries the leader first, then the others in rotation. A voter refuses the add if it lacks a connection to another
+ * voter, but a fully connected one accepts it.
+ */
 static const char *whom_to_ask(const struct usher *usher)
 {
     const char *leader = usher_some_voter(usher, (struct member_id){0});
@@ -106,8 +114,10 @@ static const char *whom_to_ask(const struct usher *usher)
     return leader;
 }
 
-/* etcd answers an add with the list that it left: no barrier read could tell a newer one. After that of a voter there
- * may be none, until our own etcd runs. */
+/*
+ * etcd responds to an add with the resulting member list, which is as recent as a linearizable read. After adding a
+ * voter, such a read may be impossible until the local etcd runs.
+ */
 static void take_list(struct usher *usher, const struct member_list *list)
 {
     if (member_list_find(list, usher->added) == NULL)
@@ -138,8 +148,7 @@ static enum apply_result add_us(struct usher *usher, bool as_voter, struct membe
 
     if (address == NULL)
         return no_voter(out_again_in_ms, err);
-    if (!usher_file_can_write(usher->settings->data_dir,
-                              err)) /* a volume that cannot keep the join record must not add */
+    if (!usher_file_can_write(usher->settings->data_dir, err)) /* the join record must be writable */
         return failed(out_again_in_ms);
     add(usher, address, as_voter, &answer, list);
     result = judge_answer(usher, &answer, "member add failed", out_again_in_ms, err);
@@ -158,16 +167,18 @@ static enum apply_result add_us(struct usher *usher, bool as_voter, struct membe
     usher->notes.join_record.member = answer.added;
     usher->notes.left.cluster = (struct cluster_id){0}; /* that data is gone; a restore can bring its ID back */
     usher->notes.left.member = (struct member_id){0};
-    apply_note_members(usher, answer.added); /* a learner's own etcd gives no list: whom its sidecar asks stands here */
-    if (!apply_notes(usher, err)) /* the entry is not ours without it: the next turn removes it (J11) and tries again */
+    /* A learner's etcd serves no member list, so its sidecar needs these endpoints. */
+    apply_note_members(usher, answer.added);
+    /* Without the join record the entry is not ours: the next iteration removes it (J11) and retries. */
+    if (!apply_notes(usher, err))
         return failed(out_again_in_ms);
     if (!apply_record_adopt(usher, usher->view.cluster, answer.added, &usher->view.list, deadline_never(), err))
         log_warn("the set record was not updated and will be retried: %s", err->text);
     usher_event(usher, false, as_voter ? "VoterAdded" : "LearnerAdded",
-                as_voter
-                    ? "this pod was added to the cluster as a voter, because the cluster's etcd version does not "
-                      "support learners"
-                    : "this pod was added to the cluster as a learner"); /* last: an API that hangs delays no note */
+                as_voter ? "this pod was added to the cluster as a voter, because the cluster's etcd version does not "
+                           "support learners"
+                         /* last, so that a hanging API does not delay the writes */
+                         : "this pod was added to the cluster as a learner");
     take_list(usher, list);
     return APPLY_DONE;
 }
@@ -198,7 +209,8 @@ static enum apply_result apply_remove(struct usher *usher, struct member_id targ
     if (address == NULL)
         return no_voter(out_again_in_ms, err);
     if (usher->facts.wal.state ==
-        WAL_NONE) { /* whoever starts in our place before we are added again has to know that this volume joins */
+        /* If the agent restarts before the member is added again, it must know that this volume is joining. */
+        WAL_NONE) {
         apply_note_members(usher, target);
         if (!apply_notes(usher, err))
             return failed(out_again_in_ms);
@@ -207,14 +219,14 @@ static enum apply_result apply_remove(struct usher *usher, struct member_id targ
     if (answer.outcome != CALL_NOT_SENT)
         usher->our_removal_at_ms = world->now_ms(world->self);
     if (answer.outcome == CALL_REFUSED && answer.refusal == REFUSAL_MEMBER_NOT_FOUND)
-        answer.outcome = CALL_OK; /* gone already: the next look shows it */
+        answer.outcome = CALL_OK; /* already removed, as the next poll will show */
     result = judge_answer(usher, &answer, "member remove failed", out_again_in_ms, err);
     if (result == APPLY_DONE)
         usher->counters.removals++;
     return result;
 }
 
-/* usher.json first: whatever happens next, no note of the old data outlives it as if it were the new one's. */
+/* Updates usher.json first, so that the state of the old data can never be taken for that of new data. */
 static bool forget_old_life(struct usher *usher, struct usher_error *err)
 {
     usher->notes.nonce[0] = '\0';
@@ -223,8 +235,7 @@ static bool forget_old_life(struct usher *usher, struct usher_error *err)
     usher->notes.join_record.member = (struct member_id){0};
     usher->notes.was_voter = false;
     usher->notes.registered = (struct url_list){0};
-    if (usher->facts.volume.is_another_slots ==
-        TRI_YES) { /* nor leads us to the cluster of those whose volume it was */
+    if (usher->facts.volume.is_another_slots == TRI_YES) { /* nor may it lead us to the previous owner's cluster */
         usher->notes.cluster = (struct cluster_id){0};
         usher->notes.endpoint_count = usher->notes.voter_count = 0;
     }
@@ -260,16 +271,20 @@ static enum apply_result apply_set_aside(struct usher *usher, const struct join_
 
     if (!apply_hold(usher, PLAN_HOLD, decision->reason, "the old data is being archived or deleted", err))
         return failed(out_again_in_ms);
-    if (names_slot &&
-        !apply_drop_permit(usher, permit,
-                           err)) /* first: the slot outlives this data, and must not be moved aside again */
+    if (names_slot && !apply_drop_permit(usher, permit,
+                                         /*
+                                          * Remove the permit first: the slot outlives this data, and its next data must
+                                          * not be archived too.
+                                          */
+                                         err))
         return failed(out_again_in_ms);
     if (decision->reason == REASON_ARCHIVE_REPLACED &&
-        cluster_id_is_known(
-            decision->cluster)) /* that this volume was part of it is no trace which keeps it from founding */
+        cluster_id_is_known(decision->cluster)) /* so that this membership does not block a bootstrap */
         usher->notes.cluster = decision->cluster;
-    /* Remains of our own aborted first start (J6) end no life: the claim's nonce or the join record is what the next
-     * try goes on with. */
+    /*
+     * Keep the state for remains of our own aborted first start (J6): the next attempt continues with the claim's nonce
+     * or the join record.
+     */
     if (decision->action != JOIN_DELETE_REMAINS && !forget_old_life(usher, err))
         return failed(out_again_in_ms);
     if (decision->action == JOIN_ARCHIVE)
@@ -297,8 +312,10 @@ static enum apply_result apply_mark_left(struct usher *usher, int64_t *out_again
     return apply_notes(usher, err) ? APPLY_DONE : failed(out_again_in_ms);
 }
 
-/* What a start leaves beside the data: whose it is, and that a founding is over once its WAL was seen. Best effort: a
- * start never waits for it, and the sidecar tries again. */
+/*
+ * At a start, records in usher.json which slot owns the data, and that a bootstrap is over once its WAL exists. Best
+ * effort: a start never waits for it, and the sidecar retries.
+ */
 static void keep_start_notes(struct usher *usher)
 {
     bool has_new_wal =
@@ -314,8 +331,10 @@ static void keep_start_notes(struct usher *usher)
         log_warn("cannot update the member state file usher.json; continuing: %s", err.text);
 }
 
-/* START and START_JOINING: a start= permit is taken out first, then the plan, then the set record (never delaying the
- * start). */
+/*
+ * START and START_JOINING: removes a start= permit, writes the plan, then updates the set record, which never delays
+ * the start.
+ */
 static bool apply_start(struct usher *usher, const struct join_decision *decision, struct usher_error *err)
 {
     struct usher_error record_error = {0};
@@ -358,7 +377,7 @@ enum apply_result apply_join(struct usher *usher, const struct join_decision *de
     case JOIN_BEGIN_RESTORE:
         if (apply_restore_step(usher, decision, err))
             return APPLY_DONE;
-        *out_again_in_ms = RESTORE_STEP_AGAIN_MS; /* most often the members wrote the record at the same moment */
+        *out_again_in_ms = RESTORE_STEP_AGAIN_MS; /* usually a concurrent write by another member */
         return APPLY_REFUSED;
     case JOIN_FORGET:
         return apply_forget(usher, &decision->used_permit, err) ? APPLY_DONE : failed(out_again_in_ms);

@@ -1,4 +1,4 @@
-/* From a decision to the files that etcd is started from. */
+/* Turns a decision into the start plan. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,8 +28,10 @@ static enum plan_state state_for(enum join_action action)
     }
 }
 
-/* The list that etcd is given. For data that exists it is ignored, and says `existing` with ourselves alone, so that an
- * etcd whose WAL vanished in between fails ("member count is unequal") rather than founds. */
+/*
+ * Builds --initial-cluster. etcd ignores it for existing data. It then lists only this member, with state `existing`,
+ * so that an etcd whose WAL has vanished in the meantime fails ("member count is unequal") instead of bootstrapping.
+ */
 static bool fill_initial_cluster(const struct usher *usher, enum join_action action, struct member_id target,
                                  struct plan *plan)
 {
@@ -86,7 +88,7 @@ static void fill_restore(const struct usher *usher, struct plan *plan)
     memcpy(plan->snapshot_version, snapshot->version, sizeof plan->snapshot_version);
 }
 
-/* The launcher judges the quota of the etcd that it tries, too. */
+/* The launcher also checks the quota in a trial start. */
 static bool is_for_trial(enum reason reason)
 {
     return reason == REASON_ETCD_IS_TRIED || reason == REASON_ETCD_CANNOT_START;
@@ -121,8 +123,10 @@ bool apply_plan(struct usher *usher, const struct join_decision *decision, struc
         member_versions_text(&usher->view, plan->etcd_versions);
     plan->database_bytes =
         plan->state == PLAN_START || is_for_trial(decision->reason) ? database_for_quota(usher, decision->action) : 0;
-    /* A token of its own for each founding: the same token and URLs give the same IDs, and then a second founding goes
-     * unnoticed. */
+    /*
+     * Each bootstrap gets its own token. The same token and URLs would give the same IDs, and a second bootstrap would
+     * go unnoticed.
+     */
     length = plan->is_new ? snprintf(plan->token, sizeof plan->token, "%s-%s", usher->settings->cluster_token,
                                      usher->notes.nonce)
                           : snprintf(plan->token, sizeof plan->token, "%s", usher->settings->cluster_token);

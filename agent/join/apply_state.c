@@ -1,4 +1,4 @@
-/* What this volume remembers (usher.json): the lowest of the apply files, which all of them use. */
+/* Writes the member state file, usher.json. All other apply files use this one. */
 #include <stdio.h>
 #include <string.h>
 
@@ -6,7 +6,7 @@
 #include "usher/util/log.h"
 #include "usher/util/text_parts.h"
 
-/* What a newer etcd-usher wrote, say, that was rolled back since: it may be wanted again. */
+/* Keeps an unreadable file: a newer version may have written it before a rollback, and may need it again. */
 static bool keep_unreadable(struct usher *usher, struct usher_error *err)
 {
     char kept[PATH_BYTES + 64];

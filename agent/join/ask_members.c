@@ -4,7 +4,7 @@ enum { QUESTIONS_MAX = 2 * MEMBERS_MAX };
 
 struct questions {
     const char *addresses[QUESTIONS_MAX];
-    size_t members[QUESTIONS_MAX], count; /* whom each was asked for, by the list's index */
+    size_t members[QUESTIONS_MAX], count; /* members[i]: the list index of the member at addresses[i] */
 };
 
 static void add(struct questions *questions, size_t member, const char *address)
@@ -15,7 +15,9 @@ static void add(struct questions *questions, size_t member, const char *address)
     questions->members[questions->count++] = member;
 }
 
-/* Where it answered the look, which may be no URL of its own; then the first URL of everybody, the second, and so on.
+/*
+ * Picks the address at which each member responded to the poll, which may not be one of its URLs; then every member's
+ * first URL, then the second, and so on.
  */
 static void choose(const struct cluster_view *view, const bool wanted[MEMBERS_MAX], struct questions *out)
 {

@@ -1,5 +1,7 @@
-/* The kinds are those of etcd 3.4 to 3.7 (embed/config.go, etcdmain/config.go); tests/unit/etcd-settings holds them
- * version by version. */
+/*
+ * The setting types are those of etcd 3.4 to 3.7 (embed/config.go, etcdmain/config.go); tests/unit/etcd-settings lists
+ * them for each version.
+ */
 #include "config_settings.h"
 
 #include <errno.h>
@@ -11,18 +13,18 @@
 
 enum kind {
     KIND_UNKNOWN = 0,
-    KIND_TEXT, /* numbers that etcd keeps as text, too */
+    KIND_TEXT, /* includes numbers that etcd stores as strings */
     KIND_NUMBER,
     KIND_SWITCH,
     KIND_DURATION, /* in the file: nanoseconds */
     KIND_LIST,
-    KIND_OURS,   /* written by us, or no setting of a server */
-    KIND_NO_KEY, /* a flag, and nothing in a file */
+    KIND_OURS,   /* written by us, or not a server setting */
+    KIND_NO_KEY, /* a flag without a config file key */
 };
 
 enum { FLAG_BYTES = 96 };
 
-/* Blanks around each name, so that one search finds it. */
+/* Each name is surrounded by spaces, so that a substring search finds it. */
 static const char texts[] =
     " listen-peer-urls listen-client-urls listen-client-http-urls listen-metrics-urls cors host-whitelist "
     "feature-gates auth-token "
@@ -76,8 +78,10 @@ static const char no_key[] =
     "discovery-token "
     "discovery-user ";
 
-/* What stands in a section of the file, or under another name; `since`: older ones drop the key in silence ({3, 5, 15}
- * is 3.5.14, see version.h). */
+/*
+ * Settings that the file has in a section, or under another name. Versions before `since` silently ignore the key ({3,
+ * 5, 15} is 3.5.14, see version.h).
+ */
 static const struct {
     const char *flag, *section, *key;
     enum kind kind;
@@ -140,7 +144,7 @@ static enum kind kind_of(const char *flag)
     return KIND_UNKNOWN;
 }
 
-/* As Go reads a flag. */
+/* Parses a boolean as Go's flag package does. */
 static json_t *read_switch(const char *text)
 {
     static const char yes[] = " 1 t T TRUE true True ", no[] = " 0 f F FALSE false False ";
@@ -196,7 +200,7 @@ static json_t *read_list(const char *text)
     while (*text != '\0') {
         size_t length = strcspn(text, ",");
         if (length > 0 && json_array_append_new(list, json_stringn(text, length)) != 0) {
-            json_decref(list); /* no UTF-8 */
+            json_decref(list); /* invalid UTF-8 */
             return NULL;
         }
         text += length + (text[length] == ',' ? 1 : 0);
@@ -204,7 +208,7 @@ static json_t *read_list(const char *text)
     return list;
 }
 
-/* A name that no etcd up to 3.7 knows: it reads neither the variable nor the key, unless it is newer. */
+/* Guesses the type of a setting that no etcd up to 3.7 knows. Only a newer etcd could read it. */
 static json_t *guess(const char *text)
 {
     json_t *value = strcmp(text, "true") == 0 || strcmp(text, "false") == 0 ? read_switch(text) : read_number(text);
@@ -243,7 +247,7 @@ static bool is_older(struct etcd_version version, struct etcd_version since)
         return false;
     if (version.major != since.major || version.minor != since.minor)
         return version.major < since.major || (version.major == since.major && version.minor < since.minor);
-    return version.patch_and_one < since.patch_and_one; /* an unknown patch is no new one */
+    return version.patch_and_one < since.patch_and_one; /* an unknown patch level counts as older */
 }
 
 static enum config_field put(json_t *into, const char *key, enum kind kind, const char *variable, const char *text,
@@ -267,12 +271,12 @@ static json_t *section_of(json_t *root, const char *name)
     return json_object_get(root, name);
 }
 
-/* The launcher would refuse an etcd with it, and cannot read the file. */
+/* The launcher would refuse such a setting, but cannot read the config file. */
 static bool misleads(const char *variable, const char *value)
 {
     char setting[FLAG_BYTES + 64];
 
-    snprintf(setting, sizeof setting, "%s=%s", variable, value); /* the value's beginning is enough */
+    snprintf(setting, sizeof setting, "%s=%s", variable, value); /* a truncated value is enough */
     return etcd_variable_misleads(setting);
 }
 
@@ -304,7 +308,7 @@ enum config_field config_put(json_t *root, const char *variable, const char *val
         flag[length++] = *at == '_' ? '-' : *at >= 'A' && *at <= 'Z' ? (char)(*at - 'A' + 'a') : *at;
     flag[length] = '\0';
     kind = kind_of(flag);
-    if (value[0] == '\0' || length == 0 || kind == KIND_OURS) /* etcd takes an empty variable for none */
+    if (value[0] == '\0' || length == 0 || kind == KIND_OURS) /* etcd treats an empty variable as unset */
         return CONFIG_LEFT_OUT;
     if (strcmp(flag, "proxy") == 0 && strcmp(value, "off") == 0)
         return CONFIG_LEFT_OUT;

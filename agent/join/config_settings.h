@@ -1,4 +1,4 @@
-/* One ETCD_* variable as a field of etcd's config file, for plan_config.c alone. */
+/* Converts one ETCD_* variable to a field of etcd's config file. Private to plan_config.c. */
 #ifndef USHER_JOIN_CONFIG_SETTINGS_H
 #define USHER_JOIN_CONFIG_SETTINGS_H
 
@@ -8,13 +8,15 @@
 #include "usher/util/error.h"
 
 enum config_field {
-    CONFIG_REFUSED = 0, /* err says why: etcd would not start, or would drop it in silence */
-    CONFIG_LEFT_OUT,    /* we write it ourselves, or etcd reads it nowhere */
+    CONFIG_REFUSED = 0, /* etcd would not start, or would silently ignore it; see err */
+    CONFIG_LEFT_OUT,    /* we write it ourselves, or etcd does not read it */
     CONFIG_WRITTEN,
 };
 
-/* Puts it into `root` in the form that etcd's file wants, which differs from the flag's. `etcd` is the version that
- * will read it; zeroed = not known. */
+/*
+ * Adds the variable to `root` in the config file's format, which differs from the flag's. `etcd` is the version that
+ * will read the file; zeroed = unknown.
+ */
 USHER_MUST_CHECK enum config_field config_put(json_t *root, const char *variable, const char *value,
                                               struct etcd_version etcd, struct usher_error *err);
 

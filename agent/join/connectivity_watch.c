@@ -6,7 +6,7 @@
 
 enum { FIND_MS = 500 };
 
-/* Of a voter with several client URLs that did not answer the look: which of them leads to it? */
+/* Finds the working client URL of each voter that has several and did not respond to the poll. */
 static void find_addresses(struct gauge_asked *asked, const struct world *world, const struct cluster_view *view)
 {
     bool wanted[MEMBERS_MAX] = {false}, some_wanted = false;

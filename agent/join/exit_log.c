@@ -23,7 +23,7 @@ static bool read_json(const char *text, char out[LAST_WORDS_BYTES])
     bool is_line = message[0] != '\0';
 
     if (error[0] != '\0' &&
-        strcmp(message, "discovery failed") == 0) /* so etcd 3.5 to 3.7 begins whatever ends its start */
+        strcmp(message, "discovery failed") == 0) /* etcd 3.5 to 3.7 log this for any startup error */
         snprintf(out, LAST_WORDS_BYTES, "%.700s", error);
     else if (is_line)
         snprintf(out, LAST_WORDS_BYTES, "%.300s%s%.400s", message, error[0] != '\0' ? ": " : "", error);
@@ -31,7 +31,7 @@ static bool read_json(const char *text, char out[LAST_WORDS_BYTES])
     return is_line;
 }
 
-/* A refusal of the launcher has parts of its own (text_parts.h); here it is a part. */
+/* A launcher refusal has its own parts (text_parts.h). Flatten them, since it becomes part of another message. */
 static void read_plain(const char *text, char out[LAST_WORDS_BYTES])
 {
     static const char launcher[] = "etcd-usher-exec: ";
@@ -77,6 +77,6 @@ void last_words_forget(const struct settings *settings)
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         snprintf(path, sizeof path, "%s/%s", settings->plan_dir, names[i]);
-        (void)unlink(path); /* mostly absent */
+        (void)unlink(path); /* usually absent */
     }
 }

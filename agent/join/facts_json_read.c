@@ -145,7 +145,10 @@ static void read_permits(struct reading *reading, const json_t *object, const ch
     }
 }
 
-/* null = it was not asked. Older facts have no such key: whoever told stands among the endpoints (take_versions). */
+/*
+ * null means that the member was not queried. Older files lack the key, and have the versions with the endpoints
+ * (take_versions).
+ */
 static void read_version(struct reading *reading, const json_t *object, struct member *out)
 {
     out->was_asked_version = !json_is_null(json_object_get(object, "version"));
@@ -241,7 +244,7 @@ static void read_record(struct reading *reading, json_t *object, struct set_reco
     }
     json_object_foreach(slots, name, value)
     {
-        if (strlen(name) >= NAME_BYTES) { /* cut, two slots could become one */
+        if (strlen(name) >= NAME_BYTES) { /* truncation could merge two slots */
             bad(reading, "slots", "an object whose keys are within the length limit");
             return;
         }
@@ -250,8 +253,7 @@ static void read_record(struct reading *reading, json_t *object, struct set_reco
     }
     (void)record_json_mark_slots(read_list(reading, object, "left", SLOTS_MAX, "slots"), true, out);
     (void)record_json_mark_slots(read_list(reading, object, "empty", SLOTS_MAX, "slots"), false, out);
-    out->endpoint_count =
-        (size_t)read_number(reading, object, "endpoints", 0); /* how many; whose they were is not told */
+    out->endpoint_count = (size_t)read_number(reading, object, "endpoints", 0); /* only the count is saved */
     if (out->endpoint_count > REMEMBERED_MAX)
         bad(reading, "endpoints", "a number within the limit on endpoints");
     json_array_foreach(replaced, i, value) out->replaced[out->replaced_count++].value =
@@ -392,14 +394,14 @@ static void read_root(struct reading *reading, json_t *root, struct facts_storag
     out->founding.has_elder = json_object_get(root, "elder-volume") != NULL;
     out->founding.elder = read_number(reading, root, "elder-volume", 0);
     read_text(reading, root, "rival", out->founding.rival, sizeof out->founding.rival);
-    if (json_object_get(root, "learner-gauge") != NULL) /* older facts have none */
+    if (json_object_get(root, "learner-gauge") != NULL) /* absent in older files */
         out->learner_gauge = (enum gauge_verdict)read_word(reading, root, "learner-gauge", &words_gauge);
     if (json_object_get(root, "etcd-starts") != NULL)
         out->etcd_starts = (enum tri)read_word(reading, root, "etcd-starts", &words_tri);
     out->sync_is_asked = json_object_get(root, "voters-in-sync") != NULL;
     out->voters_in_sync = (size_t)json_integer_value(json_object_get(root, "voters-in-sync"));
     out->etcd_is_tried = read_bool(reading, root, "etcd-tried");
-    if (read_bool(reading, root, "ushers-silent")) /* up to 0.1 nothing said which one */
+    if (read_bool(reading, root, "ushers-silent")) /* up to 0.1, the agent was not named */
         memcpy(out->founding.silent, "?", sizeof "?");
     read_text(reading, root, "silent-usher", out->founding.silent, sizeof out->founding.silent);
     out->quota_bytes = read_number(reading, root, "quota-bytes", 0);
@@ -410,7 +412,7 @@ static void read_root(struct reading *reading, json_t *root, struct facts_storag
     read_text(reading, root, "downgrade-to", out->downgrade_to, sizeof out->downgrade_to);
     out->has_api = read_bool(reading, root, "has-api");
     out->set_was_ready = read_bool(reading, root, "set-was-ready");
-    out->is_called = (enum tri)read_word(reading, root, "called", &words_tri); /* older facts have none */
+    out->is_called = (enum tri)read_word(reading, root, "called", &words_tri); /* absent in older files */
     out->has_own_list = read_bool(reading, root, "has-own-list");
     out->here.count = read_ids(reading, root, "here", MEMBERS_MAX, out->here.ids);
     out->has_wal_dir = read_bool(reading, root, "has-wal-dir");

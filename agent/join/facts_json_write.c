@@ -177,10 +177,10 @@ bool facts_json_write(const struct join_facts *facts, struct bounded_text *out_t
                   word(&words_place, (int)facts->data_place), "wal", word(&words_wal, (int)facts->wal.state),
                   "wal-cluster", hex(facts->wal.cluster.value), "wal-member", hex(facts->wal.member.value), "volume",
                   volume_json(&facts->volume), "our-gauge", word(&words_gauge, (int)facts->our_gauge),
-                  "removal-keeps-quorum", "yes" /* for readers of before: a quorum answered without it */,
-                  "looked-for-ms", (json_int_t)facts->looked_for_ms, "since-our-removal-ms",
-                  (json_int_t)facts->since_our_removal_ms, "learners-refused", (json_int_t)facts->learners_refused,
-                  "free-bytes", (json_int_t)facts->free_bytes, "settings", settings_json(&facts->settings));
+                  "removal-keeps-quorum", "yes" /* for older readers, which expect this key */, "looked-for-ms",
+                  (json_int_t)facts->looked_for_ms, "since-our-removal-ms", (json_int_t)facts->since_our_removal_ms,
+                  "learners-refused", (json_int_t)facts->learners_refused, "free-bytes", (json_int_t)facts->free_bytes,
+                  "settings", settings_json(&facts->settings));
     char *dump;
     bool is_added;
 
@@ -208,7 +208,7 @@ bool facts_json_write(const struct join_facts *facts, struct bounded_text *out_t
     json_object_set_new(root, "learner-gauge", word(&words_gauge, (int)facts->learner_gauge));
     json_object_set_new(root, "ushers-silent", json_boolean(facts->founding.silent[0] != '\0'));
     json_object_set_new(root, "silent-usher", json_string(facts->founding.silent));
-    if (facts->settings.restores) /* and in older facts nobody did */
+    if (facts->settings.restores) /* absent means no restore, as in older files */
         json_object_set_new(root, "restore", word(&words_restore, (int)facts->restore));
     json_object_set_new(root, "plan-restores", json_boolean(facts->plan_restores));
     json_object_set_new(root, "others-may-run", json_boolean(facts->others_may_run));

@@ -1,4 +1,4 @@
-/* The words for the enumerations in a facts snapshot; index = enum value. One table serves writing and reading. */
+/* The names of enum values in facts.json, indexed by value. The same tables serve writing and reading. */
 #ifndef USHER_JOIN_FACTS_NAMES_H
 #define USHER_JOIN_FACTS_NAMES_H
 

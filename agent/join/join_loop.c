@@ -37,13 +37,13 @@ static void write_message(struct usher *usher, const struct join_decision *decis
     message_for_join(&usher->facts, decision, &details, usher->message, sizeof usher->message);
 }
 
-/* What was seen, for `etcd-usher explain`: once a decision. Best effort: nothing else hangs on it. */
+/* Saves the facts for `etcd-usher explain`, once per decision. Best effort: nothing else depends on them. */
 static void save_facts(struct usher *usher, const struct join_decision *decision)
 {
     struct usher_error err = {0};
 
     if (usher->facts_saved_for == decision->reason ||
-        decision->action == JOIN_KEEP) /* etcd lives: nothing was looked at */
+        decision->action == JOIN_KEEP) /* etcd is running, so nothing was observed */
         return;
     usher->facts_saved_for = decision->reason;
     if (!plan_save_facts(usher->settings, &usher->facts, &err))
@@ -51,8 +51,10 @@ static void save_facts(struct usher *usher, const struct join_decision *decision
                  err.text);
 }
 
-/* J3 and J14 look for ten seconds, J13 at another address for minutes: the clock runs from the first of an unbroken row
- * of such looks. */
+/*
+ * J3 and J14 observe for 10 s, and J13 at another address for minutes. The timer starts at the first of consecutive
+ * such decisions.
+ */
 static void keep_looking_clock(struct usher *usher, const struct join_decision *decision)
 {
     bool is_looking = decision->reason == REASON_COPY_CONNECTED_WAIT || decision->reason == REASON_LOST_UNPROVEN_WAIT ||
@@ -66,7 +68,9 @@ static void keep_looking_clock(struct usher *usher, const struct join_decision *
         usher->looking_since_ms = usher->world->now_ms(usher->world->self);
 }
 
-/* The cluster stands, and nothing outside the volumes remembers it: the word that founded it would found another one.
+/*
+ * The cluster exists, but nothing outside the volumes records that, so the flag that bootstrapped it could bootstrap
+ * another.
  */
 static void warn_of_founder(const struct join_settings *settings)
 {
@@ -77,8 +81,10 @@ static void warn_of_founder(const struct join_settings *settings)
                  settings->bootstrap_once_name);
 }
 
-/* Each decision once: while etcd's container is not there yet, a sidecar decides the same twice a second. A refusal is
- * repeated once if it can name a permit only later. */
+/*
+ * Logs each decision once: until etcd's container exists, a sidecar makes the same decision twice a second. A refusal
+ * is repeated once if it can name a permit only later.
+ */
 static void say_decision(struct usher *usher, const struct join_decision *decision)
 {
     enum log_level level = decision->action == JOIN_REFUSE ? LOG_LEVEL_ERROR : LOG_LEVEL_INFO;
@@ -97,7 +103,7 @@ static void say_decision(struct usher *usher, const struct join_decision *decisi
         warn_of_founder(&usher->settings->join);
 }
 
-/* A new wait is said at once, a lasting one every ten seconds with its age. */
+/* Logs a new wait immediately, and a continuing one every 10 s with its duration. */
 static void say_wait(struct usher *usher, enum reason reason, const char *text)
 {
     int64_t now_ms = usher->world->now_ms(usher->world->self);
@@ -115,14 +121,14 @@ static void say_wait(struct usher *usher, enum reason reason, const char *text)
              (long long)((now_ms - usher->waiting_since_ms) / 1000), text);
 }
 
-/* A call that did not go through is what is waited for, and what a time-out has to say. */
+/* Reports a failed call as the current wait, which is also the message for a timeout. */
 static void say_unsettled(struct usher *usher, enum reason reason, const struct usher_error *err)
 {
     enum reason last_said = usher->last_said;
 
     text_parts_fit(err->text, usher->message, sizeof usher->message);
     say_wait(usher, reason, usher->message);
-    usher->last_said = last_said; /* the same decision again is no news */
+    usher->last_said = last_said; /* do not log the same decision again */
 }
 
 static bool settle_call(struct usher *usher, enum apply_result result, const struct join_decision *decision,
@@ -131,7 +137,7 @@ static bool settle_call(struct usher *usher, enum apply_result result, const str
     if (result == APPLY_AMBIGUOUS)
         say_unsettled(usher, REASON_CALL_AMBIGUOUS, err);
     else if (result == APPLY_REFUSED && decision->action == JOIN_ADD && usher->learners_refused > 0)
-        say_unsettled(usher, REASON_LEARNER_BEFORE_US, err); /* what the next decisions wait for as well */
+        say_unsettled(usher, REASON_LEARNER_BEFORE_US, err); /* the reason of the next decisions too */
     else if (result == APPLY_REFUSED && decision->action == JOIN_ADD && usher->is_unhealthy)
         say_unsettled(usher, REASON_VOTER_AWAY, err);
     else if (result != APPLY_DONE)
@@ -161,7 +167,7 @@ bool join_turn(struct usher *usher, struct join_turn *out_turn, struct usher_err
         say_wait(usher, turn.decision.reason, usher->message);
     result = apply_join(usher, &turn.decision, &turn.again_in_ms, err);
     if (is_step && result != APPLY_DONE)
-        save_facts(usher, &turn.decision); /* of a step that went well the next decision tells */
+        save_facts(usher, &turn.decision); /* after a successful step, the next decision saves its own */
     if (!settle_call(usher, result, &turn.decision, err))
         return false;
     if (!is_wait && result == APPLY_DONE)

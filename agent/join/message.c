@@ -11,14 +11,14 @@
 #include "usher/util/bounded_text.h"
 #include "usher/util/text_parts.h"
 
-/* Of what a person is told to do: each piece is a sentence. */
+/* Each piece of the remedy is its own sentence. */
 static void begin_sentence(struct bounded_text *text)
 {
     if (text->length_bytes > 0)
         bounded_text_add_c(text, ". ");
 }
 
-/* What a person gives up who follows the command. */
+/* Describes what the operator gives up by granting the permit. */
 static const char *cost_of(const struct join_facts *facts, const struct join_decision *decision)
 {
     switch (decision->would_help.kind) {
@@ -47,8 +47,11 @@ static const char *cost_of(const struct join_facts *facts, const struct join_dec
     return "allow this step";
 }
 
-/* A pod's images need no shell: there it goes into the set record (as YAML: a JSON log would put a backslash before
- * each quote, and a person copies from there). The file serves wherever the data directory can be written. */
+/*
+ * A pod's images may have no shell, so there the permit goes into the set record. The patch is YAML, because operators
+ * copy it from the log, and a JSON log would escape its quotes. The permit file works wherever the data directory is
+ * writable.
+ */
 static void add_permit(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
                        const struct message_details *details)
 {
@@ -77,8 +80,10 @@ static void add_permit(struct bounded_text *text, const struct join_facts *facts
                             details->data_dir != NULL ? details->data_dir : "DATA-DIR");
 }
 
-/* The slots whose volumes may still hold the recorded cluster, with the IDs of their members or without. False: none is
- * known. */
+/*
+ * Appends the slots whose volumes may still hold the recorded cluster, optionally with member IDs. Returns false if
+ * none is known.
+ */
 static bool add_awaited_slots(struct bounded_text *text, const struct join_facts *facts, const char *before,
                               bool with_ids)
 {
@@ -127,8 +132,10 @@ static void add_idle_permit(struct bounded_text *text, const struct join_facts *
                                                                     : uses[idle->kind]);
 }
 
-/* The smallest change that gives a pod to each slot that may hold the data. False: enough are wanted, or it is not
- * known. */
+/*
+ * Finds the smallest scale-up that gives a pod to each slot that may hold the data. Returns false if none is needed, or
+ * that is unknown.
+ */
 static bool find_scale(const struct join_facts *facts, int64_t *out_start, int64_t *out_replicas)
 {
     const struct stateful_set_facts *set = &facts->set;
@@ -161,8 +168,10 @@ struct voter_names {
     char url[MEMBERS_MAX][URL_BYTES];
 };
 
-/* Members answer, and too few: does the set want the pods whose volumes hold the others? One member's own list names
- * them. False: it does, or it is not known. */
+/*
+ * For a cluster without quorum: advises a scale-up if the missing voters, taken from one member's local list, are on
+ * the volumes of scaled-down pods. Returns false if they are not, or that is unknown.
+ */
 static bool add_missing_seats(struct bounded_text *text, const struct join_facts *facts)
 {
     const struct url_list *ours = &facts->settings.peer_urls;
@@ -194,7 +203,7 @@ static bool add_missing_seats(struct bounded_text *text, const struct join_facts
     return true;
 }
 
-/* By the set record: the set does not want the pods that may have the data. */
+/* The same by the set record: the pods that may have the data were scaled down. */
 static bool add_recorded_seats(struct bounded_text *text, const struct join_facts *facts)
 {
     int64_t start, replicas;
@@ -205,7 +214,9 @@ static bool add_recorded_seats(struct bounded_text *text, const struct join_fact
     return add_awaited_slots(text, facts, ": the cluster's data may be on the volumes of ", false);
 }
 
-/* The recorded cluster is away: who has to come up. False: the record names nobody. */
+/*
+ * Names the members that must start while the recorded cluster is unavailable. Returns false if the record names none.
+ */
 static bool add_who_has_to_come(struct bounded_text *text, const struct join_facts *facts)
 {
     if (add_recorded_seats(text, facts))
@@ -216,7 +227,10 @@ static bool add_who_has_to_come(struct bounded_text *text, const struct join_fac
     return true;
 }
 
-/* Whoever claimed to found may have done so. False: its pod is wanted, or it is not known. */
+/*
+ * The slot that claimed the bootstrap may have completed it. Returns false if its pod was not scaled down, or that is
+ * unknown.
+ */
 static bool add_claimant(struct bounded_text *text, const struct join_facts *facts)
 {
     const struct stateful_set_facts *set = &facts->set;
@@ -258,17 +272,17 @@ static void add_remedy(struct bounded_text *text, const struct join_facts *facts
     if (reason == REASON_NO_QUORUM_WAIT && add_missing_seats(text, facts))
         return;
     if (reason == REASON_NO_QUORUM_WAIT && !facts->has_own_list && add_recorded_seats(text, facts))
-        return; /* only learners answer, and they tell no list */
+        return; /* only learners respond, and they serve no member list */
     if (reason == REASON_CLAIMED_BY_OTHER && add_claimant(text, facts))
         return;
     if (waits_for_cluster(reason) && (add_who_has_to_come(text, facts) || decision->would_help.kind != PERMIT_UNKNOWN))
-        return; /* where a permit helps, nobody is left to come up */
+        return; /* if a permit would help, no member is left to start */
     if (strcmp(reason_remedy(reason), "nothing") != 0)
         bounded_text_add_c(text,
                            facts->view == NULL ? reason_remedy(reason) : cluster_view_remedy(facts->view, reason));
 }
 
-/* The pods that it waits for may wait for this one. */
+/* With ordered pod management, the pods that this one waits for may be waiting for it. */
 static void add_order(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision)
 {
     bool waits_for_voters = waits_for_cluster(decision->reason) || decision->reason == REASON_NO_QUORUM_WAIT;
@@ -289,7 +303,7 @@ static void add_what_to_do(struct bounded_text *text, const struct join_facts *f
     if (is_kept_out)
         bounded_text_printf(text, "%s%s", reason_remedy(facts->view->access),
                             decision->action == JOIN_REFUSE ? ". Also: " : "");
-    if (!is_kept_out || decision->action == JOIN_REFUSE) { /* who only waits needs nothing else */
+    if (!is_kept_out || decision->action == JOIN_REFUSE) { /* a wait needs no further advice */
         add_remedy(text, facts, decision, details);
         add_order(text, facts, decision);
     }
@@ -299,7 +313,7 @@ static void add_what_to_do(struct bounded_text *text, const struct join_facts *f
     bounded_text_add_c(text, "A permit was ignored: it is malformed, or there are too many permits");
 }
 
-/* The command comes last: it is copied from there. */
+/* The command comes last, so that it is easy to copy. */
 static void add_next(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
                      const struct message_details *details)
 {

@@ -127,7 +127,7 @@ static void add_gauge(struct bounded_text *text, enum reason reason, enum gauge_
             : "the peer connection metrics of a quorum of voters could not be read twice");
 }
 
-/* What speaks against a start, by address: a person has to go there. */
+/* Names the address of the copy that prevents the start, so that the operator can find it. */
 static void add_living_copy(struct bounded_text *text, const struct join_facts *facts,
                             const struct join_decision *decision)
 {
@@ -146,8 +146,7 @@ static void add_living_copy(struct bounded_text *text, const struct join_facts *
         bounded_text_printf(text, "; the member list has it at %s", listed->peer_urls.url[0]);
 }
 
-/* The first newer member is the moment to know it: the cluster takes on the newer version when the last older member
- * has left. */
+/* Warn when the first newer member joins: the cluster version rises once the last older member has left. */
 static void add_newer_version(struct bounded_text *text, const struct join_facts *facts,
                               const struct join_decision *decision)
 {
@@ -166,7 +165,7 @@ static void add_newer_version(struct bounded_text *text, const struct join_facts
                         facts->etcd_version, theirs);
 }
 
-/* Who founds, and by what one can tell. Of a name a capital letter is enough to make another one. */
+/* Names the bootstrap member, and why it is chosen. Both names are shown, because they are case-sensitive. */
 static void add_founder(struct bounded_text *text, const struct join_facts *facts)
 {
     if (facts->founding.founder[0] != '\0')
@@ -220,7 +219,7 @@ void message_add_seen(struct bounded_text *text, const struct join_facts *facts,
     if (decision->reason == REASON_NOT_THE_ONE)
         add_founder(text, facts);
     add_newer_version(text, facts, decision);
-    if (decision->reason == REASON_ADD_VOTER) /* an even number bears no more than the odd one before it */
+    if (decision->reason == REASON_ADD_VOTER) /* an even number tolerates no more failures than one voter fewer */
         bounded_text_printf(text, "; %zu of the voters may fail after this change",
                             member_list_voter_count(&facts->view->list) / 2);
     if (details->notes_problem != NULL && details->notes_problem[0] != '\0')

@@ -1,4 +1,4 @@
-/* The part of a message that says what was seen: on the volume, in the set record, at the endpoints. */
+/* Builds the evidence of a join message: what was seen on the volume, in the set record and at the endpoints. */
 #ifndef AGENT_JOIN_MESSAGE_SEEN_H
 #define AGENT_JOIN_MESSAGE_SEEN_H
 
@@ -6,7 +6,7 @@
 
 void message_add_seen(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
                       const struct message_details *details);
-/* An ID as etcdctl prints it, after `before`; nothing where it is 0. */
+/* Appends `before` and the ID as etcdctl prints it; nothing if the ID is 0. */
 void message_add_hex(struct bounded_text *text, const char *before, uint64_t id);
 
 #endif

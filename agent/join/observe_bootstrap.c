@@ -1,13 +1,14 @@
-/* Nobody of a cluster answers, and this volume is empty: what do the etcd-ushers beside the other machines know? Their
- * word stands in the place of an etcd that is down, and of a port that takes every connection for it (a container's
- * port mapping, a balancer). */
+/*
+ * Queries the other agents when this volume is empty and no cluster responds. Their reports stand in for an etcd that
+ * is down, also behind a port that accepts every connection (a container's port mapping, a load balancer).
+ */
 #include <stdio.h>
 #include <string.h>
 
 #include "usher/core/join/bootstrap_peers.h"
 #include "usher/join/observe.h"
 
-/* Filled at once for all of the view's endpoints whose machine lives; the others stay UNKNOWN. */
+/* Queries the agents at all endpoints whose host is up, in parallel. The other entries stay UNKNOWN. */
 static void ask_neighbours(const struct usher *usher, struct neighbour out_neighbours[ENDPOINTS_MAX])
 {
     const struct world *world = usher->world;
@@ -25,14 +26,15 @@ static void ask_neighbours(const struct usher *usher, struct neighbour out_neigh
     for (size_t i = 0; i < count; i++) {
         out_neighbours[index_of[i]] = answers[i];
         if (url_list_contains(&usher->settings->client_urls,
-                              answers[i].client_url)) /* ourselves, through a balancer or localhost */
+                              /* This agent itself, reached through a load balancer or localhost. */
+                              answers[i].client_url))
             out_neighbours[index_of[i]].stands_first = TRI_NO;
     }
 }
 
 static bool is_url(const char *endpoint) { return strncmp(endpoint, "http", 4) == 0; }
 
-/* Our own URL's index in --endpoints, however it is spelled there; their count: we stand nowhere. */
+/* Returns the index of our own URL in --endpoints, under any spelling; the number of endpoints if it is not there. */
 static size_t find_our_place(const struct usher *usher)
 {
     const struct settings *settings = usher->settings;
@@ -58,7 +60,7 @@ static size_t find_our_place(const struct usher *usher)
     return settings->endpoint_count;
 }
 
-/* From a snapshot, too: that is fetched when all else is known. */
+/* Includes a bootstrap from a snapshot, which is downloaded only once everything else is known. */
 static bool would_found(const struct join_facts *facts)
 {
     struct join_decision decision = join_decide(facts);
@@ -67,20 +69,22 @@ static bool would_found(const struct join_facts *facts)
            decision.reason == REASON_RESTORE_UNSAID;
 }
 
-/* Who does not find its own URL there has nobody before it. */
+/* Lists the endpoints before ours; none if our URL is not in --endpoints. */
 static size_t find_before_us(const struct usher *usher, const char *out_before_us[ENDPOINT_TEXTS_MAX])
 {
     const struct settings *settings = usher->settings;
     size_t our_place = find_our_place(usher), count = 0;
 
     for (size_t i = 0; our_place < settings->endpoint_count && i < our_place; i++)
-        if (is_url(settings->endpoints[i])) /* names behind which several members stand have no order */
+        if (is_url(settings->endpoints[i])) /* a name for several members has no order */
             out_before_us[count++] = settings->endpoints[i];
     return count;
 }
 
-/* What no record and no ready pod tells any more, an older volume may still hold. Only pods whose sidecar does the work
- * of init can say it while they wait, and the others' are as ours. */
+/*
+ * An older volume may hold a cluster that neither the record nor a ready pod shows any more. Only pods whose sidecar
+ * does the work of init can report that while they wait; the other pods are configured like ours.
+ */
 static void hear_elders(struct usher *usher, const struct neighbour *neighbours_or_null)
 {
     const struct world *world = usher->world;
@@ -93,11 +97,14 @@ static void hear_elders(struct usher *usher, const struct neighbour *neighbours_
         facts->founding.has_elder =
             founding_misses_an_elder(facts, neighbours_or_null, &elders, &facts->founding.elder);
     else
-        facts->set.answer = API_UNKNOWN; /* half an answer is none */
+        facts->set.answer = API_UNKNOWN; /* a partial result counts as unknown */
 }
 
-/* Who may found by the record stands beside it, and tells so. Read after the neighbours spoke: who reads the same one
- * had signed there before. NULL: this one did not, and a record that it cannot write lets nobody found. */
+/*
+ * An agent that may bootstrap by the record registers as its reader, and reports that ID. The list is read after the
+ * other agents have responded, so any of them that shares this record is already in it. Returns NULL if this agent did
+ * not register; a record that it cannot write allows no bootstrap.
+ */
 static const struct record_readers *sign_record(struct usher *usher, struct record_readers *out)
 {
     const struct record_store *store = &usher->record_store;
@@ -117,7 +124,7 @@ static const struct record_readers *sign_record(struct usher *usher, struct reco
     return NULL;
 }
 
-/* Apart from its caller for its 100 KB of stack: a start that founds nothing must not touch each page of them. */
+/* Separate from its caller because it needs 100 KB of stack, which a start without a bootstrap must not touch. */
 static void hear_neighbours(struct usher *usher, bool is_unclear, const char *const *before_us, size_t count)
 {
     struct join_facts *facts = &usher->facts;
@@ -133,7 +140,7 @@ static void hear_neighbours(struct usher *usher, bool is_unclear, const char *co
         founding_hear(facts, has_neighbours ? neighbours : NULL, sign_record(usher, &readers), before_us, count);
     hear_elders(usher, has_neighbours ? neighbours : NULL);
     usher->stands_first =
-        facts->founding.founder[0] == '\0' ? TRI_YES : TRI_NO; /* who has another name does not count */
+        facts->founding.founder[0] == '\0' ? TRI_YES : TRI_NO; /* an agent with another name does not count */
 }
 
 void observe_founding(struct usher *usher)
@@ -147,7 +154,7 @@ void observe_founding(struct usher *usher)
     if (!is_unclear && (facts->wal.state != WAL_NONE || usher->view.live != LIVE_UNREACHABLE) && !would_found(facts))
         return;
     count = find_before_us(usher, before_us);
-    usher->stands_first = count == 0 ? TRI_YES : TRI_NO; /* also while we wait: whoever founds meanwhile has to know */
+    usher->stands_first = count == 0 ? TRI_YES : TRI_NO; /* also during a wait: another bootstrap candidate needs it */
     if (is_unclear || would_found(facts))
         hear_neighbours(usher, is_unclear, before_us, count);
     else

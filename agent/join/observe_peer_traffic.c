@@ -1,11 +1,13 @@
-/* A member's client URL may lead nowhere from here: old machines advertise localhost, other networks their own names.
- * Whoever answers nobody here may live all the same, and the leader knows: it hears every member that lives many times
- * a second. */
+/*
+ * A member's client URL may be unreachable from here: old machines advertise localhost, and other networks use their
+ * own names. Such a member may still be healthy. The leader knows, because it receives traffic from every running
+ * member many times a second.
+ */
 #include "usher/join/observe.h"
 
 enum { HEARD_MS = 1000, HEARD_EVERY_MS = 50, HEARD_TWICE = 2 };
 
-/* The address of a leader that has just answered as itself; NULL = there is none. */
+/* Returns the address of the leader if it has just responded with its own ID, else NULL. */
 static const char *leader_address(const struct usher *usher, const struct quorum_health *health)
 {
     const struct cluster_view *view = &usher->view;
@@ -32,8 +34,10 @@ static struct gauge_reading read_about(const struct usher *usher, const char *ad
     return reading;
 }
 
-/* Connected, by a gauge that can leak, and heard from twice since: once may be the last words of an etcd that has just
- * ended. A dead member's gauge is down, and costs one read. */
+/*
+ * The connection gauge can leak, so the received bytes must also grow twice: once may be the last traffic of an etcd
+ * that has just exited. A dead member's gauge is down, which costs only one read.
+ */
 static bool is_heard(const struct usher *usher, const char *address, struct member_id id)
 {
     const struct world *world = usher->world;

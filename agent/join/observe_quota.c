@@ -1,4 +1,4 @@
-/* How large may the database become in the etcd that will run here? Asked only where all else says ADD. */
+/* Reads the quota of the local etcd, but only if the other facts lead to ADD. */
 #include "usher/join/observe.h"
 
 void observe_quota(struct usher *usher)
@@ -7,7 +7,7 @@ void observe_quota(struct usher *usher)
     struct join_facts *facts = &usher->facts;
     struct etcd_flags flags = {0};
 
-    /* A pod's command line never changes, and a process's variables neither: known once, known for good. */
+    /* A pod's command line and a process's environment never change, so one successful read is enough. */
     if (facts->quota_bytes != 0 || usher->has_launcher || world->own_flags == NULL ||
         join_decide(facts).action != JOIN_ADD)
         return;

@@ -1,13 +1,10 @@
-/* Can the peer URLs that are about to stand in the member list, and in our etcd's --initial-cluster, be reached from
- * here at all? */
+/* Checks that the peer URLs that will be in the member list, and in our --initial-cluster, are reachable from here. */
 #include "usher/join/observe.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum {
-    WAYS_MAX = MEMBER_URLS_MAX + 64
-}; /* ours, and two URLs for each of 32 members; a longer list is asked in part, the rest stays unknown */
+enum { WAYS_MAX = MEMBER_URLS_MAX + 64 }; /* Our URLs, and two for each of 32 members. Any further URLs stay unknown. */
 
 struct questions {
     size_t count;
@@ -23,7 +20,7 @@ static void add_urls(struct questions *questions, const struct url_list *urls, e
     }
 }
 
-/* One call for all: who keeps silent costs the deadline once. */
+/* One parallel call, so that all unresponsive URLs share one deadline. */
 void observe_reach(struct usher *usher, struct deadline deadline)
 {
     struct way_facts *ways = &usher->facts.ways;
@@ -40,7 +37,10 @@ void observe_reach(struct usher *usher, struct deadline deadline)
     ways->is_asked = true;
 }
 
-/* Ours, then each peer URL of the list, as url_holder.h wants them; NULL: nobody can say. The caller frees them. */
+/*
+ * Resolves our peer URLs, then those of the list, in the order that url_holder.h expects. The caller frees the result;
+ * NULL if it is unavailable.
+ */
 static struct url_place *find_places(const struct usher *usher, const struct member_list *list,
                                      struct deadline deadline)
 {
@@ -89,7 +89,7 @@ bool observe_leads_here(const struct usher *usher, const struct url_list *urls, 
     return url_places_meet(places, ours->count, places + ours->count, urls->count);
 }
 
-/* Our etcd does not run: whoever listens where our URL leads is another one, and none of our entries is his. */
+/* The local etcd is not running, so a listener at our URL is another member, whose entry is not ours. */
 static bool somebody_listens_here(const struct usher *usher)
 {
     const struct url_list *ours = &usher->settings->join.peer_urls;
@@ -106,8 +106,10 @@ static bool somebody_listens_here(const struct usher *usher)
     return is_accepted;
 }
 
-/* In Kubernetes an address goes from one pod to the next, and each has a name of its own: there only our own data's
- * entry is looked at. */
+/*
+ * In Kubernetes, addresses move between pods and each pod has its own name, so only the entry of our own data is
+ * checked there.
+ */
 void observe_here(struct usher *usher)
 {
     const struct join_facts *facts = &usher->facts;
@@ -130,8 +132,10 @@ void observe_here(struct usher *usher)
     free(places);
 }
 
-/* Our etcd does not run: whoever knows the cluster's members at our own URL is one of them, by whatever way it leads
- * there. */
+/*
+ * The local etcd is not running, so an etcd at our URL that knows the cluster's members is one of them, however the URL
+ * leads there.
+ */
 static void ask_who_answers(struct usher *usher, struct deadline deadline)
 {
     const struct url_list *ours = &usher->settings->join.peer_urls;
@@ -147,8 +151,10 @@ static void ask_who_answers(struct usher *usher, struct deadline deadline)
     }
 }
 
-/* The one voter dials its second one again and again, by whatever it finds in the list. Not asked where we were added
- * by ourselves: then clients wait. */
+/*
+ * A single voter keeps dialing the second one at its listed URL. The check is skipped if we added the member ourselves,
+ * because clients are waiting then.
+ */
 static void observe_calls(struct usher *usher, const struct join_decision *decision)
 {
     const struct url_list *ours = &usher->settings->join.peer_urls;
@@ -173,7 +179,8 @@ void observe_ways(struct usher *usher)
         return;
     }
     observe_reach(usher,
-                  deadline_earlier(usher->start_by, deadline_in_ms(WAYS_MS))); /* data on disk starts by its own */
+                  /* Existing data must start by its own deadline. */
+                  deadline_earlier(usher->start_by, deadline_in_ms(WAYS_MS)));
     now_ms = usher->world->now_ms(usher->world->self);
     if (usher->ways_asked_since_ms < 0)
         usher->ways_asked_since_ms = now_ms;

@@ -33,7 +33,7 @@ static bool read_launcher_report(const struct settings *settings, const char *na
     return is_read;
 }
 
-/* Behind an init container the launcher has not run yet: then the pod's spec is all there is. */
+/* With an init container the launcher has not run yet, and only the pod's spec is available. */
 static void observe_limits(struct usher *usher)
 {
     const struct world *world = usher->world;
@@ -192,8 +192,10 @@ static void observe_staged(struct usher *usher)
     describe_snapshot(usher);
 }
 
-/* For the permit restore=, right before the record gives the cluster up. Silence on the network is no proof, and the
- * API keeps the pods of a node that is cut off until they are known to have terminated. */
+/*
+ * For the permit restore=, right before the record abandons the cluster. A lack of responses is no proof, but the API
+ * keeps the pods of a partitioned node until they are known to have terminated.
+ */
 static bool others_may_run(const struct usher *usher)
 {
     const struct world *world = usher->world;

@@ -1,9 +1,11 @@
-/* Where etcd knows no learners we would be a voter from our ADD on: how many of the others are in sync? Asked for that
- * alone, and of all of them: a look stops at the first that answers for a quorum. */
+/*
+ * Without learner support we vote as soon as we are added, so count the voters that are in sync. All of them are
+ * queried here, because a poll stops at the first linearizable read.
+ */
 #include "usher/join/ask_members.h"
 #include "usher/join/observe.h"
 
-enum { FEW_ENTRIES = 1000 }; /* all are asked at once, and clients go on writing */
+enum { FEW_ENTRIES = 1000 }; /* tolerated lag: clients keep writing during the parallel queries */
 
 void observe_sync(struct usher *usher)
 {

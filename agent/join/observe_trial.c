@@ -1,5 +1,7 @@
-/* Can the etcd that will run here start at all? Asked of the launcher beside it, which lets it start alone, only where
- * this pod is about to be registered. */
+/*
+ * Checks that the local etcd can start, by asking the launcher for a trial start. Runs only when this pod is about to
+ * be added.
+ */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -13,7 +15,7 @@
 
 enum {
     FILE_BYTES = 8192,
-    LAUNCHER_COMES_MS = 10 * 1000, /* where only --with-init speaks for one */
+    LAUNCHER_COMES_MS = 10 * 1000, /* if only --with-init suggests that there is a launcher */
     WAIT_MS = 1000,
     STEP_MS = 20
 };
@@ -51,10 +53,10 @@ static void forget_verdict(const struct usher *usher)
     char path[PATH_BYTES + 32];
 
     snprintf(path, sizeof path, "%s/" ETCD_TRIAL_FILE, usher->settings->plan_dir);
-    (void)unlink(path); /* mostly absent */
+    (void)unlink(path); /* usually absent */
 }
 
-/* Outside containers etcd has the variables that we have, and its launcher refuses some of them. */
+/* Outside containers etcd shares our environment, and the launcher refuses some variables. */
 static void judge_own_variables(struct usher *usher)
 {
     const char *config = NULL;
@@ -77,14 +79,16 @@ static void judge_own_variables(struct usher *usher)
              "with ETCD_CONFIG_FILE=%.300s, etcd ignores all flags and environment variables", config);
 }
 
-/* A native sidecar comes before etcd's container, which the kubelet starts when a plan is there, whatever that says. */
+/* A native sidecar starts before etcd's container, which the kubelet starts once any plan exists. */
 static bool launcher_comes(const struct usher *usher, int64_t waited_ms)
 {
     return usher->settings->with_init && (usher->has_launcher || waited_ms < LAUNCHER_COMES_MS);
 }
 
-/* In small steps, so that the trial costs the join no more than it takes. The next turn reads it, and looks at
- * everything else anew. */
+/*
+ * Polls in short steps, so that the join is delayed no longer than the trial takes. The next iteration reads the
+ * result, along with fresh facts.
+ */
 static void wait_for_verdict(struct usher *usher)
 {
     const struct world *world = usher->world;
@@ -106,7 +110,7 @@ void observe_trial(struct usher *usher)
     if (decision.action != JOIN_ADD && decision.reason != REASON_REPLACE_LOST) {
         usher->trial_since_ms = -1;
         if (decision.action == JOIN_START_JOINING)
-            forget_verdict(usher); /* the next time something else may have changed */
+            forget_verdict(usher); /* settings may change before the next join */
         return;
     }
     was_tried = read_verdict(usher);

@@ -30,7 +30,7 @@ static void add_urls(struct bounded_text *text, const struct url_list *urls)
     }
 }
 
-/* One line for people: a newline would end the value. */
+/* Replaces line breaks, which would end the value. */
 static void add_one_line(struct bounded_text *text, const char *value)
 {
     for (; *value != '\0'; value++)
@@ -52,7 +52,8 @@ static void render_restore(struct bounded_text *text, const struct settings *set
 
 static void render_launch(struct bounded_text *text, const struct settings *settings, const struct plan *plan)
 {
-    const char *quota = getenv("ETCD_QUOTA_BACKEND_BYTES"); /* a number, or plan_check_etcd_config() had refused it */
+    /* a number, or plan_check_etcd_config() would have refused it */
+    const char *quota = getenv("ETCD_QUOTA_BACKEND_BYTES");
 
     bounded_text_printf(text, "format=%d\nstate=%s\nreason=%s\nmessage=", plan->restores ? 2 : 1,
                         plan_state_word(plan->state), plan->reason);
@@ -121,7 +122,7 @@ static bool write_if_changed(const char *path, const struct bounded_text *text, 
               old.length_bytes == text->length_bytes &&
               memcmp(bounded_text_c(&old), bounded_text_c(text), text->length_bytes) == 0;
     bounded_text_done(&old);
-    /* Not fsynced: the plan directory is this pod's own and goes with it; after a power failure init writes it anew. */
+    /* Not fsynced: the plan directory lasts only as long as this pod, and init rewrites it after a power failure. */
     return is_same || text_file_write(path, bounded_text_c(text), text->length_bytes, PLAN_MODE, false, err);
 }
 
@@ -159,8 +160,10 @@ static bool urls_are_lines(const struct url_list *urls)
     return true;
 }
 
-/* The launcher and systemd read lines: a value that holds the end of one would smuggle in the next setting. What people
- * set and what etcd's list holds is refused earlier for the same reason; this is the last gate. */
+/*
+ * The launcher and systemd read lines, so a line break in a value would inject another setting. The configuration and
+ * etcd's member list are checked earlier for the same reason; this is the final check.
+ */
 static bool values_are_lines(const struct settings *settings, const struct plan *plan)
 {
     const char *const values[] = {plan->initial_cluster, plan->token, settings->join.name, settings->data_dir,
@@ -188,7 +191,7 @@ bool plan_write(const struct settings *settings, const struct plan *plan, struct
     if (plan->state == PLAN_START) {
         render_env(&text, settings, plan);
         is_written = write_if_changed(env_path, &text, err);
-    } else { /* nothing may start etcd from a plan that holds it back */
+    } else { /* a hold must leave no files to start etcd from */
         is_written = text_file_remove(env_path, err) && text_file_remove(config_path, err);
     }
     is_written = is_written && write_plan_json(settings, plan, err);
@@ -224,8 +227,10 @@ static bool is_same_directory(const char *a, const char *b)
                                  first.st_ino == second.st_ino);
 }
 
-/* The plan that stands there is of another member, whose etcd runs: its plan would be ours from now on, and `leave` in
- * its place would take us out. */
+/*
+ * True if the existing plan belongs to another member whose etcd is running. We would overwrite its plan, and its
+ * `leave` would remove our member.
+ */
 static bool is_anothers(const struct settings *settings, char out_data_dir[PATH_BYTES])
 {
     static const char key[] = "\ndata-dir=";

@@ -80,7 +80,7 @@ void question_publish(struct usher *usher, const struct join_decision *decision,
         snprintf(key, sizeof key, "%d %s", (int)decision->reason, permit);
     if (strcmp(key, usher->question) == 0)
         return;
-    /* The old one goes first: on a full disk it would otherwise outlive its decision. */
+    /* Remove the old file first: on a full disk it would otherwise outlive its decision. */
     if (text_file_remove(path_of(usher->settings, path), &err) &&
         (!asks || write_question(usher->settings, decision, message, &err))) {
         memcpy(usher->question, key, sizeof key);

@@ -36,7 +36,7 @@ void usher_watch_learner(struct usher *usher, struct member_id ours)
     const struct member *learner;
 
     if (usher->view.live != LIVE_REACHABLE)
-        return; /* not seen is not gone */
+        return; /* without a list, the learner may still exist */
     learner = member_list_find_learner(&usher->view.list, ours);
     if (learner == NULL) {
         usher->other_learner = (struct learner_watch){0};

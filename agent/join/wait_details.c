@@ -44,7 +44,7 @@ static void describe_holder(const struct usher *usher, const struct member *memb
                  member_text(usher, member, text));
 }
 
-/* By what it is taken for ours: two machines may have one URL, or, with one set record, one name. */
+/* Says why the member is taken for ours: two machines may share a peer URL or, in one set record, a name. */
 static void describe_twin(const struct usher *usher, const struct member *member, char *out, size_t out_bytes)
 {
     const struct join_settings *settings = &usher->settings->join;
@@ -59,7 +59,7 @@ static void describe_twin(const struct usher *usher, const struct member *member
                  member_text(usher, member, text), address != NULL ? address : "?", settings->slot_name);
 }
 
-/* Without a quorum: those voters of the list that one member keeps that did not answer the look. */
+/* Without a quorum: names the voters in one member's local list that did not respond to the poll. */
 static void add_missing_voters(const struct usher *usher, char *out, size_t out_bytes)
 {
     const struct cluster_view *view = &usher->view;
@@ -150,8 +150,10 @@ void whom_describe(const struct usher *usher, const struct join_decision *decisi
     }
 }
 
-/* Its client URL may lead nowhere from here, and no leader could be asked whom it hears: then who refused us tells to
- * whom it is connected. Nobody is told to remove a member that lives. */
+/*
+ * A member's client URL may be unreachable from here. If there is no leader to ask for its peer traffic, check the
+ * connections of the member that refused us, so that we never advise removing a running member.
+ */
 static bool lives_elsewhere(const struct usher *usher, const char *address, struct member_id id)
 {
     const struct world *world = usher->world;
@@ -163,8 +165,10 @@ static bool lives_elsewhere(const struct usher *usher, const char *address, stru
     return reading.was_read && reading.shows_connected;
 }
 
-/* `etcd-usher retire` works in this pod, which has no etcd yet, but only if it reaches the living members at their
- * client URLs. */
+/*
+ * `etcd-usher remove-member` works in this pod, which has no etcd yet, but only if it reaches the running members at
+ * their client URLs.
+ */
 static void add_removal(const char *hex, const char *endpoint_or_null, struct bounded_text *next)
 {
     if (endpoint_or_null == NULL)
@@ -174,7 +178,7 @@ static void add_removal(const char *hex, const char *endpoint_or_null, struct bo
                             endpoint_or_null);
 }
 
-/* Voters that answer nobody, with both ways out. False: there are none. */
+/* Appends the unresponsive voters, and both remedies. Returns false if there are none. */
 static bool add_silent_voters(const struct usher *usher, const char *address, struct bounded_text *text)
 {
     const struct member_list *list = &usher->view.list;
@@ -208,8 +212,10 @@ static bool add_silent_voters(const struct usher *usher, const char *address, st
     return count > 0;
 }
 
-/* All voters answer, yet the one that was asked has no connection to some of them: it does not trust their
- * certificates, or they do not trust its. */
+/*
+ * All voters respond, but the one that refused us has no connection to some of them: one side does not trust the
+ * other's certificates.
+ */
 static bool add_unreached_voters(const struct usher *usher, const char *address, struct bounded_text *text)
 {
     const struct world *world = usher->world;
@@ -274,10 +280,10 @@ struct member_id whom_is_gone(struct usher *usher)
         return (struct member_id){0};
     if (watch->asked_at_ms == 0 || now_ms - watch->asked_at_ms >= GONE_AGAIN_MS) {
         if (now_ms - watch->asked_at_ms >= LEARNER_GONE_KEPT_MS)
-            watch->gone_since_ms = 0; /* nobody looked in between */
+            watch->gone_since_ms = 0; /* the probes were not consecutive */
         watch->asked_at_ms = now_ms;
         if (!nothing_listens(world, &learner->peer_urls))
-            watch->gone_since_ms = 0; /* a pod that restarts in the middle of a long copy is not gone */
+            watch->gone_since_ms = 0; /* a pod that restarts during a long copy is not gone */
         else if (watch->gone_since_ms == 0)
             watch->gone_since_ms = now_ms;
     }

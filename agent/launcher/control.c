@@ -29,7 +29,7 @@ static int connect_to_sidecar(void)
     return fd;
 }
 
-/* One answer line. -2 = go on; else the exit code. */
+/* Handles one response line. Returns the exit code, or -2 to keep reading. */
 static int take_line(const char *line)
 {
     if (strncmp(line, CONTROL_PROGRESS, strlen(CONTROL_PROGRESS)) == 0) {

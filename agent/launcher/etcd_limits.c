@@ -1,5 +1,7 @@
-/* What only etcd's own container knows about a restore: the quota, and which restore tool the image has. The agent
- * checks a snapshot against both before it stops any member. */
+/*
+ * Reports what only etcd's container knows about a restore: the quota, and which restore tool the image has. The agent
+ * checks a snapshot against both before it stops any member.
+ */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -46,7 +48,8 @@ void tell_etcd_limits(char **argv)
                                                       : has_tool(program, "etcdctl") ? "etcdctl"
                                                                                      : "none");
     if (!is_etcd(argv[0]) ||
-        etcd_says(argv, "config-file", "ETCD_CONFIG_FILE") != NULL) /* a script or a file may set another one */
+        /* a script or a config file may set another quota */
+        etcd_says(argv, "config-file", "ETCD_CONFIG_FILE") != NULL)
         return;
     quota = etcd_says(argv, etcd_flag_name(FLAG_QUOTA), "ETCD_QUOTA_BACKEND_BYTES");
     (void)leave_in_plan_directory(ETCD_QUOTA_FILE, quota != NULL ? quota : "0");

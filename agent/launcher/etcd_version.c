@@ -1,5 +1,4 @@
-/* The last gate for versions: this program stands in etcd's own container and can ask the very program that it is about
- * to become. */
+/* The final version check. The launcher runs in etcd's container, so it can query the very binary that it will exec. */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -31,7 +30,7 @@ static _Noreturn void become_asked(const char *program, int out)
     _exit(127);
 }
 
-/* The answer's beginning, until the end or the deadline. False: the deadline came first. */
+/* Reads the start of the output, until EOF or the deadline. Returns false on a timeout. */
 static bool read_answer(int from, char answer[ANSWER_BYTES])
 {
     long long until_ms = now_ms() + ASK_LIMIT_MS;
@@ -67,7 +66,7 @@ static struct etcd_version ask(const char *program)
     close(ends[1]);
     if (child > 0) {
         has_timed_out = !read_answer(ends[0], answer);
-        kill(child, SIGKILL); /* ours, and it has said what it had to say */
+        kill(child, SIGKILL); /* our own child, and its output has been read */
         do
             ended = waitpid(child, NULL, 0);
         while (ended < 0 && errno == EINTR);
@@ -80,7 +79,10 @@ static struct etcd_version ask(const char *program)
     return version_parse(said);
 }
 
-/* For the usher beside us, which decides before it registers anybody. Best effort: the gate below stands without it. */
+/*
+ * Saves the version for the agent, which checks it before adding a member. Best effort: the check below does not depend
+ * on it.
+ */
 static bool leave_word(struct etcd_version version)
 {
     char text[VERSION_TEXT_BYTES];
@@ -89,7 +91,7 @@ static bool leave_word(struct etcd_version version)
     return text[0] != '\0' && leave_in_plan_directory("etcd-version", text);
 }
 
-/* Asked once: what this container runs does not change under us. */
+/* Queried once: the container's binary does not change. */
 static struct etcd_version version;
 static bool was_asked, was_left;
 

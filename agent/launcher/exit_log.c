@@ -1,5 +1,4 @@
-/* Why did etcd end? Its own last words say it best. They go to the usher beside us, which quotes them and decides
- * nothing by them. */
+/* Captures etcd's last error. The agent quotes it in messages, but bases no decision on it. */
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -20,7 +19,7 @@ static bool has_one_of(const char *line, const char *const marks[], size_t count
     return false;
 }
 
-/* The marks of etcd's three kinds of log (json, console, capnslog), and of Go's own end. */
+/* Recognizes etcd's three log formats (json, console, capnslog), and Go's panics and fatal errors. */
 static int rank_of(const char *line)
 {
     static const char *const ends[] = {"\"level\":\"fatal\"", "\"level\":\"panic\"", "\tfatal\t", "\tpanic\t", " C | "};
@@ -31,8 +30,7 @@ static int rank_of(const char *line)
         return RANK_END;
     if (has_one_of(line, errors, sizeof errors / sizeof errors[0]))
         return RANK_ERROR;
-    if (strstr(line, "\"level\":\"warn\"") != NULL &&
-        strstr(line, ",\"error\":") != NULL) /* flags that do not fit each other */
+    if (strstr(line, "\"level\":\"warn\"") != NULL && strstr(line, ",\"error\":") != NULL) /* conflicting flags */
         return RANK_WARNING;
     return line[0] == '\0' || line[0] == '{' || line[0] == '[' || (line[0] >= '0' && line[0] <= '9') ? RANK_NONE
                                                                                                      : RANK_PLAIN;
@@ -60,7 +58,7 @@ void last_words_take(struct last_words *words, const char *text, size_t length)
     for (size_t i = 0; i < length; i++) {
         if (text[i] == '\n')
             take_line(words);
-        else if (words->length < sizeof words->line - 1) /* the end of a long line counts for nothing */
+        else if (words->length < sizeof words->line - 1) /* long lines are truncated */
             words->line[words->length++] = text[i];
     }
 }
@@ -97,13 +95,13 @@ static void write_all(const char *text, ssize_t length)
     while (length > 0) {
         ssize_t count = write(STDERR_FILENO, text, (size_t)length);
         if (count < 0 && errno != EINTR)
-            return; /* nobody reads: etcd must not wait for that */
+            return; /* the reader is gone, which must not block etcd */
         text += count > 0 ? count : 0;
         length -= count > 0 ? count : 0;
     }
 }
 
-/* Until every writer has ended: a signal to all processes of a unit must not end this one first. */
+/* Runs until all writers have closed the pipe: a signal to all processes of a unit must not end this one first. */
 static _Noreturn void listen_to(int from)
 {
     static struct last_words words;
@@ -123,7 +121,7 @@ static _Noreturn void listen_to(int from)
 
 static pid_t listener;
 
-/* Has an etcd been started here that nobody has seen serve since? Notes that one is started now. */
+/* True if an etcd was started here before and has not been seen serving since. Records the current start. */
 static bool is_started_again(void)
 {
     char path[4096];
@@ -157,7 +155,7 @@ void last_words_finish(void)
 
     if (listener <= 0)
         return;
-    close(STDERR_FILENO); /* the last writer: nothing else comes */
+    close(STDERR_FILENO); /* the last writer, so the listener sees EOF */
     while (waitpid(listener, NULL, WNOHANG) == 0 && now_ms() < until_ms)
         poll(NULL, 0, 5);
 }

@@ -1,8 +1,11 @@
-/* etcd-usher-exec: static, libc only, no allocation beyond argv and environment. Parts:
- * main.c waits for the plan and execs; plan_file.c reads `launch`; rewrite.c edits argv and environment; control.c asks
- * the sidecar; restore.c makes the data of a founding from a snapshot; etcd_version.c asks the etcd that is to be
- * started for its version; trial.c and rewrite_trial.c let it start alone; exit_log.c keeps why one ended; supervise.c
- * stays as the parent (in a pod, and with --leave-first); output.c writes lines for people. */
+/*
+ * The launcher, etcd-usher-exec. It is static, uses only libc, and allocates nothing beyond argv and the environment.
+ *
+ * main.c waits for the plan and execs etcd. plan_file.c reads `launch`. rewrite.c edits argv and the environment.
+ * control.c talks to the sidecar. restore.c creates the data directory from a snapshot. etcd_version.c queries etcd's
+ * version. trial.c and rewrite_trial.c run the trial start. exit_log.c saves etcd's last error. supervise.c stays as
+ * etcd's parent (in a pod, and with --leave-first). output.c prints messages.
+ */
 #ifndef USHER_LAUNCHER_LAUNCHER_H
 #define USHER_LAUNCHER_LAUNCHER_H
 
@@ -19,7 +22,7 @@ enum {
     EXIT_REFUSED = 3
 };
 
-/* Points into the file's own text. */
+/* The parsed plan. All values point into `text`. */
 struct launch_plan {
     char text[LAUNCH_FILE_BYTES + 1];
     const char *state, *reason, *message, *initial_cluster, *initial_cluster_state, *token, *name, *data_dir, *wal_dir,
@@ -34,44 +37,50 @@ enum plan_reading plan_file_read(struct launch_plan *out);
 /* True if the agent has replaced the start plan by a hold. */
 bool plan_is_held_again(void);
 bool path_in_plan_directory(const char *name, char out[4096]);
-/* Writes a small file for the usher beside us, whole. */
+/* Atomically writes a small file in the plan directory, for the agent to read. */
 bool leave_in_plan_directory(const char *name, const char *text);
-void plan_clear(struct launch_plan *plan); /* every value is "" */
+void plan_clear(struct launch_plan *plan); /* sets every value to "" */
 
-/* Edits argv and the environment for the plan. False: refused, and the reason was said. `argv` may be changed in place
- * and grow by nothing. */
+/*
+ * Edits argv, in place and without adding arguments, and the environment to match the plan. On a refusal, prints the
+ * reason and returns false.
+ */
 bool rewrite_for_plan(const struct launch_plan *plan, char **argv);
-/* The same in parts, for etcd's own words: argv itself, or those of its `sh -c '...'`. NULL: refused, and the reason
- * was said. */
+/*
+ * The two steps of that. words_of() returns etcd's own arguments: argv itself, or the words of its `sh -c '...'`
+ * script. On a refusal, it prints the reason and returns NULL.
+ */
 char **words_of(char **argv);
 bool rewrite_words(const struct launch_plan *plan, char **words);
-/* etcd's word for a setting: the last flag, else the variable, else NULL. */
+/* Returns the value that etcd will use for a setting: the last flag, else the variable, else NULL. */
 const char *etcd_says(char **argv, const char *flag, const char *variable);
 struct etcd_setting {
     const char *flag, *variable, *value;
 };
-/* Where it stands in `words`, else as a variable. False: no memory is left. */
+/* Replaces the flag's value if it is in `args`, else sets the variable. Returns false if out of memory. */
 bool replace_setting(char **words, const struct etcd_setting *setting);
-/* One text of three, which lives until this process ends; NULL: no memory is left. */
+/* Concatenates three strings. The result lives until the process exits; NULL if out of memory. */
 char *join3(const char *a, const char *b, const char *c);
 
-/* The program that argv comes to, also through `sh -c '...'`; NULL when that cannot be told. */
+/* Returns the program that argv runs, also through `sh -c '...'`; NULL if that cannot be determined. */
 const char *program_of(char **argv);
 
-/* By its name: `etcd`, wherever it lies. */
+/* True if the program's base name is `etcd`. */
 bool is_etcd(const char *program);
 
-/* Asks the program for --version, once and for 5 s at most, and leaves the answer in the plan directory. False: it did
- * not. */
+/*
+ * Runs the program with --version, once and for at most 5 s, and saves the version in the plan directory. Returns false
+ * if it was not saved.
+ */
 bool tell_etcd_version(const char *program);
-/* Why this etcd must not meet the members that the plan names, in one sentence; NULL = nothing speaks against it. */
+/* Returns why this etcd version is incompatible with the plan's members or snapshot; NULL if it is not. */
 const char *object_to_version(const struct launch_plan *plan, const char *program);
 /* True if the version is unknown only because `etcd --version` was too slow, so that another start may find it. */
 bool version_query_timed_out(const char *program);
-/* Does its tool take --bump-revision? */
+/* True if the restore tool of this etcd version supports --bump-revision. */
 bool can_bump_revision(const char *program);
 
-/* Leaves etcd's quota and the image's restore tool in the plan directory, as far as `argv` shows them. Best effort. */
+/* Saves etcd's quota and the image's restore tool in the plan directory, as far as `argv` shows them. Best effort. */
 void tell_etcd_limits(char **argv);
 
 /* Binds ETCD_STOP_SOCKET, which etcd inherits. Best effort: without it, etcd is stopped by its liveness probe or by
@@ -84,35 +93,45 @@ void restart_socket_open(void);
 /* After SIGIO: closes that socket. False if it was not open, so that etcd is restarted at most once. */
 bool restart_socket_take(void);
 
-/* The plan founds from a snapshot: has etcd's own tool make the data, and moves that into place. Whatever ends it, the
- * next call goes on or begins anew; data that is there is left alone. False: there is no data, and the reason was said;
- * *out_is_final: nor will there be. */
+/*
+ * Creates the data directory from the plan's snapshot with etcd's restore tool, and moves it into place. After any
+ * interruption the next call resumes or starts over; existing data is left alone. On failure, prints the reason and
+ * returns false; *out_is_final means that a retry cannot help.
+ */
 bool restore_snapshot(const struct launch_plan *plan, const char *program, const volatile sig_atomic_t *stop_signal,
                       bool *out_is_final);
-/* With all that lies in it; nobody's link is followed. */
+/* Removes a directory recursively, without following symbolic links. */
 void remove_folder(const char *path);
 
-/* What an etcd says when it ends: its last line of an error, or else the first that is no line of a log. Nothing else
- * is kept: warnings name variables, with their values. */
+/*
+ * Captures why etcd exited: its last error line, or else the first line that is not in a log format. Nothing else is
+ * kept, because warnings name variables with their values.
+ */
 struct last_words {
     char line[WORDS_BYTES], kept[WORDS_BYTES];
     size_t length;
     int rank;
 };
 void last_words_take(struct last_words *words, const char *text, size_t length);
-/* Takes out what the environment calls a secret. */
+/* Returns the captured line, with the values of secret environment variables masked. */
 const char *last_words_told(struct last_words *words);
-/* Before etcd starts. True: the one before it never served, so a process of our own passes on what this one writes to
- * standard error, and leaves its last words in the plan directory. */
+/*
+ * Call this before starting etcd. If the previous etcd never served, it forks a process that forwards etcd's standard
+ * error and saves its last error in the plan directory, and returns true.
+ */
 bool last_words_listen(void);
-void last_words_finish(void); /* etcd has ended: until they are left */
+void last_words_finish(void); /* after etcd has exited: waits until the error is saved */
 
-/* Lets etcd start alone for a moment, in a folder of its own beside the data, and leaves in the plan directory how that
- * ended (trial_protocol.h, ETCD_TRIAL_FILE). False: this program itself refuses its flags or variables, and they do not
- * change while it runs. */
+/*
+ * Starts etcd briefly as a single member, in a temporary directory on the data volume, and saves the result in the plan
+ * directory (trial_protocol.h, ETCD_TRIAL_FILE). Returns false if the launcher itself refuses etcd's flags or
+ * variables, which cannot change while it runs.
+ */
 bool try_etcd(const struct launch_plan *plan, char **argv, const volatile sig_atomic_t *stop_signal);
-/* On a machine nobody waits for a plan before `init`: where there is no data yet, etcd is tried at once, as the
- * variables have it. */
+/*
+ * On a machine the launcher does not wait for a plan before `init` runs. So if there is no data yet, this runs the
+ * trial immediately, with the settings from the environment.
+ */
 void try_etcd_before_init(char **argv);
 #define TRIAL_FOLDER ".usher-trial"
 enum trial_setup {
@@ -125,26 +144,34 @@ enum trial_setup rewrite_for_trial(const struct launch_plan *plan, char **words,
  * published them. */
 bool load_config_variables(void);
 
-/* "leave evaluate exec-hook" to the sidecar, at most limit_ms. Its exit code, or -1 when nobody answered. Prints
- * progress and verdict. */
+/*
+ * Sends "leave evaluate exec-hook" to the sidecar, prints its progress and verdict, and waits at most limit_ms. Returns
+ * the sidecar's exit code, or -1 if it did not respond.
+ */
 int control_leave(long limit_ms);
-long leave_limit_ms(void); /* USHER_LEAVE_TIMEOUT (as 25s, 500ms, 1m) and 2 s, else an hour */
+long leave_limit_ms(void); /* USHER_LEAVE_TIMEOUT (such as 25s, 500ms, 1m) plus 2 s, else one hour */
 
-/* Runs argv as a child, hands signals on, reaps, returns the exit status for main. --leave-first: SIGTERM asks the
- * sidecar first. */
+/*
+ * Runs argv as a child, forwards signals, reaps children, and returns the exit status for main. With --leave-first,
+ * SIGTERM first sends the leave request to the sidecar.
+ */
 int supervise(char **argv, bool leaves_first);
 /* Called by the preStop hook. If etcd exits from now on, supervise() waits for the kubelet's SIGTERM before it returns.
  */
 void announce_stop_hook(void);
 
-/* One line on standard error: "etcd-usher-exec: " and the parts; END ends them. On a terminal ". Seen: " and ". Next: "
- * begin lines of their own. */
+/*
+ * say() prints one line on standard error: "etcd-usher-exec: " and its arguments, up to END. On a terminal, ". Seen: "
+ * and ". Next: " start new lines.
+ */
 #define END ((const char *)0)
 void say(const char *first, ...) __attribute__((sentinel));
 
 long long now_ms(void);
-/* The whole number that `text` begins with, 0 for none, at most some 10^17; *out_end, if asked for, is what follows it.
- * Small, as strtol() is not. */
+/*
+ * Parses the leading digits of `text`: 0 if there are none, and capped at about 10^17. *out_end_or_null receives the
+ * rest. It replaces strtol(), which would enlarge the binary.
+ */
 long long read_digits(const char *text, const char **out_end_or_null);
 
 #endif

@@ -1,8 +1,12 @@
-/* etcd-usher-exec [--leave-first] -- etcd FLAGS...   waits for the plan, then becomes etcd
- * etcd-usher-exec leave                              asks the sidecar (for exec hooks)
- * etcd-usher-exec ask-version ETCD                   leaves what ETCD --version says, and whether it can start, for
- * init, which runs before etcd (for units) etcd-usher-exec --help                             what its man page is made
- * of, too Exit: etcd's own; 2 usage; 3 refused; 128+signal when stopped while waiting. */
+/*
+ * etcd-usher-exec [--leave-first] -- etcd FLAGS...: waits for the plan, then execs etcd.
+ * etcd-usher-exec leave: sends the leave request to the sidecar (for exec hooks).
+ * etcd-usher-exec ask-version ETCD: saves ETCD's version, and whether it can start, for init, which runs before etcd
+ * (for systemd units).
+ * etcd-usher-exec --help: also the source of the man page.
+ *
+ * Exit code: etcd's own; 2 usage; 3 refused; 128+signal if stopped while waiting.
+ */
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -14,7 +18,7 @@
 
 enum { POLL_MS = 50, SAY_AGAIN_MS = 10 * 1000, TRY_AGAIN_MS = 5 * 1000 };
 
-static struct launch_plan plan; /* the one plan of this program; too large for a small stack */
+static struct launch_plan plan; /* static because it is too large for a small stack */
 
 static const char help[] =
     "usage: etcd-usher-exec [--leave-first] -- ETCD FLAGS...\n"
@@ -74,8 +78,7 @@ static void say_waiting(const char *reason, const char *message, long long waite
     say("etcd start on hold for ", at, " s: ", reason, ": ", message, END);
 }
 
-/* A plan `new` whose etcd has started once must not found again when the data is gone: the mark is the plan's own
- * token. */
+/* A plan with state `new` must not bootstrap a second time if the data is lost. The marker holds the plan's token. */
 static bool was_launched(const char *token)
 {
     char path[4096], old[512];
@@ -87,7 +90,7 @@ static bool was_launched(const char *token)
     return count > 0 && (size_t)count == strlen(token) && memcmp(old, token, (size_t)count) == 0;
 }
 
-/* A link holds the token: written in one step, never half. */
+/* A symbolic link holds the token, because it is created atomically. */
 static bool mark_launched(const char *token)
 {
     char path[4096];
@@ -100,7 +103,7 @@ static bool mark_launched(const char *token)
 
 static bool founds(void) { return strcmp(plan.initial_cluster_state, "new") == 0 || plan.restore_from[0] != '\0'; }
 
-/* May etcd start by this plan? Else *out_reason and *out_message say why not yet. */
+/* True if the plan lets etcd start. Otherwise *out_reason and *out_message say why not. */
 static bool may_start(enum plan_reading reading, const char *program, const char **out_reason, const char **out_message)
 {
     const char *objection;
@@ -124,7 +127,7 @@ static bool may_start(enum plan_reading reading, const char *program, const char
     return objection == NULL;
 }
 
-/* The usher is about to register this etcd: can it start at all? False: it never will. */
+/* Runs the trial start if the agent asks for it before adding this member. Returns false if etcd can never start. */
 static bool try_when_asked(enum plan_reading reading, char **argv)
 {
     static long long again_at_ms;
@@ -133,12 +136,12 @@ static bool try_when_asked(enum plan_reading reading, char **argv)
         (strcmp(plan.reason, PLAN_ASKS_FOR_TRIAL) != 0 && strcmp(plan.reason, PLAN_TRIAL_FAILED) != 0))
         return true;
     if (!try_etcd(&plan, argv, &stop_signal) && stop_signal == 0)
-        return rewrite_for_plan(&plan, argv); /* which says why */
+        return rewrite_for_plan(&plan, argv); /* prints the reason */
     again_at_ms = now_ms() + TRY_AGAIN_MS;
     return true;
 }
 
-/* Until the plan says start. False: a signal came, or this etcd was refused. */
+/* Waits until the plan allows the start. Returns false on a signal, or if this etcd was refused. */
 static bool wait_for_plan(char **argv)
 {
     const char *program = program_of(argv);
@@ -195,7 +198,7 @@ static int launch(char **argv, bool leaves_first)
         return EXIT_FAILED;
     }
     catch_signals(false);
-    if (stop_signal != 0) /* it came after the plan: etcd would never hear of it */
+    if (stop_signal != 0) /* it arrived after the plan, and etcd would never receive it */
         return 128 + stop_signal;
     /* When PID 1 exits, so does the container. It has to outlive etcd for the preStop hook, and to collect the last log
      * lines. */

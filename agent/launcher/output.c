@@ -14,7 +14,7 @@ static struct iovec bytes(const char *text, size_t length)
     return (struct iovec){(void *)(unsigned long)text, length};
 }
 
-/* The sentence ends here, and what was seen or what to do follows (usher/util/text_parts.h). */
+/* Finds the separator before the evidence or the remedy of a message (usher/util/text_parts.h). */
 static const char *find_mark(const char *text)
 {
     while ((text = strstr(text, ". ")) != NULL && strncmp(text, ". Seen: ", MARK_BYTES) != 0 &&
@@ -43,7 +43,7 @@ void say(const char *first, ...)
     va_end(values);
     parts[count++] = bytes("\n", 1);
     if (writev(STDERR_FILENO, parts, count) < 0)
-        return; /* nobody reads: nothing to do about it */
+        return; /* there is nowhere to report the error */
 }
 
 long long read_digits(const char *text, const char **out_end_or_null)

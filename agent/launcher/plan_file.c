@@ -95,7 +95,7 @@ static bool parse(struct launch_plan *plan)
     while (*line != '\0') {
         char *end = strchr(line, '\n'), *equals;
         if (end == NULL)
-            break; /* a line that was cut short counts for nothing */
+            break; /* ignore a truncated line */
         *end = '\0';
         equals = strchr(line, '=');
         if (equals != NULL) {
@@ -133,7 +133,7 @@ enum plan_reading plan_file_read(struct launch_plan *out)
 
 bool plan_is_held_again(void)
 {
-    static struct launch_plan latest; /* argv points into the first one */
+    static struct launch_plan latest; /* separate, because argv points into the first plan */
 
     return plan_file_read(&latest) == PLAN_READING_WHOLE && strcmp(latest.state, "start") != 0;
 }

@@ -1,5 +1,6 @@
-/* A cluster that is founded from a snapshot: etcd's own tool, which lies beside it, makes the data in a folder of its
- * own. Only whole data gets its place, by renames, member/ last: what the usher finds is an empty volume or a member's.
+/*
+ * Bootstraps from a snapshot. The restore tool next to etcd creates the data in a temporary directory. Only complete
+ * data is renamed into place, member/ last, so the agent finds either an empty volume or a member's data.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -41,7 +42,7 @@ static bool find_places(const struct launch_plan *plan, struct places *out)
     return out->wal_folder != NULL;
 }
 
-/* An older tool does not know the flag; etcdctl may be that of 3.4 beside a newer etcd. */
+/* An older tool lacks --bump-revision, and the etcdctl next to a newer etcd may be that of 3.4. */
 static void keep_revisions(char **flag)
 {
     *flag = NULL;
@@ -84,7 +85,7 @@ static _Noreturn void become_tool(const struct launch_plan *plan, const char *pr
     _exit(NO_TOOL);
 }
 
-/* False: *out_is_final, or trying again may help. */
+/* Runs the restore tool. After a failure a retry may help, unless *out_is_final is set. */
 static bool make_data(const struct launch_plan *plan, const char *program, const struct places *places,
                       const volatile sig_atomic_t *stop_signal, bool *out_is_final)
 {
@@ -108,7 +109,7 @@ static bool make_data(const struct launch_plan *plan, const char *program, const
     }
     if (child > 0)
         errno = 0;
-    /* The etcdctl of 3.6 does not know how, shows its help, and ends well. */
+    /* etcdctl 3.6 cannot restore: it prints its help and exits with 0. */
     *out_is_final = child > 0 && (status == 0 || (WIFEXITED(status) && WEXITSTATUS(status) == NO_TOOL));
     if (*out_is_final)
         say("refused: cannot restore the snapshot, because there is no etcdutl next to ", program,
@@ -116,7 +117,7 @@ static bool make_data(const struct launch_plan *plan, const char *program, const
     return false;
 }
 
-/* An empty folder gives way, and nothing else. */
+/* Replaces empty directories only. */
 static bool move_into_place(const struct launch_plan *plan, const struct places *places)
 {
     static const char *const empty[] = {"/snap", "/wal", ""};
@@ -151,7 +152,7 @@ bool restore_snapshot(const struct launch_plan *plan, const char *program, const
         return false;
     }
     lock = open(plan->restore_from,
-                O_RDONLY | O_CLOEXEC); /* locked, it tells the usher beside us that the volume is not empty any more */
+                O_RDONLY | O_CLOEXEC); /* The lock tells the agent that the volume is no longer empty. */
     is_done = lock >= 0 && flock(lock, LOCK_EX) == 0 &&
               (is_there(places.done) || make_data(plan, program, &places, stop_signal, out_is_final)) &&
               move_into_place(plan, &places);

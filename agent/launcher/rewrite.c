@@ -1,6 +1,8 @@
-/* etcd's own settings against the plan: --initial-cluster, its state and token are replaced where they stand, else set
- * as variables (never both: etcd dies of it). Name, directories and URLs must agree with the plan, or everything that
- * was decided was about something else; and the quota must let the cluster write on. */
+/*
+ * Reconciles etcd's settings with the plan. --initial-cluster, its state and its token are replaced if they are flags,
+ * else set as variables (never both, which is fatal in etcd). The name, directories and URLs must match the plan, or
+ * the decision was about a different member. The quota must allow the cluster to keep writing.
+ */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -8,8 +10,10 @@
 #include "launcher.h"
 #include "usher/core/cluster/etcd_flags.h"
 
-/* "--flag=v", "-flag=v", "--flag" "v": the place of the value in out_value; NULL when argv[at] is not that flag.
- * *out_span = how many words. */
+/*
+ * True if argv[at] is the flag, as "--flag=v", "-flag=v" or "--flag" "v". Then *out_value points to the value, and
+ * *out_span is the number of arguments.
+ */
 static bool is_flag(char **argv, size_t at, const char *flag, const char **out_value, size_t *out_span)
 {
     const char *word = argv[at];
@@ -46,7 +50,7 @@ const char *etcd_says(char **argv, const char *flag, const char *variable)
     return value != NULL && value[0] != '\0' ? value : NULL;
 }
 
-/* The words that are made here live until exec: one arena with a maximum, no malloc. */
+/* Strings built here live until exec, in a fixed-size arena instead of malloc. */
 static _Alignas(16) char arena[4 * LAUNCH_FILE_BYTES];
 static size_t arena_used;
 
@@ -99,7 +103,7 @@ bool replace_setting(char **argv, const struct etcd_setting *one)
     return (is_in_argv ? unsetenv(one->variable) : setenv(one->variable, one->value, 1)) == 0;
 }
 
-/* The same URLs in any order, a final slash aside. */
+/* Compares URL lists, ignoring order and trailing slashes. */
 static bool same_urls(const char *a, const char *b)
 {
     for (int turn = 0; turn < 2; turn++) {
@@ -140,7 +144,7 @@ static bool compare(char **argv, const char *flag, const char *variable, const c
 {
     const char *said = etcd_says(argv, flag, variable);
 
-    if (said == NULL) /* etcd's own default would be something else: tell it what was planned */
+    if (said == NULL) /* etcd's default would differ from the plan */
         return planned[0] == '\0' || setenv(variable, planned, 1) == 0;
     if (planned[0] != '\0' ? same(said, planned) : strcmp(flag, "advertise-client-urls") == 0)
         return true;
@@ -150,8 +154,10 @@ static bool compare(char **argv, const char *flag, const char *variable, const c
     return false;
 }
 
-/* A quota below the database raises the alarm NOSPACE with the first entry that this etcd applies, and no member takes
- * writes from then on. `said`: NULL = not given, which is 2 GiB when `is_all` that etcd is told; a script may say more.
+/*
+ * A quota below the database size raises the NOSPACE alarm at the first entry that this etcd applies, and then all
+ * members reject writes. A NULL `actual` means that the quota is not set. That is 2 GiB if `is_complete` says that we
+ * see all of etcd's settings; a script may add more.
  */
 static bool fits_quota(const struct launch_plan *plan, const char *said, bool is_all)
 {
@@ -172,7 +178,7 @@ static bool fits_quota(const struct launch_plan *plan, const char *said, bool is
     return false;
 }
 
-/* Named without its value: a discovery token is a secret. */
+/* Prints the name without the value, because a discovery token is a secret. */
 static bool refuse_misleading(const char *setting, const char *where)
 {
     char name[64] = "";
@@ -204,7 +210,7 @@ static bool refuse_forbidden(char **argv)
     return true;
 }
 
-/* `sh -c '...'`: the index of the script in argv, 0 when this is no such call. */
+/* Returns the index of the script in `sh -c '...'`, or 0 if argv is no such call. */
 static size_t script_index(char **argv)
 {
     const char *program = strrchr(argv[0], '/') != NULL ? strrchr(argv[0], '/') + 1 : argv[0];
@@ -223,8 +229,7 @@ static size_t script_index(char **argv)
     return 0;
 }
 
-/* Splits a script of literal words into an argv; anything a shell would interpret is refused. NULL: refused, and said.
- */
+/* Splits a script of literal words into an argv. If it has any shell syntax, prints a refusal and returns NULL. */
 static char **literal_words(const char *script)
 {
     size_t count = 0, length = strlen(script);
@@ -291,7 +296,7 @@ bool rewrite_words(const struct launch_plan *plan, char **argv)
 
     if (!refuse_forbidden(argv))
         return false;
-    if (etcd_says(argv, "config-file", "ETCD_CONFIG_FILE") != NULL) /* our own etcd.json: it holds everything */
+    if (etcd_says(argv, "config-file", "ETCD_CONFIG_FILE") != NULL) /* our own etcd.json has all settings */
         return plan->quota_bytes[0] == '\0' || fits_quota(plan, plan->quota_bytes, true);
     if (!compare(argv, "name", "ETCD_NAME", plan->name, same_text) ||
         !compare(argv, "data-dir", "ETCD_DATA_DIR", plan->data_dir, same_path) ||

@@ -93,7 +93,7 @@ static const char *loopback_for(struct listeners *listeners, const char *host)
     return join3("127.0.0.", digits + (digits[0] == '0' ? 1 : 0), ":0");
 }
 
-/* The replacement for one listen URL. A malformed URL is returned unchanged, for etcd to reject in its own words. */
+/* The replacement for one listen URL. A malformed URL is returned unchanged, so that etcd reports the error. */
 static enum trial_setup move_url(struct listeners *listeners, char *url, const char *flag, const char **out_url)
 {
     bool is_unix = strncasecmp(url, "unix://", 7) == 0 || strncasecmp(url, "unixs://", 8) == 0;

@@ -63,7 +63,9 @@ static int exit_code_of(int status)
     return WTERMSIG(status) == SIGTERM && getpid() == 1 ? EXIT_DONE : 128 + WTERMSIG(status);
 }
 
-/* The child's end as this program's exit status; -1 = it still runs. It is told to end once the leave has been asked.
+/*
+ * Reaps children, and returns etcd's exit status, or -1 if it still runs. Sends etcd SIGTERM once the leave request has
+ * finished.
  */
 static int reap(pid_t child, pid_t *asker)
 {
@@ -82,7 +84,7 @@ static int reap(pid_t child, pid_t *asker)
     return result;
 }
 
-/* The leave is asked by a child of its own, so that etcd's end and further signals are still noticed meanwhile. */
+/* The leave request runs in its own child, so that etcd's exit and further signals are still handled meanwhile. */
 static pid_t start_leave(void)
 {
     pid_t asker = fork();
@@ -136,7 +138,7 @@ int supervise(char **argv, bool leaves_first)
     const char *program = program_of(argv);
     sigset_t all;
 
-    (void)take_stop_hook(); /* of an earlier container */
+    (void)take_stop_hook(); /* discard the marker of an earlier container */
     sigfillset(&all);
     sigprocmask(SIG_SETMASK, &all, &self.old_mask);
     if (program != NULL && is_etcd(program)) /* a script might not pass SIGTERM on */

@@ -1,6 +1,8 @@
-/* Nobody is registered who cannot start: before the usher adds this member, its etcd starts alone for a moment, with
- * its own flags, files and user, on the volume that it will have. It founds a cluster of one that nobody can reach,
- * says that it is up, and goes again with all that it wrote. */
+/*
+ * The trial start, which keeps a member that cannot start from being added. etcd runs briefly with its real flags,
+ * files, user and volume. It bootstraps an unreachable single-member cluster and reports readiness; then it is killed,
+ * and its data is deleted.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -23,7 +25,7 @@
 
 enum {
     LIMIT_MS = 15 * 1000,
-    SETTLE_MS = 200, /* a server certificate that cannot be read ends etcd right after it has said that it is up */
+    SETTLE_MS = 200, /* an unreadable server certificate makes etcd exit right after it reports readiness */
     STEP_MS = 20,
     FOLDERS_MAX = 16,
     CANNOT_TRY = 99
@@ -38,7 +40,7 @@ static int remove_entry(const char *path, const struct stat *entry, int kind, st
 
 void remove_folder(const char *path) { (void)nftw(path, remove_entry, FOLDERS_MAX, FTW_DEPTH | FTW_PHYS); }
 
-/* etcd tells systemd when it is up: a socket without a name in the file system takes that. */
+/* Opens an abstract socket for the readiness notification that etcd sends to systemd. */
 static int open_notify(char out_name[16])
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -100,7 +102,7 @@ static _Noreturn void become_tried(const struct launch_plan *plan, char **argv, 
 
 enum verdict { VERDICT_UNKNOWN = 0, VERDICT_WORKS, VERDICT_FAILS, VERDICT_REFUSED };
 
-/* Who was killed from outside showed nothing, nor did who cannot be tried. */
+/* The result is unknown if etcd was killed from outside, or the trial could not be set up. */
 static enum verdict judge_end(int status)
 {
     int code = WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_DONE;
@@ -110,7 +112,7 @@ static enum verdict judge_end(int status)
                                                    : VERDICT_FAILS;
 }
 
-/* Until it ends by itself, is up, or time is over. */
+/* Waits until etcd exits, is ready, or times out. */
 static enum verdict watch(pid_t child, int output, int notify, struct last_words *words,
                           const volatile sig_atomic_t *stop_signal)
 {
@@ -131,7 +133,7 @@ static enum verdict watch(pid_t child, int output, int notify, struct last_words
             is_up = true;
             until_ms = now_ms() + SETTLE_MS;
         }
-        if (count == 0 || poll(&ready, 1, STEP_MS) < 0) /* it has closed its output, and runs */
+        if (count == 0 || poll(&ready, 1, STEP_MS) < 0) /* it has closed its output, but still runs */
             poll(NULL, 0, STEP_MS);
     }
     kill(child, SIGKILL);
@@ -164,9 +166,9 @@ static enum verdict run(const struct launch_plan *plan, char **argv, const char 
     return verdict;
 }
 
-enum { TEXT_BYTES = WORDS_BYTES + 32 }; /* more than a path has */
+enum { TEXT_BYTES = WORDS_BYTES + 32 }; /* longer than any path */
 
-/* False: too long. */
+/* Returns false if the result is too long. */
 static bool join(char out[TEXT_BYTES], const char *text, const char *ending)
 {
     size_t length = strlen(text), ending_length = strlen(ending);
@@ -178,7 +180,7 @@ static bool join(char out[TEXT_BYTES], const char *text, const char *ending)
     return true;
 }
 
-/* Before, too: one that was killed leaves its folders. */
+/* Also called before a trial, because a killed one leaves its directories behind. */
 static void remove_folders(const struct launch_plan *plan, const char *folder)
 {
     char wal_folder[TEXT_BYTES];
@@ -199,7 +201,7 @@ bool try_etcd(const struct launch_plan *plan, char **argv, const volatile sig_at
     enum verdict verdict = VERDICT_UNKNOWN;
 
     words = (struct last_words){0};
-    /* The units of etcd and of its sidecar may both ask at once. */
+    /* The units of etcd and of its sidecar may both run a trial at the same time. */
     if (lock >= 0 && flock(lock, LOCK_EX) == 0 && program != NULL && is_etcd(program) &&
         join(folder, plan->data_dir, "/" TRIAL_FOLDER)) {
         remove_folders(plan, folder);
@@ -242,5 +244,5 @@ void try_etcd_before_init(char **argv)
     if (plan.data_dir[0] != '\0' && join(path, plan.data_dir, "/member") && access(path, F_OK) != 0)
         (void)try_etcd(&plan, argv, &no_signal);
     else if (path_in_plan_directory(ETCD_TRIAL_FILE, path))
-        (void)unlink(path); /* it was about an empty volume */
+        (void)unlink(path); /* the result applied to an empty volume */
 }

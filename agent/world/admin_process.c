@@ -37,7 +37,7 @@ bool order_process_begin(struct order_process **process, const struct settings *
     return is_started;
 }
 
-/* Its last line, or all lines that a usage error has, without the name of the command before them. */
+/* Sets err to the child's last error line, or all lines of a usage error, without the command's prefix. */
 static void last_words(const struct order_process *process, struct usher_error *err)
 {
     const char *from = process->child.errors;

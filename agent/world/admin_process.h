@@ -1,5 +1,7 @@
-/* An order that the sidecar gives by itself is carried out by `etcd-usher ORDER` in a process of its own: the loop
- * beside etcd waits for nobody. */
+/*
+ * Runs an admin command for the sidecar as a child process, `etcd-usher COMMAND`, so that the sidecar's loop never
+ * blocks on it.
+ */
 #ifndef USHER_WORLD_ADMIN_PROCESS_H
 #define USHER_WORLD_ADMIN_PROCESS_H
 
@@ -9,19 +11,24 @@
 
 struct order_process {
     struct child child;
-    const char *name; /* of the order */
+    const char *name; /* of the command */
     bool was_begun;
 };
 
-/* `words`: the order's name and what follows it, ending with NULL; a --timeout is added, so that it says itself when
- * the time is over. Settings go by variables. *process: NULL at first. The name is borrowed. */
+/*
+ * Starts the command. `args` is its name, which is borrowed, and its arguments, terminated by NULL. A --timeout is
+ * appended, so that the command reports a timeout itself. Settings are passed in the environment. *process is initially
+ * NULL.
+ */
 USHER_MUST_CHECK bool order_process_begin(struct order_process **process, const struct settings *settings,
                                           const char *const words[], struct deadline deadline, struct usher_error *err);
-/* UNKNOWN: it goes on, or there is none. YES: it has ended well, and its output is there. NO: err has its last words.
- * Each end is told once. */
+/*
+ * Returns TRI_UNKNOWN while the command runs, or if there is none; TRI_YES if it succeeded, and its output is
+ * available; TRI_NO if it failed, with its last error in err. Each result is returned once.
+ */
 enum tri order_process_ask(struct order_process *process_or_null, struct usher_error *err);
 void order_process_end(struct order_process *process_or_null);
 
-void order_process_free(struct order_process *process); /* waits until it has ended; NULL is fine */
+void order_process_free(struct order_process *process); /* waits for the child to exit; accepts NULL */
 
 #endif

@@ -10,7 +10,7 @@
 #include "usher/store/store.h"
 #include "usher/util/text_parts.h"
 
-/* After a failure: a snapshot that is not there yet, or rights that are not given yet, may come. */
+/* Retry delay: a missing snapshot or permission may appear later. */
 enum { AGAIN_MS = 15 * 1000 };
 
 struct fetch {
@@ -21,7 +21,7 @@ struct fetch {
     struct deadline again;
     int64_t began_ms;
     atomic_bool is_stopped, has_ended;
-    /* -- the thread's, until it has ended -- */
+    /* -- owned by the thread until has_ended is set -- */
     bool is_good;
     struct usher_error err;
 };
@@ -53,7 +53,7 @@ static void begin(struct fetch *fetch)
     fetch->is_good = false;
     atomic_store(&fetch->has_ended, false);
     sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &old); /* signals are the loop's */
+    pthread_sigmask(SIG_SETMASK, &all, &old); /* only the loop's thread handles signals */
     fetch->has_thread = pthread_create(&fetch->thread, NULL, run, fetch) == 0;
     pthread_sigmask(SIG_SETMASK, &old, NULL);
     fetch->again = deadline_in_ms(AGAIN_MS);
@@ -68,7 +68,7 @@ static void join(struct fetch *fetch)
     fetch->again = deadline_in_ms(fetch->is_good ? 0 : AGAIN_MS);
 }
 
-/* Its parts in one: here they are a part of what was seen. */
+/* Flattens a message's parts into one, because it becomes the evidence of another message. */
 static void tell(const char *text, char out_words[RESTORE_WORDS_BYTES])
 {
     struct text_parts parts = text_parts_read(text);

@@ -1,18 +1,20 @@
-/* Fetches the snapshot that a cluster is founded from, on a thread of its own: it may take minutes, and who asks for it
- * turns on. */
+/*
+ * Downloads the snapshot to bootstrap from. That may take minutes, so it runs on its own thread while the caller's loop
+ * continues.
+ */
 #ifndef USHER_WORLD_FETCH_H
 #define USHER_WORLD_FETCH_H
 
 #include "usher/io/world.h"
 #include "usher/settings/settings.h"
 
-struct fetch; /* one a process */
+struct fetch; /* one per process */
 
-/* As struct world has it. *fetch: NULL at first; then it borrows `settings`. */
+/* Implements `fetch` of struct world. *fetch is initially NULL; the new object borrows `settings`. */
 enum restore_state fetch_snapshot(struct fetch **fetch, const struct settings *settings, const char *path,
                                   char out_words[RESTORE_WORDS_BYTES]);
 
-/* What is not whole by now never comes; waits for the thread. */
+/* Cancels an unfinished download, and waits for the thread. */
 void fetch_free(struct fetch *fetch);
 
 #endif

@@ -18,7 +18,7 @@ static void read_pod(void *self, const char *name, struct deadline deadline, str
     kube_read_pod(&real->kube, real->settings, name, deadline, out, err);
 }
 
-/* A file that we render ourselves holds all of our ETCD_ variables, and nothing else. */
+/* With --render-config, etcd's config file holds exactly our ETCD_* variables. */
 void world_own_flags(void *self, struct deadline deadline, struct etcd_flags *out)
 {
     struct real_world *real = self;
@@ -77,8 +77,10 @@ static bool config_map_swap(void *self, const struct set_record *record, struct 
     return kube_record_swap(&real->config_map, record, deadline, out_conflict, err);
 }
 
-/* A pod that was given no token (the chart's `usher.api: false`) has no API: calls that can only fail would pass for an
- * API that is away. */
+/*
+ * A pod without a token (the chart's `usher.api: false`) is treated as having no API. Otherwise its failing calls would
+ * look like an API outage.
+ */
 static bool has_token(const struct settings *settings)
 {
     char token[PATH_BYTES + 16];
@@ -87,7 +89,7 @@ static bool has_token(const struct settings *settings)
     return access(token, F_OK) == 0 || errno != ENOENT;
 }
 
-/* The API is used where there is one; only a set record that lives there cannot do without. */
+/* The API is optional, unless the set record is a ConfigMap. */
 bool world_init_kube(struct real_world *real, const struct settings *settings, struct usher_error *err)
 {
     bool needs_it = strncmp(settings->set_record, "configmap:", 10) == 0;

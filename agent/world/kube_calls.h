@@ -4,8 +4,10 @@
 
 #include "usher/world/real_world.h"
 
-/* Fills what goes to the API, and the set record's store where that lives there. All stay NULL where there is no API;
- * false only when the record needs one. */
+/*
+ * Sets the API functions, and the set record's store if that is a ConfigMap. Without an API they stay NULL, which is an
+ * error only if the record needs one.
+ */
 USHER_MUST_CHECK bool world_init_kube(struct real_world *real, const struct settings *settings,
                                       struct usher_error *err);
 void world_own_flags(void *self, struct deadline deadline, struct etcd_flags *out);

@@ -64,7 +64,7 @@ void world_update_peer_urls(void *self, const char *address, struct member_id id
     struct bounded_text body;
     char prefix[96];
 
-    assert(peer_urls->count > 0); /* an empty list panics etcd, at every restart again */
+    assert(peer_urls->count > 0); /* an empty list makes etcd panic, also on every restart */
     snprintf(prefix, sizeof prefix, "{\"ID\":\"%llu\",\"peerURLs\":", (unsigned long long)id.value);
     bounded_text_init(&body, MEMBER_URLS_MAX * URL_BYTES + 128);
     etcd_wire_write_urls(&body, prefix, peer_urls, "}");

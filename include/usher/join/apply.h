@@ -1,5 +1,7 @@
-/* Carries out ONE decision. Each action is idempotent: after a crash at any point the next observation finds its way.
- * After a call whose outcome is not known the caller observes again before anything else (I8). */
+/*
+ * Applies one join decision. Each action is idempotent: after a crash at any point, the next observation leads to the
+ * right next step. After a call with an unknown outcome, the caller must observe again before anything else (I8).
+ */
 #ifndef USHER_JOIN_APPLY_H
 #define USHER_JOIN_APPLY_H
 
@@ -8,10 +10,10 @@
 
 enum apply_result {
     APPLY_UNKNOWN = 0,
-    APPLY_DONE,      /* observe again at once (or, for a plan, finished) */
-    APPLY_REFUSED,   /* etcd said no for a reason that passes: again after out_again_in_ms; err has etcd's words */
+    APPLY_DONE,      /* observe again immediately; if a plan was written, the join is finished */
+    APPLY_REFUSED,   /* temporary refusal, with etcd's error in err: retry after out_again_in_ms */
     APPLY_AMBIGUOUS, /* sent, outcome unknown: observe again after out_again_in_ms */
-    APPLY_FAILED,    /* this machine failed (disk, permissions): err says; trying again may help */
+    APPLY_FAILED,    /* local failure (disk, permissions), described in err; a retry may help */
 };
 
 enum { WRITE_CALL_MS = 7000, RECORD_SWAP_MS = 2000 };
@@ -19,37 +21,52 @@ enum { WRITE_CALL_MS = 7000, RECORD_SWAP_MS = 2000 };
 USHER_MUST_CHECK enum apply_result apply_join(struct usher *usher, const struct join_decision *decision,
                                               int64_t *out_again_in_ms, struct usher_error *err);
 
-/* The plan that goes with a decision that ends the join (START, START_JOINING, FOUND) or holds etcd back (WAIT, REFUSE,
- * HOLD_REMOVED). */
+/*
+ * Writes the plan for a decision that ends the join (START, START_JOINING, FOUND) or keeps etcd from starting (WAIT,
+ * REFUSE, HOLD_REMOVED).
+ */
 USHER_MUST_CHECK bool apply_plan(struct usher *usher, const struct join_decision *decision, struct usher_error *err);
 
-/* SIGTERM in init: removes the entry that THIS process added, if it is still an unstarted learner by a fresh read. Best
- * effort, true when nothing of ours is left. */
+/*
+ * For SIGTERM in init: removes the member that this process added, if a fresh read shows that it is still an unstarted
+ * learner. Best effort; returns true if no such member is left.
+ */
 bool apply_take_back(struct usher *usher, struct deadline deadline, struct usher_error *err);
 
-/* Writes usher.json from usher->notes, our slot and namespace filled in. */
+/* Writes usher->notes to usher.json, with our slot and namespace filled in. */
 USHER_MUST_CHECK bool apply_notes(struct usher *usher, struct usher_error *err);
 
-/* Into usher->notes, unwritten: who votes in the list of the last look, and the client URLs of all but `ours`. */
+/*
+ * Stores the voters of the last poll, and the client URLs of all members but `ours`, in usher->notes. Does not write
+ * the file.
+ */
 void apply_note_members(struct usher *usher, struct member_id ours);
 
-/* ADOPT: cluster ID, our slot, endpoints into the set record; one compare-and-swap try, for RECORD_SWAP_MS at most.
- * True when nothing is left to write. */
+/*
+ * ADOPT: writes the cluster ID, our slot and the endpoints to the set record. Makes one compare-and-swap attempt, of at
+ * most RECORD_SWAP_MS. Returns true if the record is up to date.
+ */
 USHER_MUST_CHECK bool apply_record_adopt(struct usher *usher, struct cluster_id cluster, struct member_id id,
                                          const struct member_list *list_or_null, struct deadline deadline,
                                          struct usher_error *err);
 
-/* The last of a set that leaves for a cluster which others carry on: the record says so from now on, and an empty
- * volume beside it asks a person. One compare-and-swap try upon a fresh read. */
+/*
+ * Marks the set as migrated away, when its last member leaves a cluster that continues elsewhere. An empty volume in
+ * this set then needs an operator's approval. Reads the record, and makes one compare-and-swap attempt.
+ */
 USHER_MUST_CHECK bool apply_record_moved(struct usher *usher, struct deadline deadline, struct usher_error *err);
 
-/* Upon the record as it was read just now: its last good snapshot. One compare-and-swap try. True also where the record
- * is of another cluster: it hears nothing. */
+/*
+ * Stores the last successful snapshot in the record, which the caller has just read. Makes one compare-and-swap
+ * attempt. If the record names another cluster, writes nothing and returns true.
+ */
 USHER_MUST_CHECK bool apply_record_snapshot(struct usher *usher, const struct taken_snapshot *snapshot,
                                             struct usher_error *err);
 
-/* Our volume is empty while the recorded cluster is away: the record hears it, so that the last one to come up can tell
- * that no data is left. */
+/*
+ * Notes in the record that our volume is empty while the recorded cluster is unavailable, so that the last pod to start
+ * can tell that no data is left.
+ */
 USHER_MUST_CHECK bool apply_record_empty(struct usher *usher, struct usher_error *err);
 
 #endif

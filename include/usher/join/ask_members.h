@@ -1,13 +1,16 @@
-/* Members in their own word. One may have several client URLs, an inner and an outer one say, of which some lead
- * nowhere from here, or to somebody else: all are asked at once, and who answers as its ID is believed. */
+/*
+ * Queries members for their own status. A member may have several client URLs, such as an internal and an external one,
+ * and some may be unreachable or lead to another member. So all are queried in parallel, and a response counts only if
+ * it has the member's ID.
+ */
 #ifndef USHER_JOIN_ASK_MEMBERS_H
 #define USHER_JOIN_ASK_MEMBERS_H
 
 #include "usher/io/world.h"
 
-/* By the index of the view's list; the addresses are the view's own. */
+/* Indexed like the view's member list. The addresses are borrowed from the view. */
 struct member_answers {
-    const char *address[MEMBERS_MAX]; /* where it answered as its ID; NULL = nobody did */
+    const char *address[MEMBERS_MAX]; /* where the member responded with its own ID; NULL = nowhere */
     struct etcd_status status[MEMBERS_MAX];
 };
 

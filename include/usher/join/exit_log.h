@@ -1,5 +1,7 @@
-/* What etcd itself said when it ended, as the launcher left it in the plan directory (core/join/plan.h). It is quoted,
- * and nothing is decided by it. */
+/*
+ * Reads etcd's last error, which the launcher saves in the plan directory (core/join/plan.h). It is only quoted in
+ * messages; no decision depends on it.
+ */
 #ifndef USHER_JOIN_EXIT_LOG_H
 #define USHER_JOIN_EXIT_LOG_H
 
@@ -7,11 +9,17 @@
 
 enum { LAST_WORDS_BYTES = 768 };
 
-/* A line of etcd's log as a sentence: its message and its error, without time and place. */
+/* Extracts the message and the error from a line of etcd's log, without the timestamp and the caller. */
 void last_words_read_line(const char *line, char out[LAST_WORDS_BYTES]);
-/* Of the etcd that ended last, after one that never served; "" = none are known. */
+/*
+ * Reads the last error of the etcd that exited last; "" if unknown. The launcher captures it only if the previous etcd
+ * never served.
+ */
 void last_words_of_etcd(const struct settings *settings, char out[LAST_WORDS_BYTES]);
-/* Our etcd serves: if it ends now and does not come back, its next words are kept. */
+/*
+ * Call this once the local etcd serves: clears the saved error and the start marker, so that a later crash loop is
+ * captured afresh.
+ */
 void last_words_forget(const struct settings *settings);
 
 #endif

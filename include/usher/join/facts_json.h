@@ -1,6 +1,8 @@
-/* A snapshot of everything that a join decision looked at, as JSON: saved as facts.json in the plan directory at each
- * decision, read back by `etcd-usher explain`. What is not in the JSON is unknown in the facts. No secrets: addresses,
- * IDs, names. */
+/*
+ * Serializes the inputs of a join decision as JSON. They are saved as facts.json in the plan directory at each
+ * decision, and read back by `etcd-usher explain`. A fact that is missing from the JSON is unknown. The file holds
+ * addresses, IDs and names, but no secrets.
+ */
 #ifndef USHER_JOIN_FACTS_JSON_H
 #define USHER_JOIN_FACTS_JSON_H
 
@@ -12,12 +14,14 @@
 USHER_MUST_CHECK bool facts_json_write(const struct join_facts *facts, struct bounded_text *out_text,
                                        struct usher_error *err);
 
-/* Storage that read facts point into; large, so the caller allocates it. */
+/* Storage that the parsed facts point into. It is large, so the caller allocates it. */
 struct facts_storage {
     struct cluster_view view;
     struct set_record record;
 };
-/* `out` and `storage` are zeroed first. False (err names the bad value): nothing in `out` may be used. */
+/*
+ * Parses facts, after zeroing `out` and `storage`. On failure err names the invalid value, and `out` must not be used.
+ */
 USHER_MUST_CHECK bool facts_json_read(const char *text, size_t length_bytes, struct facts_storage *storage,
                                       struct join_facts *out, struct usher_error *err);
 

@@ -1,5 +1,7 @@
-/* What a decision says to a person: what was seen, what it means, what to do next, and the exact permit command where
- * one would help. */
+/*
+ * Builds the message for a join decision: what was seen, what it means, what to do next, and the exact command for a
+ * permit where one would help.
+ */
 #ifndef USHER_JOIN_MESSAGE_H
 #define USHER_JOIN_MESSAGE_H
 
@@ -9,17 +11,17 @@
 #include "usher/settings/settings.h"
 #include "usher/util/bounded_text.h"
 
-/* Extra words of this machine that the facts do not hold; any may be NULL or empty. */
+/* Local details that are not part of the facts. Any of them may be NULL or empty. */
 struct message_details {
     const char *wal_problem, *place_detail, *record_problem, *notes_problem, *set_record;
-    const char *restore_advice; /* replaces the remedy where only a restore helps; NULL or "" = none */
-    const char *whom;           /* for whom or what a join waits, with names and numbers: said in the first sentence */
+    const char *restore_advice;           /* replaces the remedy where only a restore helps; NULL or "" = none */
+    const char *whom;                     /* what the join waits for, with names and numbers; it begins the evidence */
     const char *data_dir, *pod_namespace; /* for the permit command */
     struct member_id
-        gone_learner; /* whom this join waits for, when nothing listens where it should be, for long; 0 = none */
+        gone_learner; /* the learner that blocks this join, if its peer port has long been closed; 0 = none */
 };
 
-/* One paragraph, no newline at its end; cut at out_bytes. */
+/* Writes one paragraph without a trailing newline, truncated to out_bytes. */
 void message_for_join(const struct join_facts *facts, const struct join_decision *decision,
                       const struct message_details *details, char *out_text, size_t out_bytes);
 /* "http://10.0.0.1:2379: unreachable (...); http://10.0.0.2:2379: no quorum" */

@@ -1,18 +1,23 @@
-/* Versions of etcd as facts of a join: ours before anything is registered, and each member's. */
+/* Collects etcd versions for the join decision: the local one, before the member is added, and each member's. */
 #ifndef USHER_JOIN_OBSERVE_VERSION_H
 #define USHER_JOIN_OBSERVE_VERSION_H
 
 #include "usher/join/usher.h"
 #include "usher/join/version_watch.h"
 
-/* The launcher stands in etcd's container: it leaves here what its etcd says of itself, one line. Better than any tag.
+/*
+ * The launcher, which runs in etcd's container, writes etcd's version here as one line. It is more reliable than an
+ * image tag.
  */
 #define ETCD_VERSION_FILE "etcd-version"
 
 enum { VERSIONS_LOOK_MS = 1000, VERSIONS_KEPT_MS = 10 * 1000, LOG_READ_MS = 1000 };
 
-/* After each look: keeps what it told, and adds to the members of the view's list what is known of each. With an empty
- * volume it asks whoever has not told for VERSIONS_KEPT_MS, in parallel. Data asks nobody. */
+/*
+ * Call this after each poll. Caches the reported versions, and copies the known ones into the view's member list. With
+ * an empty volume, it also queries in parallel the members that have not reported for VERSIONS_KEPT_MS. With data it
+ * sends no requests.
+ */
 void observe_member_versions(struct usher *usher);
 
 #endif

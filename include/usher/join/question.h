@@ -1,6 +1,8 @@
-/* The question that a pod asks a person: a decision that a permit would let pass. It is published for `kubectl usher
- * approve`, as one JSON object with "reason", "message", "seen", "next", "permit" (such as "archive=570cef034c4d201")
- * and "config_map" (null unless the set record is a ConfigMap). */
+/*
+ * A pod's request for approval: a decision that a permit would unblock. It is published for `kubectl usher approve`, as
+ * one JSON object with "reason", "message", "seen", "next", "permit" (such as "archive=570cef034c4d201") and
+ * "config_map" (null unless the set record is a ConfigMap).
+ */
 #ifndef USHER_JOIN_QUESTION_H
 #define USHER_JOIN_QUESTION_H
 
@@ -17,7 +19,7 @@ json_t *question_fields(const struct settings *settings, const struct join_decis
 void question_publish(struct usher *usher, const struct join_decision *decision, const char *message);
 void question_withdraw(struct usher *usher);
 
-/* TEXT_FILE_ABSENT: the pod asks nothing. */
+/* Reads question.json. TEXT_FILE_ABSENT means that no approval is pending. */
 USHER_MUST_CHECK enum text_file_state question_read(const struct settings *settings, struct bounded_text *out_text,
                                                     struct usher_error *err);
 

@@ -1,4 +1,4 @@
-/* What each member last said of its etcd, from look to look (observe_version.c). */
+/* Caches the etcd version that each member last reported, across polls (observe_version.c). */
 #ifndef USHER_JOIN_VERSION_WATCH_H
 #define USHER_JOIN_VERSION_WATCH_H
 
@@ -7,20 +7,20 @@
 
 #include "usher/core/cluster/member_list.h"
 
-/* Of a member of the last list. What it said holds until it says otherwise: who keeps silent has not changed. */
+/* One member of the last list. An unresponsive member is assumed to run the version that it last reported. */
 struct told_version {
     struct member_id member;
-    char version[VERSION_BYTES]; /* "" = it never told */
-    bool was_asked;              /* by itself, beyond the looks */
-    char answers_at[URL_BYTES];  /* and there it did; "" = it did not */
-    int64_t at_ms;               /* when it last told, or was asked */
+    char version[VERSION_BYTES]; /* "" = never reported */
+    bool was_asked;              /* it has reported, or was queried directly, outside a poll */
+    char answers_at[URL_BYTES];  /* where it responded to that query; "" = it did not */
+    int64_t at_ms;               /* when it last reported, or was queried */
 };
 
-/* Zeroed at first. */
+/* Initially zeroed. */
 struct version_watch {
-    bool was_warned; /* that ours is not known */
+    bool was_warned; /* the warning that the local version is unknown was logged */
     struct cluster_id cluster;
-    char downgrade_to[VERSION_BYTES]; /* the last word of those that tell (3.6 and newer); "" = none is on */
+    char downgrade_to[VERSION_BYTES]; /* last reported downgrade target (3.6 and later); "" = none */
     size_t count;
     struct told_version told[MEMBERS_MAX];
 };

@@ -1,5 +1,4 @@
-/* For whom or what a join waits, in words for people: IDs, slots, URLs and numbers that a reason's sentence cannot
- * know. */
+/* Describes what a join waits for, with the IDs, slots, URLs and numbers that a reason's fixed text lacks. */
 #ifndef USHER_JOIN_WAIT_DETAILS_H
 #define USHER_JOIN_WAIT_DETAILS_H
 
@@ -8,22 +7,30 @@
 
 enum { WHOM_BYTES = 768 };
 
-/* "" where the sentence says it all. Asks nobody. */
+/* Writes the details of a decision, or "" if the reason's text is enough. Sends no requests. */
 void whom_describe(const struct usher *usher, const struct join_decision *decision, char *out, size_t out_bytes);
 
-/* etcd, asked at `address`, refused a member add as "unhealthy cluster": which voters are away, and the ways out. Asks
- * the voters, and may take a second or two. */
+/*
+ * After etcd at `address` has refused a member add with "unhealthy cluster": describes the unavailable voters and the
+ * remedies. Queries the voters, which may take a second or two.
+ */
 void whom_describe_away(const struct usher *usher, const char *address, char *out, size_t out_bytes);
 
-/* For two minutes nothing has listened at any peer URL of the learner that we wait for, or they have no name: 0 in any
- * other case, for who copies a large database takes long, too. Asks there every ten seconds. */
+/*
+ * Returns the learner that blocks us if its peer URLs have refused connections, or not resolved, for two minutes.
+ * Otherwise returns 0, because copying a large database also takes long. Probes every 10 s.
+ */
 struct member_id whom_is_gone(struct usher *usher);
 
-/* Before a cluster is given up: where its keys may still be, as sentences. On a disk that is attached late, or, as they
- * were then, with a member that left. */
+/*
+ * Appends where the keys may still be, before a cluster is abandoned: on a disk that is mounted late or, in an older
+ * state, on the volume of a removed member.
+ */
 void whom_may_have_data(const struct join_facts *facts, struct bounded_text *text);
 
-/* Before a member is taken out as this machine's former one: it may be another machine's, whose --peer-url was copied.
+/*
+ * Appends a warning, before a member is removed as this machine's previous one, that it may belong to another machine
+ * whose --peer-url was copied.
  */
 void whom_may_be_another(const struct join_facts *facts, const struct join_decision *decision,
                          struct bounded_text *text);
