@@ -59,7 +59,7 @@ bool bare_database_is_one(const struct bare_database *file)
     uint64_t page = page_bytes(file);
     int newest = transaction(file, 1) > transaction(file, 0) ? 1 : 0;
 
-    /* etcd tells a file with a checksum by its size modulo 512. */
+    /* etcd recognizes a file with a checksum by its size modulo 512. */
     return format_detect(file->metas[0], BARE_META_BYTES)->kind == FORMAT_BBOLT && page > 0 &&
            page % PAGE_MIN_BYTES == 0 && file->bytes % page == 0 && file->bytes / page >= page_count(file, newest) &&
            !was_snapshot(file);

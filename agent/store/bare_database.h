@@ -1,4 +1,5 @@
-/* Tells a copy of member/snap/db, which never had a checksum, from a snapshot that lost its checksum in transit. */
+/* Distinguishes a bare database (a copy of member/snap/db, which never had a checksum) from a snapshot that lost its
+ * checksum in transit. */
 #ifndef USHER_STORE_BARE_DATABASE_H
 #define USHER_STORE_BARE_DATABASE_H
 
@@ -17,8 +18,8 @@ struct bare_database {
 
 /* Observes the next piece of the file. */
 void bare_database_add(struct bare_database *file, const void *piece, size_t bytes);
-/* After the last piece: is it a bbolt file of whole pages, with all pages in use, that did not come from etcd's
- * Snapshot call? */
+/* After the last piece, returns true for a bbolt file that has only complete pages, contains every page in use, and did
+ * not come from etcd's Snapshot call. */
 bool bare_database_is_one(const struct bare_database *file);
 
 #endif

@@ -10,7 +10,7 @@
 
 static bool begins(const char *text, const char *with) { return strncasecmp(text, with, strlen(with)) == 0; }
 
-/* "s3.eu-central-1.amazonaws.com/x" as a file's name would be a surprise, "backup/x" is none. */
+/* A URL such as "https://s3.eu-central-1.amazonaws.com/x" is a mistyped location, whereas "backup/x" is a file name. */
 bool store_place_is_meant(const char *text)
 {
     text += strspn(text, " \t\r\n\"'");
@@ -26,7 +26,7 @@ static bool refuse(const char *text, const char *cause, struct usher_error *err)
     return false;
 }
 
-/* What libcurl, a server or a file system would take for something else. NULL = nothing. */
+/* Returns why libcurl, a server or a file system would misinterpret the path, or NULL if it is safe. */
 static const char *what_is_odd(const char *path)
 {
     size_t length;
@@ -50,7 +50,7 @@ static bool names_one(const char *path)
     return length > 3 && strcmp(path + length - 3, ".db") == 0;
 }
 
-/* `path` without a slash behind it. */
+/* Validates `path`, and stores it without a trailing slash. */
 static bool take_path(const char *text, const char *path, struct store_place *out, struct usher_error *err)
 {
     size_t length = strlen(path);
@@ -101,7 +101,7 @@ static bool parse_file(const char *text, struct store_place *out, struct usher_e
 {
     const char *path = text + strlen("file:");
 
-    if (strncmp(path, "///", 3) == 0) /* as a URL */
+    if (strncmp(path, "///", 3) == 0) /* the URL form, file:///DIR */
         path += 2;
     if (path[0] != '/' || path[1] == '/')
         return refuse(text, "\"file:\" must be followed by an absolute path that starts with a single slash", err);

@@ -1,4 +1,4 @@
-/* Snapshots in a bucket. Every function retries transient failures (s3_retry.h). */
+/* Reads, writes and lists snapshots in an S3 bucket. Every function retries transient failures (s3_retry.h). */
 #ifndef USHER_STORE_S3_H
 #define USHER_STORE_S3_H
 
@@ -10,11 +10,11 @@
 #define S3_SINGLE_BYTES ((uint64_t)(5 * 1024 - 5) * 1024 * 1024)
 enum { S3_PART_BYTES = 8 * 1024 * 1024, S3_SMALL_BYTES = 1024 * 1024 };
 
-/* What failed attempts have shown. It outlives a write, so that the restarted one does better. */
+/* What failed attempts have revealed about the server. It outlives a write, so that a restarted write can adapt. */
 struct s3_write_mode {
     bool is_buffered;     /* send from memory, with Content-MD5, and in parts if necessary */
     bool omits_condition; /* the server rejects If-None-Match */
-    bool may_have_landed; /* an attempt sent the whole object and got no verdict */
+    bool may_have_landed; /* an attempt sent the whole object, and its outcome is unknown */
     struct s3_retry restarts;
 };
 
@@ -36,7 +36,7 @@ struct s3_write {
     size_t last_bytes;
     /* After a failure: */
     bool is_taken;           /* another object has this name */
-    bool has_new_mode;       /* a restart would go differently */
+    bool has_new_mode;       /* a restart would use a different upload mode */
     enum s3_failure failure; /* of a request that cannot be replayed */
 };
 
@@ -50,16 +50,15 @@ struct s3 {
     struct s3_write write;
 };
 
-/* --- requests that can be replayed (s3_read.c)
- * ------------------------------------------------------------------------------------------- */
-/* Runs the request until it succeeds or fails for good. `place` is its subject in messages. Either way *out_call holds
- * the last attempt; end it with s3_call_end(). */
+/* --- requests that can be replayed (s3_read.c) -------------------------------------------------------------------- */
+/* Runs the request until it succeeds or fails permanently. `place` is the location named in error messages. In both
+ * cases *out_call holds the last attempt; release it with s3_call_end(). */
 USHER_MUST_CHECK bool s3_ask(struct s3 *s3, const struct s3_request *request, const struct store_place *place,
                              const struct store_limits *limits, struct s3_call *out_call, struct usher_error *err);
 
-/* --- writing (s3_write.c)
- * ---------------------------------------------------------------------------------------------------------------- */
-/* `is_new_name`: the name is made of the time, revision and cluster, so it cannot belong to an older snapshot. */
+/* --- writing (s3_write.c) ----------------------------------------------------------------------------------------- */
+/* These implement the store_write functions of store.h. `is_new_name` means that the name was generated from the time,
+ * revision and cluster, so it cannot belong to an older snapshot. */
 USHER_MUST_CHECK bool s3_write_begin(struct s3 *s3, const struct store_place *target, bool is_new_name, uint64_t bytes,
                                      const struct store_limits *limits, struct usher_error *err);
 USHER_MUST_CHECK bool s3_write_add(struct s3 *s3, const void *data, size_t bytes, struct usher_error *err);
@@ -67,8 +66,7 @@ USHER_MUST_CHECK bool s3_write_keep(struct s3 *s3, struct usher_error *err);
 bool s3_write_may_restart(struct s3 *s3); /* see store_write_may_restart() */
 void s3_write_drop(struct s3 *s3);
 
-/* --- reading (s3_list.c, s3_read.c)
- * ------------------------------------------------------------------------------------------------------ */
+/* --- reading (s3_list.c, s3_read.c) ------------------------------------------------------------------------------- */
 USHER_MUST_CHECK bool s3_walk(struct s3 *s3, const struct store_place *folder, const struct store_limits *limits,
                               const struct folder_visitor *visitor, struct usher_error *err);
 USHER_MUST_CHECK bool s3_stat(struct s3 *s3, const struct store_place *object, const struct store_limits *limits,

@@ -45,7 +45,7 @@ static const char *domain_of_aws(const char *region)
     return "amazonaws.com";
 }
 
-/* AWS wants the bucket in the host's name, save where a dot in it would not fit the certificate. */
+/* AWS prefers virtual-hosted-style URLs, but a bucket name with a dot would not match its wildcard certificate. */
 static void address_of_aws(const char *bucket, enum s3_addressing addressing, struct s3_access *out)
 {
     char host[S3_REGION_BYTES + 32];
@@ -132,7 +132,8 @@ static bool read_encryption(const struct s3_settings *settings, struct s3_access
     return true;
 }
 
-/* Google Cloud Storage rejects x-amz-* headers beside its own, and its token is as good as a password. */
+/* Google Cloud Storage rejects x-amz-* headers alongside its own, and its bearer token is as sensitive as a
+ * password. */
 static bool check_bearer(const struct s3_access *access, struct usher_error *err)
 {
     if (access->encryption != NULL)

@@ -1,4 +1,4 @@
-/* Where an S3 server answers for a bucket, and the keys that sign for it. */
+/* The URL of an S3 bucket, and the credentials that sign requests to it. */
 #ifndef USHER_STORE_S3_ACCESS_H
 #define USHER_STORE_S3_ACCESS_H
 
@@ -9,21 +9,21 @@
 enum { S3_URL_BYTES = PATH_BYTES + STORE_BUCKET_BYTES + 16, S3_REGION_BYTES = 64 };
 
 struct s3_access {
-    char base[S3_URL_BYTES]; /* of the bucket, without a slash behind it; "/KEY" follows */
+    char base[S3_URL_BYTES]; /* the bucket's URL without a trailing slash; "/KEY" is appended */
     char host[S3_URL_BYTES]; /* HOST or HOST:PORT, as in the Host header */
     size_t origin_bytes;     /* length of the scheme, host and port in `base` */
-    bool host_may_be_bucket; /* the endpoint starts with "BUCKET.", and nothing says whether that is a coincidence */
+    bool host_may_be_bucket; /* the endpoint starts with "BUCKET.", which may or may not be a coincidence */
     const char *encryption;  /* value of x-amz-server-side-encryption; NULL = none */
     char kms_key_id[PATH_BYTES];
     char region[S3_REGION_BYTES], cacert[PATH_BYTES];
     char key[S3_KEY_BYTES], secret[S3_KEY_BYTES], token[S3_TOKEN_BYTES]; /* "" = no session token */
-    struct s3_identity identity;      /* if there is one, s3_renew() fills in those three */
-    struct deadline renewal, expires; /* of its credentials; zeroed = there are none yet */
+    struct s3_identity identity;      /* if set, s3_renew() fills in key, secret and token */
+    struct deadline renewal, expires; /* of the temporary credentials; zeroed = none obtained yet */
 };
 
 /* Reads the address from the settings, and static credentials as s3_credentials_read() does. If there are none, it
- * selects an identity with s3_identity_select(). It sends no request. False: err names what is missing or mistyped, and
- * contains no secret. */
+ * selects an identity with s3_identity_select(). It sends no request. On failure, err names the missing or invalid
+ * setting, and contains no secret. */
 USHER_MUST_CHECK bool s3_access_read(const char *bucket, const struct s3_settings *settings, char *const environment[],
                                      struct s3_access *out, struct usher_error *err);
 /* Fills in key, secret and token from the first of:

@@ -12,9 +12,7 @@
 
 enum { TURN_MS = 200, CONNECT_MS = 30 * 1000, KEEPALIVE_S = 15, ANSWER_TIMES = 5 };
 
-/* --- texts
- * -------------------------------------------------------------------------------------------------------------------------------
- */
+/* --- encoding ----------------------------------------------------------------------------------------------------- */
 void s3_encode(const char *text, const char *also_kept, struct bounded_text *out)
 {
     for (; *text != '\0'; text++) {
@@ -25,8 +23,7 @@ void s3_encode(const char *text, const char *also_kept, struct bounded_text *out
     }
 }
 
-/* --- what libcurl calls
- * ------------------------------------------------------------------------------------------------------------------ */
+/* --- libcurl callbacks -------------------------------------------------------------------------------------------- */
 static size_t give(char *room, size_t size, size_t count, void *self)
 {
     struct s3_call *call = self;
@@ -66,7 +63,7 @@ static size_t take(char *piece, size_t size, size_t count, void *self)
     if (call->request.skips_body && status == 200)
         return 0;
     if (call->request.take == NULL || (status != 200 && status != 206)) {
-        (void)bounded_text_add(&call->reply, piece, bytes); /* of a long page its beginning is enough */
+        (void)bounded_text_add(&call->reply, piece, bytes); /* a long error page may be truncated */
         return bytes;
     }
     skipped = status == 200 ? skip_repeated(call, bytes) : 0;
@@ -79,8 +76,7 @@ static size_t take(char *piece, size_t size, size_t count, void *self)
     return call->has_told ? 0 : bytes;
 }
 
-/* --- how it is put together
- * -------------------------------------------------------------------------------------------------------------- */
+/* --- building the request ----------------------------------------------------------------------------------------- */
 static bool add_header(struct s3_call *call, const char *name, const char *value)
 {
     char line[S3_TOKEN_BYTES + 64];
@@ -187,7 +183,7 @@ static bool set_method(struct s3_call *call)
            curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method) == CURLE_OK;
 }
 
-/* A proxy is taken from the variables that all programs have for it: a bucket may lie outside. */
+/* libcurl honors the standard proxy variables here, because the bucket may be outside the local network. */
 static bool set_way(struct s3_call *call)
 {
     CURL *easy = call->easy;
@@ -243,9 +239,7 @@ const char *s3_call_header(const struct s3_call *call, const char *name)
     return curl_easy_header(call->easy, name, 0, CURLH_HEADER, -1, &header) == CURLHE_OK ? header->value : "";
 }
 
-/* --- how it runs
- * -------------------------------------------------------------------------------------------------------------------------
- */
+/* --- running the request ------------------------------------------------------------------------------------------ */
 static void note_end(struct s3_call *call)
 {
     const CURLMsg *message;
@@ -268,8 +262,9 @@ static void add_seen(struct usher_error *err, const char *host, double megabytes
                  megabytes);
 }
 
-/* False: it has to end, and err says why. What libcurl and the kernel hold has still to go out when all was given, and
- * a server puts large parts together then. */
+/* Returns false, and sets err, if the call must be aborted. The idle timeout is longer once the whole body has been
+ * handed over: libcurl and the kernel still have to flush their buffers, and the server may be assembling large
+ * parts. */
 static bool may_go_on(struct s3_call *call)
 {
     int64_t silence_ms = call->limits->silence_ms > 0 ? call->limits->silence_ms : STORE_SILENCE_MS;
@@ -291,7 +286,7 @@ static bool may_go_on(struct s3_call *call)
     return !call->has_told;
 }
 
-/* Some of it. False: it has failed, and is not over. */
+/* Runs one iteration of the transfer. Returns false if the call failed before libcurl completed it. */
 static bool turn(struct s3_call *call)
 {
     int running = 0;
@@ -312,7 +307,7 @@ bool s3_call_push(struct s3_call *call, const void *data, size_t bytes, struct u
     call->err = err;
     call->piece = data;
     call->piece_bytes = bytes;
-    call->moved_at_ms = monotonic_ms(); /* who pushes may have been waiting for etcd */
+    call->moved_at_ms = monotonic_ms(); /* the caller may have been waiting for etcd */
     if (call->is_paused) {
         call->is_paused = false;
         (void)curl_easy_pause(call->easy, CURLPAUSE_CONT);
@@ -321,7 +316,7 @@ bool s3_call_push(struct s3_call *call, const void *data, size_t bytes, struct u
         if (!turn(call))
             return false;
     call->is_unconfirmed = call->piece_bytes > 0 && call->status >= 200 &&
-                           call->status < 300; /* it cannot have stored what it did not read */
+                           call->status < 300; /* The server cannot have stored data that it did not read. */
     return call->piece_bytes == 0;
 }
 
@@ -353,9 +348,7 @@ bool s3_call_finish(struct s3_call *call, struct usher_error *err)
     return !call->is_unconfirmed;
 }
 
-/* --- what came of it
- * ---------------------------------------------------------------------------------------------------------------------
- */
+/* --- examining the outcome ---------------------------------------------------------------------------------------- */
 bool s3_call_has_response(const struct s3_call *call)
 {
     return call->is_over && !call->has_told &&

@@ -12,21 +12,22 @@
 enum { S3_REPLY_BYTES = 64 * 1024 }; /* enough for any response but a listing or an object */
 
 struct s3_request {
-    const char *method;     /* "PUT": its body is pushed; "GET"; "POST"; "DELETE" */
-    const char *key;        /* of the object, as it is; "" = the bucket */
-    const char *query;      /* encoded and in order; NULL = none */
-    const char *body;       /* of POST */
-    uint64_t length_bytes;  /* of PUT */
-    const char *sum;        /* of PUT: the MD5 of its body, in base64; NULL = it is not known before */
-    bool replaces_nothing;  /* refused where the object exists */
-    const void *data;       /* of PUT: the whole body, for s3_ask() */
+    const char *method;     /* "GET", "POST", "DELETE", or "PUT", whose body is sent with s3_call_push() */
+    const char *key;        /* the object key, not encoded; "" = the bucket */
+    const char *query;      /* percent-encoded and sorted; NULL = none */
+    const char *body;       /* POST only */
+    uint64_t length_bytes;  /* PUT only: the size of the body */
+    const char *sum;        /* PUT only: the MD5 of the body, in base64; NULL = not known in advance */
+    bool replaces_nothing;  /* conditional write: fails if the object exists */
+    const void *data;       /* PUT only: the complete body, for s3_ask() */
     const char *result;     /* the closing tag that confirms success; NULL = none is expected */
     bool stores_object;     /* its success makes the object visible */
     bool sets_encryption;   /* it carries the server-side encryption headers, if any are configured */
-    bool skips_body;        /* of GET: succeeds as soon as the body starts */
-    size_t max_reply_bytes; /* of what is not taken */
-    uint64_t from_bytes;    /* of GET: so much of it is there already */
-    /* For a reply of any length. The first piece comes with the whole length, 0 = not known. */
+    bool skips_body;        /* GET only: succeeds as soon as the body starts */
+    size_t max_reply_bytes; /* limit for a response body that is not passed to `take` */
+    uint64_t from_bytes;    /* GET only: the offset at which to resume */
+    /* Optional callback that receives a response body of any length, piece by piece. `length_bytes` is the
+     * Content-Length; 0 = unknown. */
     bool (*take)(void *self, const void *piece, size_t bytes, uint64_t length_bytes, struct usher_error *err);
     void *self;
 };
@@ -43,24 +44,24 @@ struct s3_call {
     uint64_t sent_bytes, taken_bytes;
     uint64_t skipped_bytes; /* of a response that ignores the requested range */
     bool is_paused, is_over;
-    bool has_stalled;    /* the silence limit ended it */
+    bool has_stalled;    /* the idle timeout expired */
     bool is_unconfirmed; /* a 2xx response without proof that S3 carried the request out */
     int64_t moved_at_ms;
     struct bounded_text reply;
-    CURLcode result; /* of one that is over */
+    CURLcode result; /* valid once is_over is set */
     long status;
-    struct usher_error *err; /* of the function that runs */
-    bool has_told;           /* err has the cause already: ours, not the server's */
+    struct usher_error *err; /* borrowed from the s3_call function in progress */
+    bool has_told;           /* the failure was detected locally, and err already describes it */
     char problem[CURL_ERROR_SIZE];
 };
 
-/* Everything is borrowed until s3_call_end(), which belongs to each call that was begun, also in vain. Nothing goes out
- * yet. */
+/* Prepares the request without sending anything. The arguments are borrowed until s3_call_end(), which must be called
+ * even if this fails. */
 USHER_MUST_CHECK bool s3_call_begin(struct s3_call *call, const struct s3_access *access,
                                     const struct store_limits *limits, const struct s3_request *request,
                                     struct usher_error *err);
-/* Returns when libcurl has taken it. False: the server answered before, or somebody kept silent: s3_call_explain() has
- * the cause. */
+/* Sends part of a PUT body, and blocks until libcurl has consumed it. Returns false if the server responded early or
+ * the transfer failed or stalled; s3_call_explain() then reports the cause. */
 USHER_MUST_CHECK bool s3_call_push(struct s3_call *call, const void *data, size_t bytes, struct usher_error *err);
 /* Waits for the whole response. True only if it confirms success: a 2xx status, no error inside it, an ETag for a PUT,
  * and the request's result element. */
@@ -69,19 +70,19 @@ void s3_call_end(struct s3_call *call);
 /* The value of a response header, or "". Valid until the next call of this function or s3_call_end(). */
 const char *s3_call_header(const struct s3_call *call, const char *name);
 
-/* These examine a call that failed. */
-bool s3_call_has_response(
-    const struct s3_call *call); /* its status is valid; a refusal counts even if the connection then broke */
+/* The next four examine a failed call. This one returns true if its HTTP status is valid; an error response counts
+ * even if the connection then broke. */
+bool s3_call_has_response(const struct s3_call *call);
 bool s3_call_has_code(const struct s3_call *call, const char *code);
-bool s3_call_needs_renewal(
-    const struct s3_call *call); /* the server rejects the temporary credentials of an identity */
+/* The server rejects the temporary credentials of an identity. */
+bool s3_call_needs_renewal(const struct s3_call *call);
 bool s3_call_rejects_condition(const struct s3_call *call); /* the server does not support If-None-Match */
 
-/* For a query: %XX for all but letters, digits and -._~ */
+/* Percent-encodes `text`: every byte becomes %XX, except letters, digits, -._~ and the characters in `also_kept`. */
 void s3_encode(const char *text, const char *also_kept, struct bounded_text *out);
 
-/* Why it failed, in the server's own words, what that means and what to do, into err; always false. `place` is what the
- * call is about. */
+/* Sets err to the cause of a failed call: the server's own message, what it means and what to do. `place` is the
+ * location named in the message. Always returns false. */
 bool s3_call_explain(const struct s3_call *call, const struct store_place *place, struct usher_error *err);
 
 #endif

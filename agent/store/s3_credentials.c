@@ -13,9 +13,9 @@
 
 enum { CREDENTIALS_BYTES = 64 * 1024, S3_PROBLEM_BYTES = 1200 };
 
-#define BYTE_ORDER_MARK "\xef\xbb\xbf" /* of an editor on Windows */
+#define BYTE_ORDER_MARK "\xef\xbb\xbf" /* written by some Windows editors */
 
-/* Without what a file, a YAML block or an editor left around it. It is never repeated in a message. */
+/* Trims the whitespace that a file, a YAML block or an editor may have added. The value never appears in a message. */
 static bool take_secret(const char *name, const char *text, size_t length, char *out, size_t out_bytes,
                         struct usher_error *err)
 {
@@ -46,7 +46,7 @@ static bool take_variable(char *const environment[], const char *name, char *out
     return take_secret(name, text, strlen(text), out, out_bytes, err);
 }
 
-/* A line NAME = VALUE of the profile's section. */
+/* Parses a line NAME = VALUE in the profile's section. */
 static bool take_line(const char *line, size_t length, struct s3_access *out, struct usher_error *err)
 {
     static const char *const names[] = {"aws_access_key_id", "aws_secret_access_key", "aws_session_token"};
@@ -65,7 +65,7 @@ static bool take_line(const char *line, size_t length, struct s3_access *out, st
     return true;
 }
 
-/* `profile` NULL: all lines count. */
+/* If `profile` is NULL, the lines of all sections are used. */
 static bool take_profile(const char *text, const char *profile, struct s3_access *out, struct usher_error *err)
 {
     bool is_ours = profile == NULL;
@@ -200,7 +200,7 @@ static bool take_usual(const struct s3_settings *settings, char *const environme
     if (file[0] == '\0' && home[0] != '\0' && settings->identity == S3_IDENTITY_UNKNOWN && access(usual, F_OK) == 0)
         file = usual;
     if (out->key[0] == '\0' && out->secret[0] == '\0' && file[0] != '\0') {
-        out->token[0] = '\0'; /* it belongs to other keys */
+        out->token[0] = '\0'; /* it belongs to different credentials */
         return take_file(file, profile[0] != '\0' ? profile : "default", out, err);
     }
     return true;

@@ -21,9 +21,7 @@ const char *s3_variable(char *const environment[], const char *name)
     return "";
 }
 
-/* --- addresses
- * ---------------------------------------------------------------------------------------------------------------------------
- */
+/* --- addresses ---------------------------------------------------------------------------------------------------- */
 struct origin {
     bool is_https;
     char host[HOST_BYTES];
@@ -89,9 +87,7 @@ static bool set_url(const char *variable, const char *first, const char *second,
     return store_refuse(err, what, "correct the variable; it must not contain quotes, spaces or a user name");
 }
 
-/* --- the four services
- * -------------------------------------------------------------------------------------------------------------------
- */
+/* --- the four services -------------------------------------------------------------------------------------------- */
 static bool copy_variable(char *const environment[], const char *name, char *out, size_t out_bytes,
                           struct usher_error *err)
 {

@@ -29,9 +29,7 @@ const char *s3_identity_name(const struct s3_identity *identity);
 /* Whether a token may be sent to this URL: it uses HTTPS, or its host is a loopback address. */
 bool s3_url_is_confidential(const char *url);
 
-/* --- responses
- * ---------------------------------------------------------------------------------------------------------------------------
- */
+/* --- responses ---------------------------------------------------------------------------------------------------- */
 struct s3_temporary_credentials {
     char key[S3_KEY_BYTES], secret[S3_KEY_BYTES]; /* "" for GKE */
     char token[S3_TOKEN_BYTES];                   /* the session token, or GKE's OAuth access token */

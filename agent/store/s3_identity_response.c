@@ -124,9 +124,7 @@ bool s3_identity_parse_role(const char *body, char out[S3_ROLE_NAME_BYTES])
     return true;
 }
 
-/* --- errors
- * ------------------------------------------------------------------------------------------------------------------------------
- */
+/* --- errors ------------------------------------------------------------------------------------------------------- */
 static void copy_either(const json_t *object, const char *name, const char *other_name, char *out, size_t out_bytes)
 {
     const json_t *value = json_is_string(json_object_get(object, name)) ? json_object_get(object, name)

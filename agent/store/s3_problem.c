@@ -1,4 +1,4 @@
-/* Why S3 did not do it: what it said, what that means, and what to do. */
+/* Explains a failed S3 request: the server's response, what it means, and what to do. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 
 enum { WORD_BYTES = 512, LINE_BYTES = STORE_TEXT_BYTES + 256 };
 
-/* In both texts %p is the place, %b the bucket, %h the server, %i the identity. */
+/* In `headline` and `next`, %p is the location, %b the bucket, %h the server and %i the identity. */
 struct advice {
     const char *code, *headline, *next;
 };
@@ -49,7 +49,7 @@ static const struct advice by_code[] = {
     {"InternalError", "%h reported an internal error", "try again, and check the server's log"},
 };
 
-/* Where no code came, or one that is not known. */
+/* Used if the response has no error code, or an unknown one. */
 static const struct {
     long status;
     struct advice advice;
@@ -126,7 +126,7 @@ static void fill(const struct answer *answer, const char *text, char out[LINE_BY
     }
 }
 
-/* `seen` is the other side's own word. */
+/* `seen` quotes the server or libcurl. */
 static bool tell(const struct answer *answer, const char *headline, const char *seen, const char *next,
                  struct usher_error *err)
 {
@@ -149,7 +149,7 @@ static bool tell_clock(const struct answer *answer, const char *seen, struct ush
     return tell(answer, headline, seen, "correct the clock that is wrong, and synchronize it with NTP", err);
 }
 
-/* With what says so comes the right region, of AWS itself. */
+/* AWS includes the correct region in these responses. */
 static bool is_about_region(const struct answer *answer)
 {
     return answer->region[0] != '\0' && strcmp(answer->region, answer->call->access->region) != 0 &&
@@ -280,7 +280,7 @@ static bool explain_answer(const struct answer *answer, struct usher_error *err)
     if (status == 401 || status == 403)
         return tell_denied(answer, reads, seen, err);
     for (size_t i = 0; i < sizeof by_status / sizeof by_status[0]; i++)
-        if (status == by_status[i].status && (reads || status != 404)) /* who writes asks for nothing that is there */
+        if (status == by_status[i].status && (reads || status != 404)) /* a write does not need an existing object */
             return tell(answer, by_status[i].advice.headline, seen, by_status[i].advice.next, err);
     return tell(answer, "%h rejected the request", seen,
                 answer->code[0] != '\0' ? "look up this error code in the server's documentation"

@@ -37,9 +37,7 @@ struct attempt {
     struct s3_temporary_credentials credentials;
 };
 
-/* --- errors
- * ------------------------------------------------------------------------------------------------------------------------------
- */
+/* --- errors ------------------------------------------------------------------------------------------------------- */
 static const struct {
     const char *name, *if_unreachable, *if_refused;
 } services[] = {
@@ -90,7 +88,7 @@ static enum s3_failure classify(const struct attempt *attempt)
     return s3_failure_of_status(attempt->status);
 }
 
-/* For a request that failed, or whose response is of no use. */
+/* Sets err for a request that failed or returned an unusable response. */
 static bool explain(struct attempt *attempt, struct usher_error *err)
 {
     enum s3_identity_kind kind = attempt->access->identity.kind;
@@ -114,9 +112,7 @@ static bool explain(struct attempt *attempt, struct usher_error *err)
                 attempt->status >= 500 || attempt->status == 429 ? "try again" : services[kind].if_refused, err);
 }
 
-/* --- one request
- * -------------------------------------------------------------------------------------------------------------------------
- */
+/* --- one request -------------------------------------------------------------------------------------------------- */
 static size_t collect(char *piece, size_t size, size_t count, void *self)
 {
     struct attempt *attempt = self;
@@ -202,9 +198,7 @@ static bool request(struct attempt *attempt, const char *method, const char *pat
     return (attempt->result == CURLE_OK && attempt->status == 200) || explain(attempt, err);
 }
 
-/* --- the four services
- * -------------------------------------------------------------------------------------------------------------------
- */
+/* --- the four services -------------------------------------------------------------------------------------------- */
 /* A container's token may contain spaces ("Basic ..."), but a line break would start another header. */
 static bool set_token(struct attempt *attempt, const char *source, const char *text, size_t length,
                       struct usher_error *err)
@@ -327,9 +321,7 @@ static bool obtain(struct attempt *attempt, const struct s3_access *access, cons
             explain(attempt, err));
 }
 
-/* --- renewal
- * -----------------------------------------------------------------------------------------------------------------------------
- */
+/* --- renewal ------------------------------------------------------------------------------------------------------ */
 static void install(struct s3_access *access, const struct s3_temporary_credentials *credentials)
 {
     memcpy(access->key, credentials->key, sizeof access->key);

@@ -46,7 +46,7 @@ static bool is_transient_response(const struct s3_call *call)
             return true;
     if (s3_failure_of_status(call->status) == S3_FAILURE_TRANSIENT || s3_call_needs_renewal(call))
         return true;
-    /* A result that breaks off after the 200 says nothing about the request. */
+    /* A response that is truncated after the 200 status leaves the outcome unknown. */
     return call->is_unconfirmed && call->request.result != NULL;
 }
 

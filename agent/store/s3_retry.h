@@ -7,7 +7,7 @@
 enum { S3_ATTEMPTS_MAX = 5, S3_BACKOFF_MS = 500 };
 
 enum s3_failure {
-    S3_FAILURE_UNKNOWN = 0, /* permanent, or caused by this side */
+    S3_FAILURE_UNKNOWN = 0, /* permanent, or a local error */
     S3_FAILURE_TRANSIENT,   /* the server is busy or failed, or the connection did, or the credentials need renewal */
     S3_FAILURE_TIMEOUT,     /* transient too, but every attempt takes long */
 };
@@ -22,7 +22,7 @@ enum s3_failure s3_failure_of(const struct s3_call *call);
 /* The same for any request: by libcurl's result if there was no response, else by its HTTP status. */
 enum s3_failure s3_failure_of_result(CURLcode result);
 enum s3_failure s3_failure_of_status(long status);
-/* Whether a call that failed sent everything that stores an object, and got no verdict. */
+/* Whether a failed call sent everything needed to store an object, so that its outcome is unknown. */
 bool s3_may_have_stored(const struct s3_call *call);
 
 /* Decides whether to try again, and sleeps if so: between half and all of `backoff_ms`, doubled for each earlier

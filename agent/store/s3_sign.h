@@ -25,7 +25,7 @@ struct s3_signed_request {
     size_t header_count;
 };
 
-/* Computes the value of the Authorization header. False without memory. */
+/* Computes the value of the Authorization header. Returns false if out of memory. */
 USHER_MUST_CHECK bool s3_sign(const struct s3_access *access, const struct s3_signed_request *request,
                               char out[S3_AUTHORIZATION_BYTES]);
 

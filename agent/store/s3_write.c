@@ -15,14 +15,13 @@
 
 enum { PARTS_BYTES = 4 * 1024 * 1024, ABORT_MS = 10 * 1000, STREAMED_ATTEMPTS = 2 };
 
-/* --- what a refusal shows
- * ---------------------------------------------------------------------------------------------------------------- */
+/* --- interpreting error responses --------------------------------------------------------------------------------- */
 static bool mentions(const struct s3_call *call, const char *text)
 {
     return strcasestr(bounded_text_c(&call->reply), text) != NULL;
 }
 
-/* Only a new name can do without the condition: it cannot belong to an older snapshot. */
+/* If-None-Match may be dropped only for a generated name, which cannot belong to an older snapshot. */
 static bool drop_condition(struct s3 *s3, const struct s3_call *call)
 {
     bool is_dropped = s3->write.is_new_name && s3_call_rejects_condition(call);
@@ -54,7 +53,7 @@ static bool exists_already(const struct s3 *s3, struct usher_error *err)
         err, "%s already exists, and was not overwritten" TEXT_NEXT "give the new snapshot another name", place);
 }
 
-/* Records what a restart can do about a call that failed for good. err has its explanation already. */
+/* Records whether a restart can help after a call failed permanently. err already describes the failure. */
 static bool note_failure(struct s3 *s3, const struct s3_call *call, struct usher_error *err)
 {
     bool has_response = s3_call_has_response(call);
@@ -71,10 +70,8 @@ static void note_success(struct s3 *s3, const struct s3_call *call)
     s3->write.is_encrypted |= s3_call_header(call, "x-amz-server-side-encryption")[0] != '\0';
 }
 
-/* --- buffered
- * ----------------------------------------------------------------------------------------------------------------------------
- */
-/* End *out_call either way. */
+/* --- buffered ----------------------------------------------------------------------------------------------------- */
+/* The caller must end *out_call, even on failure. */
 static bool ask(struct s3 *s3, struct s3_request *request, struct s3_call *out_call, struct usher_error *err)
 {
     request->key = s3->write.target->path;
@@ -229,9 +226,7 @@ static bool begin_buffered(struct s3 *s3, struct usher_error *err)
     return (s3->write.bytes <= s3->part_bytes && !s3->access.host_may_be_bucket) || begin_parts(s3, err);
 }
 
-/* --- streamed
- * ----------------------------------------------------------------------------------------------------------------------------
- */
+/* --- streamed ----------------------------------------------------------------------------------------------------- */
 static bool begin_stream(struct s3 *s3, struct usher_error *err)
 {
     const struct s3_request request = {.method = "PUT",
@@ -273,10 +268,9 @@ static bool finish_stream(struct s3 *s3, struct usher_error *err)
     return true;
 }
 
-/* --- either mode
- * -------------------------------------------------------------------------------------------------------------------------
- */
-/* Some servers ignore If-None-Match. Write-only credentials cannot look, and have to rely on it. */
+/* --- either mode -------------------------------------------------------------------------------------------------- */
+/* Some servers ignore If-None-Match, so check first. Write-only credentials cannot check, and have to rely on the
+ * header. */
 static bool name_is_free(struct s3 *s3, struct usher_error *err)
 {
     struct folder_item existing;

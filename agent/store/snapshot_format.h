@@ -1,4 +1,5 @@
-/* Recognizes a file's format by its first bytes; names say nothing, because every backup tool has its own. */
+/* Detects a file's format from its first bytes. File names are not used, because every backup tool has its own
+ * scheme. */
 #ifndef USHER_STORE_SNAPSHOT_FORMAT_H
 #define USHER_STORE_SNAPSHOT_FORMAT_H
 
@@ -12,7 +13,7 @@ enum format_kind {
     FORMAT_BBOLT,   /* etcd's database, with or without a trailing checksum */
     FORMAT_DEFLATE, /* gzip or zlib */
     FORMAT_ZIP,
-    FORMAT_FOREIGN, /* recognized, but not read */
+    FORMAT_FOREIGN, /* recognized, but not supported */
 };
 
 struct format {

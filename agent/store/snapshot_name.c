@@ -14,7 +14,7 @@ void snapshot_name_write(const struct snapshot_name *name, char out_text[SNAPSHO
              name->time / 1000000, name->time % 1000000, name->revision, name->cluster.value);
 }
 
-/* What snapshot_name_write() writes, letter by letter: a name that only looks like one of ours is somebody else's. */
+/* The parsed name is formatted again and must match exactly, so that another tool's similar name is not accepted. */
 bool snapshot_name_read(const char *text, struct snapshot_name *out)
 {
     struct snapshot_name name = {0};

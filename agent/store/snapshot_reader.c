@@ -62,9 +62,7 @@ bool arrival_add(struct arrival *arrival, const void *piece, size_t bytes, struc
     return unpack_add(arrival->unpack, piece, bytes, err) || fail(arrival, unpack_failure(arrival->unpack));
 }
 
-/* --- the verdict
- * -------------------------------------------------------------------------------------------------------------------------
- */
+/* --- verification ------------------------------------------------------------------------------------------------- */
 /* Installed kubectl plugins match "is no whole snapshot", and send the file again. */
 static bool verify_checksum(struct arrival *arrival, struct usher_error *err)
 {

@@ -23,8 +23,8 @@ struct arrival {
     uint64_t reserved_bytes; /* may be written before the free space is checked again */
 };
 
-/* `path` NULL = only verify. `name`, `limits` and `path` are borrowed. Call arrival_done() whatever the result.
- * After any failure, result.reason says why. */
+/* Starts reading a snapshot into the file `path`, or only verifying it if `path` is NULL. `name`, `limits` and `path`
+ * are borrowed. Call arrival_done() whatever the result. After any failure, result.reason says why. */
 USHER_MUST_CHECK bool arrival_begin(struct arrival *arrival, const char *name, const struct store_limits *limits,
                                     const char *path, struct usher_error *err);
 /* Fails early if a source of this size cannot fit on the volume. */
@@ -32,7 +32,7 @@ USHER_MUST_CHECK bool arrival_expect(struct arrival *arrival, uint64_t source_by
 USHER_MUST_CHECK bool arrival_add(struct arrival *arrival, const void *piece, size_t bytes, struct usher_error *err);
 /* Ends the input, verifies it, and fills in the result. */
 USHER_MUST_CHECK bool arrival_verify(struct arrival *arrival, struct usher_error *err);
-/* Gives the verified file its name. */
+/* Commits the verified file by renaming it to `path`. */
 USHER_MUST_CHECK bool arrival_keep(struct arrival *arrival, struct usher_error *err);
 void arrival_done(struct arrival *arrival);
 

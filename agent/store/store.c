@@ -55,9 +55,7 @@ const char *store_written(const struct store *store) { return store->written; }
 const char *store_fetched(const struct store *store) { return store->fetched; }
 const struct store_result *store_result(const struct store *store) { return &store->result; }
 
-/* --- a new snapshot
- * ----------------------------------------------------------------------------------------------------------------------
- */
+/* --- writing ------------------------------------------------------------------------------------------------------ */
 bool store_write_begin(struct store *store, const struct snapshot_name *name, uint64_t bytes,
                        const struct store_limits *limits, struct usher_error *err)
 {
@@ -110,9 +108,7 @@ bool store_write_may_restart(struct store *store)
                              : !store->place.is_one && lstat(store->target.path, &entry) == 0;
 }
 
-/* --- an old one
- * --------------------------------------------------------------------------------------------------------------------------
- */
+/* --- reading ------------------------------------------------------------------------------------------------------ */
 bool store_find_newest(struct store *store, const struct store_limits *limits, char out_text[STORE_TEXT_BYTES],
                        struct usher_error *err)
 {

@@ -1,4 +1,4 @@
-/* Snapshots in a directory: a volume of their own, or a share. */
+/* Stores snapshots in a directory, such as a dedicated volume or a network share. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -28,8 +28,8 @@ static bool no_directory(const char *directory, int number, struct usher_error *
                                                                  : "give this user read and write permission on it");
 }
 
-/* A directory that is missing is not made: mostly it is a volume that is not mounted, and the disk below it is the
- * wrong place. */
+/* A missing directory is not created: it usually means that a volume is not mounted, and the snapshot would end up on
+ * the underlying disk. */
 bool store_file_begin(struct store *store, uint64_t bytes, struct usher_error *err)
 {
     const char *path = store->target.path;
@@ -73,7 +73,7 @@ bool store_file_walk(const char *directory, const struct folder_visitor *visitor
         return no_directory(directory, errno, err);
     while (is_done && (errno = 0, entry = readdir(entries)) != NULL)
         is_done = visit_entry(entries, entry->d_name, visitor, err);
-    if (is_done && errno != 0) /* half of a list could hide the newest */
+    if (is_done && errno != 0) /* a partial listing could omit the newest snapshot */
         is_done = usher_error_errno(err, errno, "cannot read %s", directory);
     closedir(entries);
     return is_done;

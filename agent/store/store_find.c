@@ -60,8 +60,7 @@ bool store_probe_single(const struct store *store, bool is_listed, bool *out_is_
     return false;
 }
 
-/* --- a folder without our names
- * ---------------------------------------------------------------------------------------------------------- */
+/* --- a folder without generated snapshot names -------------------------------------------------------------------- */
 /* The most recently modified items, newest first. Subfolders come last. */
 struct sample {
     struct {
@@ -114,8 +113,7 @@ static bool explain_no_snapshot(struct store *store, struct usher_error *err)
         place, sample.shown_count, sample.count, names, place, sample.items[0].name, place);
 }
 
-/* --- a folder with our names
- * ------------------------------------------------------------------------------------------------------------- */
+/* --- a folder with generated snapshot names ----------------------------------------------------------------------- */
 static bool place_of(const struct store *store, const struct snapshot_name *name, struct store_place *out,
                      struct usher_error *err)
 {
@@ -125,7 +123,7 @@ static bool place_of(const struct store *store, const struct snapshot_name *name
     return store_place_in(&store->place, text, out, err);
 }
 
-/* Only a person knows which of both is wanted. */
+/* Only the user can choose between the two candidates. */
 static bool ask_for_one(struct store *store, const struct snapshot_name *at, const struct snapshot_name *other,
                         bool are_two_clusters, struct usher_error *err)
 {

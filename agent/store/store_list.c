@@ -101,7 +101,7 @@ static bool collect(const struct store *store, struct collection *all, struct us
            (!is_single || add(all, &store->place, &single, err));
 }
 
-/* One allocation: the entries, followed by their locations. NULL without memory. */
+/* Returns one allocation with the entries followed by their locations, or NULL if out of memory. */
 static struct store_entry *pack(const struct collection *all)
 {
     size_t bytes = all->count * sizeof(struct store_entry) + 1;

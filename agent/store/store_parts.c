@@ -24,8 +24,7 @@ bool store_refuse(struct usher_error *err, const char *what, const char *next)
     return false;
 }
 
-/* --- the names of a folder
- * ----------------------------------------------------------------------------------------------------------------- */
+/* --- name lists --------------------------------------------------------------------------------------------------- */
 void name_list_done(struct name_list *list)
 {
     free(list->names);

@@ -21,9 +21,7 @@ static enum unpack_step gzip_step(struct unpack *unpack, struct usher_error *err
     return step;
 }
 
-/* --- the input
- * ---------------------------------------------------------------------------------------------------------------------------
- */
+/* --- the input ---------------------------------------------------------------------------------------------------- */
 static bool is_container(const struct format *format)
 {
     return format->kind == FORMAT_DEFLATE || format->kind == FORMAT_ZIP;

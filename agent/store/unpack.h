@@ -13,7 +13,8 @@ struct unpack_sink {
     void *self;
 };
 
-/* `label` names the source in messages; it and `limits` are borrowed. NULL without memory. */
+/* Creates an unpacker, or returns NULL if out of memory. `label` names the source in messages; it and `limits` are
+ * borrowed. */
 struct unpack *unpack_new(const char *label, const struct store_limits *limits, struct unpack_sink sink);
 USHER_MUST_CHECK bool unpack_add(struct unpack *unpack, const void *piece, size_t bytes, struct usher_error *err);
 /* Ends the input. False if the container is incomplete or holds no database. */

@@ -25,9 +25,7 @@ bool unpack_unsupported(struct unpack *unpack, const char *what, const char *com
                            unpack->label, what, command);
 }
 
-/* --- members
- * -----------------------------------------------------------------------------------------------------------------------------
- */
+/* --- members ------------------------------------------------------------------------------------------------------ */
 static bool identify_member(struct unpack *unpack, struct usher_error *err)
 {
     struct unpack_member *member = &unpack->member;
@@ -87,9 +85,7 @@ bool unpack_member_end(struct unpack *unpack, struct usher_error *err)
     return is_good;
 }
 
-/* --- deflate
- * -----------------------------------------------------------------------------------------------------------------------------
- */
+/* --- deflate ------------------------------------------------------------------------------------------------------ */
 enum unpack_step unpack_inflate(struct unpack *unpack, struct usher_error *err)
 {
     z_stream *stream = &unpack->inflater;

@@ -31,9 +31,7 @@ static uint64_t field(const struct unpack *unpack, size_t offset, size_t bytes)
 
 static enum unpack_step step_of(bool is_good) { return is_good ? STEP_DONE : STEP_FAILED; }
 
-/* --- records
- * -----------------------------------------------------------------------------------------------------------------------------
- */
+/* --- records ------------------------------------------------------------------------------------------------------ */
 /* The size of a stored entry. From 4 GiB on it is in an extra field, between `from` and `to`. */
 static uint64_t stored_size(const struct unpack *unpack, size_t from, size_t to)
 {
@@ -126,9 +124,7 @@ static enum unpack_step skip_record(struct unpack *unpack)
     return STEP_DONE;
 }
 
-/* --- an entry's data
- * ---------------------------------------------------------------------------------------------------------------------
- */
+/* --- an entry's data ---------------------------------------------------------------------------------------------- */
 static enum unpack_step end_entry(struct unpack *unpack, struct usher_error *err)
 {
     unpack->zip.phase = ZIP_RECORD;
