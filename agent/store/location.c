@@ -8,13 +8,14 @@
 
 #define FORMS "s3://BUCKET/PREFIX or file:DIR; append /NAME.db for a single snapshot"
 
-static bool begins(const char *text, const char *with) { return strncasecmp(text, with, strlen(with)) == 0; }
+static bool starts_with(const char *text, const char *prefix) { return strncasecmp(text, prefix, strlen(prefix)) == 0; }
 
 /* A URL such as "https://s3.eu-central-1.amazonaws.com/x" is a mistyped location, whereas "backup/x" is a file name. */
 bool store_place_is_meant(const char *text)
 {
     text += strspn(text, " \t\r\n\"'");
-    return begins(text, "s3:") || begins(text, "file:") || begins(text, "http://") || begins(text, "https://");
+    return starts_with(text, "s3:") || starts_with(text, "file:") || starts_with(text, "http://") ||
+           starts_with(text, "https://");
 }
 
 static bool refuse(const char *text, const char *cause, struct usher_error *err)
@@ -27,7 +28,7 @@ static bool refuse(const char *text, const char *cause, struct usher_error *err)
 }
 
 /* Returns why libcurl, a server or a file system would misinterpret the path, or NULL if it is safe. */
-static const char *what_is_odd(const char *path)
+static const char *path_problem(const char *path)
 {
     size_t length;
 
@@ -44,33 +45,33 @@ static const char *what_is_odd(const char *path)
     return NULL;
 }
 
-static bool names_one(const char *path)
+static bool names_single_snapshot(const char *path)
 {
     size_t length = strlen(path);
     return length > 3 && strcmp(path + length - 3, ".db") == 0;
 }
 
 /* Validates `path`, and stores it without a trailing slash. */
-static bool take_path(const char *text, const char *path, struct store_place *out, struct usher_error *err)
+static bool set_path(const char *text, const char *path, struct store_place *out, struct usher_error *err)
 {
     size_t length = strlen(path);
-    const char *odd;
+    const char *problem;
 
     if (length >= sizeof out->path)
         return refuse(text, "it is too long", err);
-    odd = what_is_odd(path);
-    if (odd != NULL)
-        return refuse(text, odd, err);
+    problem = path_problem(path);
+    if (problem != NULL)
+        return refuse(text, problem, err);
     memcpy(out->path, path, length + 1);
     if (length > 1 && path[length - 1] == '/') {
         out->path[length - 1] = '\0';
-        if (names_one(out->path))
+        if (names_single_snapshot(out->path))
             return refuse(text, "a name that ends in .db is a single snapshot, and must not have a trailing slash",
                           err);
         if (path[length - 2] == ' ')
             return refuse(text, "it has a space before the trailing slash", err);
     }
-    out->is_one = names_one(out->path);
+    out->is_one = names_single_snapshot(out->path);
     return true;
 }
 
@@ -80,7 +81,7 @@ static bool parse_s3(const char *text, struct store_place *out, struct usher_err
     const char *bucket = text + strlen("s3://"), *path;
     size_t length;
 
-    if (!begins(text, "s3://"))
+    if (!starts_with(text, "s3://"))
         return refuse(text, "\"s3:\" must be followed by two slashes", err);
     length = strcspn(bucket, "/");
     path = bucket + length + (bucket[length] == '/' ? 1 : 0);
@@ -94,7 +95,7 @@ static bool parse_s3(const char *text, struct store_place *out, struct usher_err
     memcpy(out->bucket, bucket, length);
     out->kind = STORE_S3;
     return path[0] == '/' ? refuse(text, "the bucket name is followed by two slashes", err)
-                          : take_path(text, path, out, err);
+                          : set_path(text, path, out, err);
 }
 
 static bool parse_file(const char *text, struct store_place *out, struct usher_error *err)
@@ -106,12 +107,12 @@ static bool parse_file(const char *text, struct store_place *out, struct usher_e
     if (path[0] != '/' || path[1] == '/')
         return refuse(text, "\"file:\" must be followed by an absolute path that starts with a single slash", err);
     out->kind = STORE_FILE;
-    return take_path(text, path, out, err);
+    return set_path(text, path, out, err);
 }
 
 bool store_place_parse(const char *text, struct store_place *out, struct usher_error *err)
 {
-    struct store_place place = {0};
+    struct store_place location = {0};
     size_t length = strlen(text);
 
     if (length == 0)
@@ -120,22 +121,22 @@ bool store_place_parse(const char *text, struct store_place *out, struct usher_e
         return refuse(text, "it starts or ends with a space or a line break", err);
     if (text[0] == '"' || text[0] == '\'')
         return refuse(text, "it includes literal quotes", err);
-    if (begins(text, "http"))
+    if (starts_with(text, "http"))
         return refuse(text, "this is a server's address, which belongs in --s3-endpoint and is not needed for AWS",
                       err);
-    if (!begins(text, "s3:") && !begins(text, "file:"))
+    if (!starts_with(text, "s3:") && !starts_with(text, "file:"))
         return refuse(text, "it begins with neither \"s3://\" nor \"file:\"", err);
-    if (!(begins(text, "s3:") ? parse_s3(text, &place, err) : parse_file(text, &place, err)))
+    if (!(starts_with(text, "s3:") ? parse_s3(text, &location, err) : parse_file(text, &location, err)))
         return false;
-    *out = place;
+    *out = location;
     return true;
 }
 
-void store_place_write(const struct store_place *place, char out_text[STORE_TEXT_BYTES])
+void store_place_write(const struct store_place *location, char out_text[STORE_TEXT_BYTES])
 {
-    if (place->kind == STORE_S3)
-        snprintf(out_text, STORE_TEXT_BYTES, "s3://%s%s%s", place->bucket, place->path[0] != '\0' ? "/" : "",
-                 place->path);
+    if (location->kind == STORE_S3)
+        snprintf(out_text, STORE_TEXT_BYTES, "s3://%s%s%s", location->bucket, location->path[0] != '\0' ? "/" : "",
+                 location->path);
     else
-        snprintf(out_text, STORE_TEXT_BYTES, "file:%s", place->path);
+        snprintf(out_text, STORE_TEXT_BYTES, "file:%s", location->path);
 }

@@ -19,20 +19,20 @@ static bool print_line(FILE *to, json_t *object)
     return is_printed;
 }
 
-bool store_print_result(FILE *to, const char *place, const struct store_result *result, const char *space_warning,
+bool store_print_result(FILE *to, const char *location, const struct store_result *result, const char *space_warning,
                         struct usher_error *err)
 {
     char sum[STORE_SUM_TEXT_BYTES];
 
-    return print_line(to, json_pack("{sb so sI ss ss sb so*}", "ok", 1, "place", foreign_text(place), "bytes",
+    return print_line(to, json_pack("{sb so sI ss ss sb so*}", "ok", 1, "place", foreign_text(location), "bytes",
                                     (json_int_t)result->bytes, "sha256", store_sum_text(result->sum, sum), "reason",
                                     reason_name(result->reason), "bare_database", result->is_bare, "space_warning",
                                     space_warning != NULL ? foreign_text(space_warning) : NULL)) ||
            usher_error_set(err, "cannot write the result");
 }
 
-void store_print_failure(FILE *to, const char *place, enum reason reason, const char *message)
+void store_print_failure(FILE *to, const char *location, enum reason reason, const char *message)
 {
-    (void)print_line(to, json_pack("{sb so ss so}", "ok", 0, "place", foreign_text(place), "reason",
+    (void)print_line(to, json_pack("{sb so ss so}", "ok", 0, "place", foreign_text(location), "reason",
                                    reason_name(reason), "message", foreign_text(message)));
 }

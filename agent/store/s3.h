@@ -14,7 +14,7 @@ enum { S3_PART_BYTES = 8 * 1024 * 1024, S3_SMALL_BYTES = 1024 * 1024 };
 struct s3_write_mode {
     bool is_buffered;     /* send from memory, with Content-MD5, and in parts if necessary */
     bool omits_condition; /* the server rejects If-None-Match */
-    bool may_have_landed; /* an attempt sent the whole object, and its outcome is unknown */
+    bool may_be_stored;   /* an attempt sent the whole object, and its outcome is unknown */
     struct s3_retry restarts;
 };
 
@@ -45,16 +45,16 @@ struct s3 {
     uint64_t single_bytes; /* S3_SINGLE_BYTES; tests lower these three */
     size_t part_bytes;     /* S3_PART_BYTES */
     int64_t backoff_ms;    /* S3_BACKOFF_MS */
-    long status;           /* HTTP status of the last request of s3_ask() or s3_read(); 0 = no response */
+    long status;           /* HTTP status of the last request of s3_execute() or s3_read(); 0 = no response */
     struct s3_write_mode mode;
     struct s3_write write;
 };
 
 /* --- requests that can be replayed (s3_read.c) -------------------------------------------------------------------- */
-/* Runs the request until it succeeds or fails permanently. `place` is the location named in error messages. In both
+/* Runs the request until it succeeds or fails permanently. `location` is the location named in error messages. In both
  * cases *out_call holds the last attempt; release it with s3_call_end(). */
-USHER_MUST_CHECK bool s3_ask(struct s3 *s3, const struct s3_request *request, const struct store_place *place,
-                             const struct store_limits *limits, struct s3_call *out_call, struct usher_error *err);
+USHER_MUST_CHECK bool s3_execute(struct s3 *s3, const struct s3_request *request, const struct store_place *location,
+                                 const struct store_limits *limits, struct s3_call *out_call, struct usher_error *err);
 
 /* --- writing (s3_write.c) ----------------------------------------------------------------------------------------- */
 /* These implement the store_write functions of store.h. `is_new_name` means that the name was generated from the time,
@@ -62,9 +62,9 @@ USHER_MUST_CHECK bool s3_ask(struct s3 *s3, const struct s3_request *request, co
 USHER_MUST_CHECK bool s3_write_begin(struct s3 *s3, const struct store_place *target, bool is_new_name, uint64_t bytes,
                                      const struct store_limits *limits, struct usher_error *err);
 USHER_MUST_CHECK bool s3_write_add(struct s3 *s3, const void *data, size_t bytes, struct usher_error *err);
-USHER_MUST_CHECK bool s3_write_keep(struct s3 *s3, struct usher_error *err);
+USHER_MUST_CHECK bool s3_write_commit(struct s3 *s3, struct usher_error *err);
 bool s3_write_may_restart(struct s3 *s3); /* see store_write_may_restart() */
-void s3_write_drop(struct s3 *s3);
+void s3_write_end(struct s3 *s3);
 
 /* --- reading (s3_list.c, s3_read.c) ------------------------------------------------------------------------------- */
 USHER_MUST_CHECK bool s3_walk(struct s3 *s3, const struct store_place *folder, const struct store_limits *limits,

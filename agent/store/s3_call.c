@@ -10,7 +10,7 @@
 #include "store_parts.h"
 #include "usher/util/text_parts.h"
 
-enum { TURN_MS = 200, CONNECT_MS = 30 * 1000, KEEPALIVE_S = 15, ANSWER_TIMES = 5 };
+enum { POLL_MS = 200, CONNECT_MS = 30 * 1000, KEEPALIVE_S = 15, RESPONSE_TIMEOUT_FACTOR = 5 };
 
 /* --- encoding ----------------------------------------------------------------------------------------------------- */
 void s3_encode(const char *text, const char *also_kept, struct bounded_text *out)
@@ -24,7 +24,7 @@ void s3_encode(const char *text, const char *also_kept, struct bounded_text *out
 }
 
 /* --- libcurl callbacks -------------------------------------------------------------------------------------------- */
-static size_t give(char *room, size_t size, size_t count, void *self)
+static size_t read_callback(char *buffer, size_t size, size_t count, void *self)
 {
     struct s3_call *call = self;
     size_t bytes = size * count < call->piece_bytes ? size * count : call->piece_bytes;
@@ -33,18 +33,18 @@ static size_t give(char *room, size_t size, size_t count, void *self)
         call->is_paused = true;
         return CURL_READFUNC_PAUSE;
     }
-    memcpy(room, call->piece, bytes);
+    memcpy(buffer, call->piece, bytes);
     call->piece += bytes;
     call->piece_bytes -= bytes;
     call->sent_bytes += bytes;
-    call->moved_at_ms = monotonic_ms();
+    call->last_progress_ms = monotonic_ms();
     return bytes;
 }
 
 /* Returns how much of the piece an earlier attempt has delivered already. */
 static size_t skip_repeated(struct s3_call *call, size_t bytes)
 {
-    uint64_t left_bytes = call->request.from_bytes - call->skipped_bytes;
+    uint64_t left_bytes = call->request.resume_offset - call->skipped_bytes;
     size_t now = left_bytes < bytes ? (size_t)left_bytes : bytes;
 
     call->skipped_bytes += now;
@@ -58,7 +58,7 @@ static size_t take(char *piece, size_t size, size_t count, void *self)
     curl_off_t length = 0;
     long status = 0;
 
-    call->moved_at_ms = monotonic_ms();
+    call->last_progress_ms = monotonic_ms();
     (void)curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &status);
     if (call->request.skips_body && status == 200)
         return 0;
@@ -70,10 +70,10 @@ static size_t take(char *piece, size_t size, size_t count, void *self)
     if (skipped == bytes)
         return bytes;
     (void)curl_easy_getinfo(call->easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
-    call->has_told = !call->request.take(call->request.self, piece + skipped, bytes - skipped,
-                                         length > 0 ? (uint64_t)length : 0, call->err);
+    call->has_local_error = !call->request.take(call->request.self, piece + skipped, bytes - skipped,
+                                                length > 0 ? (uint64_t)length : 0, call->err);
     call->taken_bytes += bytes - skipped;
-    return call->has_told ? 0 : bytes;
+    return call->has_local_error ? 0 : bytes;
 }
 
 /* --- building the request ----------------------------------------------------------------------------------------- */
@@ -103,7 +103,7 @@ static bool set_bearer_headers(struct s3_call *call)
     is_set = add_header(call, "Authorization", authorization) &&
              (request->sum == NULL || add_header(call, "Content-MD5", request->sum)) &&
              (request->body == NULL || add_header(call, "Content-Type", "application/xml")) &&
-             (!request->replaces_nothing || strcmp(request->method, "PUT") != 0 ||
+             (!request->is_conditional || strcmp(request->method, "PUT") != 0 ||
               add_header(call, "x-goog-if-generation-match", "0")) &&
              curl_easy_setopt(call->easy, CURLOPT_HTTPHEADER, call->headers) == CURLE_OK;
     OPENSSL_cleanse(authorization, sizeof authorization);
@@ -121,7 +121,7 @@ static bool set_signed_headers(struct s3_call *call, const char *path)
         {"content-md5", request->sum},
         {"content-type", request->body != NULL ? "application/xml" : NULL},
         {"host", access->host},
-        {"if-none-match", request->replaces_nothing ? "*" : NULL},
+        {"if-none-match", request->is_conditional ? "*" : NULL},
         {"x-amz-content-sha256", S3_UNSIGNED_PAYLOAD},
         {"x-amz-date", now},
         {"x-amz-security-token", unless_empty(access->token)},
@@ -170,21 +170,21 @@ static bool set_method(struct s3_call *call)
 
     if (strcmp(request->method, "PUT") == 0)
         return curl_easy_setopt(easy, CURLOPT_UPLOAD, 1L) == CURLE_OK &&
-               curl_easy_setopt(easy, CURLOPT_READFUNCTION, give) == CURLE_OK &&
+               curl_easy_setopt(easy, CURLOPT_READFUNCTION, read_callback) == CURLE_OK &&
                curl_easy_setopt(easy, CURLOPT_READDATA, call) == CURLE_OK &&
                curl_easy_setopt(easy, CURLOPT_INFILESIZE_LARGE, (curl_off_t)request->length_bytes) == CURLE_OK;
     if (strcmp(request->method, "POST") == 0)
         return curl_easy_setopt(easy, CURLOPT_POST, 1L) == CURLE_OK &&
                curl_easy_setopt(easy, CURLOPT_POSTFIELDS, request->body) == CURLE_OK;
-    snprintf(range, sizeof range, "%" PRIu64 "-", request->from_bytes);
-    if (request->from_bytes > 0 && curl_easy_setopt(easy, CURLOPT_RANGE, range) != CURLE_OK)
+    snprintf(range, sizeof range, "%" PRIu64 "-", request->resume_offset);
+    if (request->resume_offset > 0 && curl_easy_setopt(easy, CURLOPT_RANGE, range) != CURLE_OK)
         return false;
     return strcmp(request->method, "GET") == 0 ||
            curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method) == CURLE_OK;
 }
 
 /* libcurl honors the standard proxy variables here, because the bucket may be outside the local network. */
-static bool set_way(struct s3_call *call)
+static bool set_transport_options(struct s3_call *call)
 {
     CURL *easy = call->easy;
 
@@ -210,12 +210,13 @@ bool s3_call_begin(struct s3_call *call, const struct s3_access *access, const s
 {
     *call = (struct s3_call){.access = access, .limits = limits, .request = *request};
     bounded_text_init(&call->reply, request->max_reply_bytes);
-    call->moved_at_ms = monotonic_ms();
+    call->last_progress_ms = monotonic_ms();
     call->multi = curl_multi_init();
     call->easy = curl_easy_init();
-    call->has_told = call->multi == NULL || call->easy == NULL || !set_way(call) || !set_url_and_headers(call) ||
-                     !set_method(call) || curl_multi_add_handle(call->multi, call->easy) != CURLM_OK;
-    return !call->has_told || usher_error_set(err, "cannot create the S3 request: out of memory");
+    call->has_local_error = call->multi == NULL || call->easy == NULL || !set_transport_options(call) ||
+                            !set_url_and_headers(call) || !set_method(call) ||
+                            curl_multi_add_handle(call->multi, call->easy) != CURLM_OK;
+    return !call->has_local_error || usher_error_set(err, "cannot create the S3 request: out of memory");
 }
 
 void s3_call_end(struct s3_call *call)
@@ -240,7 +241,7 @@ const char *s3_call_header(const struct s3_call *call, const char *name)
 }
 
 /* --- running the request ------------------------------------------------------------------------------------------ */
-static void note_end(struct s3_call *call)
+static void record_completion(struct s3_call *call)
 {
     const CURLMsg *message;
     int left;
@@ -253,7 +254,7 @@ static void note_end(struct s3_call *call)
         }
 }
 
-static void add_seen(struct usher_error *err, const char *host, double megabytes)
+static void append_progress(struct usher_error *err, const char *host, double megabytes)
 {
     size_t length = err != NULL ? strlen(err->text) : 0;
 
@@ -265,41 +266,41 @@ static void add_seen(struct usher_error *err, const char *host, double megabytes
 /* Returns false, and sets err, if the call must be aborted. The idle timeout is longer once the whole body has been
  * handed over: libcurl and the kernel still have to flush their buffers, and the server may be assembling large
  * parts. */
-static bool may_go_on(struct s3_call *call)
+static bool may_continue(struct s3_call *call)
 {
     int64_t silence_ms = call->limits->silence_ms > 0 ? call->limits->silence_ms : STORE_SILENCE_MS;
     double megabytes = (double)(call->sent_bytes + call->taken_bytes) / 1e6;
 
     if (strcmp(call->request.method, "GET") != 0 && call->piece_bytes == 0)
-        silence_ms *= ANSWER_TIMES;
-    if (store_limits_are_over(call->limits, call->err)) {
-        add_seen(call->err, call->access->host, megabytes);
-        call->has_told = true;
-    } else if (monotonic_ms() - call->moved_at_ms >= silence_ms) {
+        silence_ms *= RESPONSE_TIMEOUT_FACTOR;
+    if (store_should_abort(call->limits, call->err)) {
+        append_progress(call->err, call->access->host, megabytes);
+        call->has_local_error = true;
+    } else if (monotonic_ms() - call->last_progress_ms >= silence_ms) {
         usher_error_set(call->err,
                         "%s has stopped %s" TEXT_SEEN "no progress for %lld s, after %.1f MB" TEXT_NEXT
                         "try again; if it recurs, check that server and the network",
                         call->access->host, call->piece_bytes > 0 ? "reading" : "responding",
                         (long long)silence_ms / 1000, megabytes);
-        call->has_told = call->has_stalled = true;
+        call->has_local_error = call->has_stalled = true;
     }
-    return !call->has_told;
+    return !call->has_local_error;
 }
 
 /* Runs one iteration of the transfer. Returns false if the call failed before libcurl completed it. */
-static bool turn(struct s3_call *call)
+static bool step(struct s3_call *call)
 {
     int running = 0;
     size_t before = call->piece_bytes;
 
     if (curl_multi_perform(call->multi, &running) != CURLM_OK) {
-        call->has_told = true;
+        call->has_local_error = true;
         return usher_error_set(call->err, "the S3 request failed with an internal libcurl error");
     }
-    note_end(call);
+    record_completion(call);
     if (call->is_over || (before > 0 && call->piece_bytes == 0))
         return true;
-    return may_go_on(call) && curl_multi_poll(call->multi, NULL, 0, TURN_MS, NULL) == CURLM_OK;
+    return may_continue(call) && curl_multi_poll(call->multi, NULL, 0, POLL_MS, NULL) == CURLM_OK;
 }
 
 bool s3_call_push(struct s3_call *call, const void *data, size_t bytes, struct usher_error *err)
@@ -307,13 +308,13 @@ bool s3_call_push(struct s3_call *call, const void *data, size_t bytes, struct u
     call->err = err;
     call->piece = data;
     call->piece_bytes = bytes;
-    call->moved_at_ms = monotonic_ms(); /* the caller may have been waiting for etcd */
+    call->last_progress_ms = monotonic_ms(); /* the caller may have been waiting for etcd */
     if (call->is_paused) {
         call->is_paused = false;
         (void)curl_easy_pause(call->easy, CURLPAUSE_CONT);
     }
     while (call->piece_bytes > 0 && !call->is_over)
-        if (!turn(call))
+        if (!step(call))
             return false;
     call->is_unconfirmed = call->piece_bytes > 0 && call->status >= 200 &&
                            call->status < 300; /* The server cannot have stored data that it did not read. */
@@ -337,7 +338,7 @@ bool s3_call_finish(struct s3_call *call, struct usher_error *err)
 {
     call->err = err;
     while (!call->is_over)
-        if (!turn(call))
+        if (!step(call))
             return false;
     if (call->request.skips_body && call->status == 200 && call->result == CURLE_WRITE_ERROR)
         return true;
@@ -351,7 +352,7 @@ bool s3_call_finish(struct s3_call *call, struct usher_error *err)
 /* --- examining the outcome ---------------------------------------------------------------------------------------- */
 bool s3_call_has_response(const struct s3_call *call)
 {
-    return call->is_over && !call->has_told &&
+    return call->is_over && !call->has_local_error &&
            (call->result == CURLE_OK ||
             (call->status >= 400 && (call->result == CURLE_SEND_ERROR || call->result == CURLE_RECV_ERROR)));
 }
@@ -384,7 +385,7 @@ bool s3_call_rejects_condition(const struct s3_call *call)
 {
     const char *reply = bounded_text_c(&call->reply);
 
-    return call->request.replaces_nothing && s3_call_has_response(call) && strcasestr(reply, "encryption") == NULL &&
+    return call->request.is_conditional && s3_call_has_response(call) && strcasestr(reply, "encryption") == NULL &&
            (call->status == 501 || s3_call_has_code(call, "NotImplemented") ||
             (call->status == 400 && strcasestr(reply, "If-None-Match") != NULL));
 }

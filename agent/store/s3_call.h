@@ -18,14 +18,14 @@ struct s3_request {
     const char *body;       /* POST only */
     uint64_t length_bytes;  /* PUT only: the size of the body */
     const char *sum;        /* PUT only: the MD5 of the body, in base64; NULL = not known in advance */
-    bool replaces_nothing;  /* conditional write: fails if the object exists */
-    const void *data;       /* PUT only: the complete body, for s3_ask() */
+    bool is_conditional;    /* conditional write: fails if the object exists */
+    const void *data;       /* PUT only: the complete body, for s3_execute() */
     const char *result;     /* the closing tag that confirms success; NULL = none is expected */
     bool stores_object;     /* its success makes the object visible */
     bool sets_encryption;   /* it carries the server-side encryption headers, if any are configured */
     bool skips_body;        /* GET only: succeeds as soon as the body starts */
     size_t max_reply_bytes; /* limit for a response body that is not passed to `take` */
-    uint64_t from_bytes;    /* GET only: the offset at which to resume */
+    uint64_t resume_offset; /* GET only: the offset at which to resume */
     /* Optional callback that receives a response body of any length, piece by piece. `length_bytes` is the
      * Content-Length; 0 = unknown. */
     bool (*take)(void *self, const void *piece, size_t bytes, uint64_t length_bytes, struct usher_error *err);
@@ -46,12 +46,12 @@ struct s3_call {
     bool is_paused, is_over;
     bool has_stalled;    /* the idle timeout expired */
     bool is_unconfirmed; /* a 2xx response without proof that S3 carried the request out */
-    int64_t moved_at_ms;
+    int64_t last_progress_ms;
     struct bounded_text reply;
     CURLcode result; /* valid once is_over is set */
     long status;
     struct usher_error *err; /* borrowed from the s3_call function in progress */
-    bool has_told;           /* the failure was detected locally, and err already describes it */
+    bool has_local_error;    /* the failure was detected locally, and err already describes it */
     char problem[CURL_ERROR_SIZE];
 };
 
@@ -81,8 +81,8 @@ bool s3_call_rejects_condition(const struct s3_call *call); /* the server does n
 /* Percent-encodes `text`: every byte becomes %XX, except letters, digits, -._~ and the characters in `also_kept`. */
 void s3_encode(const char *text, const char *also_kept, struct bounded_text *out);
 
-/* Sets err to the cause of a failed call: the server's own message, what it means and what to do. `place` is the
+/* Sets err to the cause of a failed call: the server's own message, what it means and what to do. `location` is the
  * location named in the message. Always returns false. */
-bool s3_call_explain(const struct s3_call *call, const struct store_place *place, struct usher_error *err);
+bool s3_call_explain(const struct s3_call *call, const struct store_place *location, struct usher_error *err);
 
 #endif

@@ -16,7 +16,7 @@ enum { CREDENTIALS_BYTES = 64 * 1024, S3_PROBLEM_BYTES = 1200 };
 #define BYTE_ORDER_MARK "\xef\xbb\xbf" /* written by some Windows editors */
 
 /* Trims the whitespace that a file, a YAML block or an editor may have added. The value never appears in a message. */
-static bool take_secret(const char *name, const char *text, size_t length, char *out, size_t out_bytes,
+static bool copy_secret(const char *name, const char *text, size_t length, char *out, size_t out_bytes,
                         struct usher_error *err)
 {
     char what[S3_PROBLEM_BYTES];
@@ -39,15 +39,15 @@ static bool take_secret(const char *name, const char *text, size_t length, char 
     return true;
 }
 
-static bool take_variable(char *const environment[], const char *name, char *out, size_t out_bytes,
+static bool read_variable(char *const environment[], const char *name, char *out, size_t out_bytes,
                           struct usher_error *err)
 {
     const char *text = s3_variable(environment, name);
-    return take_secret(name, text, strlen(text), out, out_bytes, err);
+    return copy_secret(name, text, strlen(text), out, out_bytes, err);
 }
 
 /* Parses a line NAME = VALUE in the profile's section. */
-static bool take_line(const char *line, size_t length, struct s3_access *out, struct usher_error *err)
+static bool parse_line(const char *line, size_t length, struct s3_access *out, struct usher_error *err)
 {
     static const char *const names[] = {"aws_access_key_id", "aws_secret_access_key", "aws_session_token"};
     const char *equals = memchr(line, '=', length);
@@ -57,7 +57,7 @@ static bool take_line(const char *line, size_t length, struct s3_access *out, st
         name--;
     for (size_t i = 0; i < 3 && equals != NULL; i++)
         if (strlen(names[i]) == name && strncasecmp(line, names[i], name) == 0)
-            return take_secret(names[i], equals + 1, length - (size_t)(equals + 1 - line),
+            return copy_secret(names[i], equals + 1, length - (size_t)(equals + 1 - line),
                                i == 0   ? out->key
                                : i == 1 ? out->secret
                                         : out->token,
@@ -66,7 +66,7 @@ static bool take_line(const char *line, size_t length, struct s3_access *out, st
 }
 
 /* If `profile` is NULL, the lines of all sections are used. */
-static bool take_profile(const char *text, const char *profile, struct s3_access *out, struct usher_error *err)
+static bool parse_profile(const char *text, const char *profile, struct s3_access *out, struct usher_error *err)
 {
     bool is_ours = profile == NULL;
     size_t length;
@@ -78,13 +78,13 @@ static bool take_profile(const char *text, const char *profile, struct s3_access
         length = strcspn(line, "\n");
         if (line[0] == '[' && profile != NULL)
             is_ours = strncmp(line + 1, profile, strlen(profile)) == 0 && line[1 + strlen(profile)] == ']';
-        else if (is_ours && !take_line(line, length, out, err))
+        else if (is_ours && !parse_line(line, length, out, err))
             return false;
     }
     return true;
 }
 
-static bool lacks_keys(const char *path, const char *profile, struct usher_error *err)
+static bool refuse_empty_profile(const char *path, const char *profile, struct usher_error *err)
 {
     char what[S3_PROBLEM_BYTES];
 
@@ -95,19 +95,19 @@ static bool lacks_keys(const char *path, const char *profile, struct usher_error
                         "profile with AWS_PROFILE");
 }
 
-static bool take_file(const char *path, const char *profile, struct s3_access *out, struct usher_error *err)
+static bool read_file(const char *path, const char *profile, struct s3_access *out, struct usher_error *err)
 {
     struct bounded_text text;
-    bool is_taken = false;
+    bool is_read = false;
 
     bounded_text_init(&text, CREDENTIALS_BYTES);
     switch (text_file_read(path, CREDENTIALS_BYTES, &text, err)) {
     case TEXT_FILE_READ:
-        is_taken = take_profile(bounded_text_c(&text), profile, out, err) &&
-                   (out->key[0] != '\0' || out->secret[0] != '\0' || lacks_keys(path, profile, err));
+        is_read = parse_profile(bounded_text_c(&text), profile, out, err) &&
+                  (out->key[0] != '\0' || out->secret[0] != '\0' || refuse_empty_profile(path, profile, err));
         break;
     case TEXT_FILE_ABSENT:
-        is_taken =
+        is_read =
             usher_error_set(err, "cannot read the access keys for S3: the credentials file %s does not exist", path);
         break;
     case TEXT_FILE_UNKNOWN:
@@ -117,51 +117,51 @@ static bool take_file(const char *path, const char *profile, struct s3_access *o
     if (text.data != NULL)
         OPENSSL_cleanse(text.data, text.length_bytes);
     bounded_text_done(&text);
-    return is_taken;
+    return is_read;
 }
 
 /* Credentials on standard input override those that this process was started with. They are kept until the command
  * exits, because the input can be read only once, and a restore opens two locations: its source, and the one that it
  * compares the source with. */
-static bool take_sent(struct s3_access *out, struct usher_error *err)
+static bool read_stdin(struct s3_access *out, struct usher_error *err)
 {
     static char text[CREDENTIALS_BYTES];
 
     if (text[0] == '\0')
         text[fread(text, 1, sizeof text - 1, stdin)] = '\0';
-    return take_profile(text, NULL, out, err);
+    return parse_profile(text, NULL, out, err);
 }
 
-static bool take_mounted_file(const char *directory, const char *name, char *out, size_t out_bytes,
+static bool read_mounted_file(const char *directory, const char *name, char *out, size_t out_bytes,
                               struct usher_error *err)
 {
     char path[PATH_BYTES + 64];
     struct bounded_text text;
     enum text_file_state state;
-    bool is_taken;
+    bool is_read;
 
     snprintf(path, sizeof path, "%s/%s", directory, name);
     bounded_text_init(&text, CREDENTIALS_BYTES);
     state = text_file_read(path, CREDENTIALS_BYTES, &text, err);
-    is_taken = (state == TEXT_FILE_READ || state == TEXT_FILE_ABSENT) &&
-               take_secret(path, bounded_text_c(&text), text.length_bytes, out, out_bytes, err);
+    is_read = (state == TEXT_FILE_READ || state == TEXT_FILE_ABSENT) &&
+              copy_secret(path, bounded_text_c(&text), text.length_bytes, out, out_bytes, err);
     if (text.data != NULL)
         OPENSSL_cleanse(text.data, text.length_bytes);
     bounded_text_done(&text);
-    return is_taken;
+    return is_read;
 }
 
 /* The kubelet replaces all files at once, but that can happen between two reads: then the key ID has changed when it is
  * read again. */
-static bool take_mounted(const char *directory, struct s3_access *out, struct usher_error *err)
+static bool read_mounted_secret(const char *directory, struct s3_access *out, struct usher_error *err)
 {
     char key[S3_KEY_BYTES];
 
     for (int attempt = 0; attempt < 3; attempt++) {
-        if (!take_mounted_file(directory, "AWS_ACCESS_KEY_ID", out->key, sizeof out->key, err) ||
-            !take_mounted_file(directory, "AWS_SECRET_ACCESS_KEY", out->secret, sizeof out->secret, err) ||
-            !take_mounted_file(directory, "AWS_SESSION_TOKEN", out->token, sizeof out->token, err) ||
-            !take_mounted_file(directory, "AWS_ACCESS_KEY_ID", key, sizeof key, err))
+        if (!read_mounted_file(directory, "AWS_ACCESS_KEY_ID", out->key, sizeof out->key, err) ||
+            !read_mounted_file(directory, "AWS_SECRET_ACCESS_KEY", out->secret, sizeof out->secret, err) ||
+            !read_mounted_file(directory, "AWS_SESSION_TOKEN", out->token, sizeof out->token, err) ||
+            !read_mounted_file(directory, "AWS_ACCESS_KEY_ID", key, sizeof key, err))
             return false;
         if (strcmp(key, out->key) == 0)
             return (out->key[0] != '\0' && out->secret[0] != '\0') ||
@@ -182,26 +182,27 @@ static bool is_overridden(char *const environment[])
     return initial[0] != '\0' && key[0] != '\0' && strcmp(initial, key) != 0;
 }
 
-static bool take_usual(const struct s3_settings *settings, char *const environment[], struct s3_access *out,
-                       struct usher_error *err)
+static bool read_default_sources(const struct s3_settings *settings, char *const environment[], struct s3_access *out,
+                                 struct usher_error *err)
 {
     const char *profile = s3_variable(environment, "AWS_PROFILE"), *home = s3_variable(environment, "HOME");
     const char *file = settings->credentials_file;
-    char usual[PATH_BYTES];
+    char default_file[PATH_BYTES];
     struct stat entry;
 
     if (stat(file, &entry) == 0 && S_ISDIR(entry.st_mode) && !is_overridden(environment))
-        return take_mounted(file, out, err);
-    if (!take_variable(environment, "AWS_ACCESS_KEY_ID", out->key, sizeof out->key, err) ||
-        !take_variable(environment, "AWS_SECRET_ACCESS_KEY", out->secret, sizeof out->secret, err) ||
-        !take_variable(environment, "AWS_SESSION_TOKEN", out->token, sizeof out->token, err))
+        return read_mounted_secret(file, out, err);
+    if (!read_variable(environment, "AWS_ACCESS_KEY_ID", out->key, sizeof out->key, err) ||
+        !read_variable(environment, "AWS_SECRET_ACCESS_KEY", out->secret, sizeof out->secret, err) ||
+        !read_variable(environment, "AWS_SESSION_TOKEN", out->token, sizeof out->token, err))
         return false;
-    snprintf(usual, sizeof usual, "%s/.aws/credentials", home);
-    if (file[0] == '\0' && home[0] != '\0' && settings->identity == S3_IDENTITY_UNKNOWN && access(usual, F_OK) == 0)
-        file = usual;
+    snprintf(default_file, sizeof default_file, "%s/.aws/credentials", home);
+    if (file[0] == '\0' && home[0] != '\0' && settings->identity == S3_IDENTITY_UNKNOWN &&
+        access(default_file, F_OK) == 0)
+        file = default_file;
     if (out->key[0] == '\0' && out->secret[0] == '\0' && file[0] != '\0') {
         out->token[0] = '\0'; /* it belongs to different credentials */
-        return take_file(file, profile[0] != '\0' ? profile : "default", out, err);
+        return read_file(file, profile[0] != '\0' ? profile : "default", out, err);
     }
     return true;
 }
@@ -209,8 +210,8 @@ static bool take_usual(const struct s3_settings *settings, char *const environme
 bool s3_credentials_read(const struct s3_settings *settings, char *const environment[], struct s3_access *out,
                          struct usher_error *err)
 {
-    if (!(strcmp(settings->credentials_file, "-") == 0 ? take_sent(out, err)
-                                                       : take_usual(settings, environment, out, err)))
+    if (!(strcmp(settings->credentials_file, "-") == 0 ? read_stdin(out, err)
+                                                       : read_default_sources(settings, environment, out, err)))
         return false;
     return (out->key[0] == '\0') == (out->secret[0] == '\0') ||
            store_refuse(err, "the S3 credentials are incomplete",

@@ -137,7 +137,7 @@ static bool list_page(struct listing *listing, struct usher_error *err)
     bounded_text_init(&query, QUERY_BYTES);
     write_query(listing, &query);
     request.query = bounded_text_c(&query);
-    is_done = s3_ask(listing->s3, &request, listing->folder, listing->limits, &call, err) &&
+    is_done = s3_execute(listing->s3, &request, listing->folder, listing->limits, &call, err) &&
               read_page(listing, bounded_text_c(&call.reply), err);
     s3_call_end(&call);
     bounded_text_done(&query);

@@ -8,7 +8,7 @@
 #include "s3_xml.h"
 #include "usher/util/text_parts.h"
 
-enum { WORD_BYTES = 512, LINE_BYTES = STORE_TEXT_BYTES + 256 };
+enum { MESSAGE_BYTES = 512, LINE_BYTES = STORE_TEXT_BYTES + 256 };
 
 /* In `headline` and `next`, %p is the location, %b the bucket, %h the server and %i the identity. */
 struct advice {
@@ -88,92 +88,93 @@ static const struct {
       "check the S3 endpoint: if the server does not use TLS, it must begin with http://"}},
 };
 
-struct answer {
+struct response {
     const struct s3_call *call;
-    const struct store_place *place;
-    char code[64], message[WORD_BYTES], region[S3_REGION_BYTES];
+    const struct store_place *location;
+    char code[64], message[MESSAGE_BYTES], region[S3_REGION_BYTES];
 };
 
-static void read_answer(struct answer *answer)
+static void parse_response(struct response *response)
 {
-    const char *text = bounded_text_c(&answer->call->reply), *at = text;
+    const char *text = bounded_text_c(&response->call->reply), *at = text;
 
-    (void)s3_element(&at, "Code", answer->code, sizeof answer->code);
+    (void)s3_element(&at, "Code", response->code, sizeof response->code);
     at = text;
-    (void)s3_element(&at, "Message", answer->message, sizeof answer->message);
-    while (answer->message[0] != '\0' && answer->message[strlen(answer->message) - 1] == '.')
-        answer->message[strlen(answer->message) - 1] = '\0';
+    (void)s3_element(&at, "Message", response->message, sizeof response->message);
+    while (response->message[0] != '\0' && response->message[strlen(response->message) - 1] == '.')
+        response->message[strlen(response->message) - 1] = '\0';
     at = text;
-    if (!s3_element(&at, "Region", answer->region, sizeof answer->region))
-        snprintf(answer->region, sizeof answer->region, "%s", s3_call_header(answer->call, "x-amz-bucket-region"));
+    if (!s3_element(&at, "Region", response->region, sizeof response->region))
+        snprintf(response->region, sizeof response->region, "%s",
+                 s3_call_header(response->call, "x-amz-bucket-region"));
 }
 
-static void fill(const struct answer *answer, const char *text, char out[LINE_BYTES])
+static void expand_placeholders(const struct response *response, const char *text, char out[LINE_BYTES])
 {
-    char place[STORE_TEXT_BYTES];
+    char location[STORE_TEXT_BYTES];
     size_t used = 0;
 
-    store_place_write(answer->place, place);
+    store_place_write(response->location, location);
     for (out[0] = '\0'; *text != '\0' && used + 1 < LINE_BYTES; text++) {
-        const char *word = text[0] != '%'   ? NULL
-                           : text[1] == 'p' ? place
-                           : text[1] == 'b' ? answer->place->bucket
-                           : text[1] == 'i' ? s3_identity_name(&answer->call->access->identity)
-                                            : answer->call->access->host;
-        snprintf(out + used, LINE_BYTES - used, word != NULL ? "%s" : "%.1s", word != NULL ? word : text);
+        const char *value = text[0] != '%'   ? NULL
+                            : text[1] == 'p' ? location
+                            : text[1] == 'b' ? response->location->bucket
+                            : text[1] == 'i' ? s3_identity_name(&response->call->access->identity)
+                                             : response->call->access->host;
+        snprintf(out + used, LINE_BYTES - used, value != NULL ? "%s" : "%.1s", value != NULL ? value : text);
         used += strlen(out + used);
-        text += word != NULL ? 1 : 0;
+        text += value != NULL ? 1 : 0;
     }
 }
 
 /* `seen` quotes the server or libcurl. */
-static bool tell(const struct answer *answer, const char *headline, const char *seen, const char *next,
-                 struct usher_error *err)
+static bool report(const struct response *response, const char *headline, const char *seen, const char *next,
+                   struct usher_error *err)
 {
     char first[LINE_BYTES], last[LINE_BYTES];
 
-    fill(answer, headline, first);
-    fill(answer, next, last);
+    expand_placeholders(response, headline, first);
+    expand_placeholders(response, next, last);
     return usher_error_set(err, "%s" TEXT_SEEN "%s" TEXT_NEXT "%s", first, seen, last);
 }
 
-static bool tell_clock(const struct answer *answer, const char *seen, struct usher_error *err)
+static bool report_clock_skew(const struct response *response, const char *seen, struct usher_error *err)
 {
-    time_t theirs = curl_getdate(s3_call_header(answer->call, "Date"), NULL);
-    long long ahead_s = theirs > 0 ? (long long)(time(NULL) - theirs) : 0;
+    time_t server_time = curl_getdate(s3_call_header(response->call, "Date"), NULL);
+    long long ahead_s = server_time > 0 ? (long long)(time(NULL) - server_time) : 0;
     char headline[LINE_BYTES] = "this machine's clock differs from that of %h";
 
     if (ahead_s != 0)
         snprintf(headline, sizeof headline, "this machine's clock is %lld s %s that of %%h", llabs(ahead_s),
                  ahead_s > 0 ? "ahead of" : "behind");
-    return tell(answer, headline, seen, "correct the clock that is wrong, and synchronize it with NTP", err);
+    return report(response, headline, seen, "correct the clock that is wrong, and synchronize it with NTP", err);
 }
 
 /* AWS includes the correct region in these responses. */
-static bool is_about_region(const struct answer *answer)
+static bool is_about_region(const struct response *response)
 {
-    return answer->region[0] != '\0' && strcmp(answer->region, answer->call->access->region) != 0 &&
-           ((answer->call->status >= 300 && answer->call->status < 400) ||
-            strcmp(answer->code, "AuthorizationHeaderMalformed") == 0 ||
-            strcmp(answer->code, "IllegalLocationConstraintException") == 0);
+    return response->region[0] != '\0' && strcmp(response->region, response->call->access->region) != 0 &&
+           ((response->call->status >= 300 && response->call->status < 400) ||
+            strcmp(response->code, "AuthorizationHeaderMalformed") == 0 ||
+            strcmp(response->code, "IllegalLocationConstraintException") == 0);
 }
 
-static bool tell_region(const struct answer *answer, const char *seen, struct usher_error *err)
+static bool report_wrong_region(const struct response *response, const char *seen, struct usher_error *err)
 {
     char next[128];
 
-    snprintf(next, sizeof next, "set AWS_REGION=%s, or --s3-region", answer->region);
-    return tell(answer, "the bucket %b is in another region", seen, next, err);
+    snprintf(next, sizeof next, "set AWS_REGION=%s, or --s3-region", response->region);
+    return report(response, "the bucket %b is in another region", seen, next, err);
 }
 
-static bool mentions(const struct answer *answer, const char *text)
+static bool mentions(const struct response *response, const char *text)
 {
-    return strcasestr(answer->message, text) != NULL;
+    return strcasestr(response->message, text) != NULL;
 }
 
 /* Causes that show in the message only. Most share the code AccessDenied, and granting s3:PutObject fixes none of them.
  */
-static const struct advice *advice_by_message(const struct answer *answer, bool reads)
+static const struct advice *advice_by_message(const struct response *response, bool reads)
 {
     static const struct advice kms = {
         NULL, "the KMS key for %p cannot be used",
@@ -193,14 +194,14 @@ static const struct advice *advice_by_message(const struct answer *answer, bool 
         NULL, "%h does not support conditional writes, so an existing snapshot could be overwritten",
         "give a prefix instead of a single object name: each snapshot then gets a unique name"};
 
-    if (s3_call_rejects_condition(answer->call))
+    if (s3_call_rejects_condition(response->call))
         return &condition;
-    if (strncmp(answer->code, "KMS", 3) == 0 || mentions(answer, "perform: kms:") || mentions(answer, "KMS key"))
+    if (strncmp(response->code, "KMS", 3) == 0 || mentions(response, "perform: kms:") || mentions(response, "KMS key"))
         return &kms;
-    if (mentions(answer, "explicit deny"))
+    if (mentions(response, "explicit deny"))
         return reads ? &denied_read : &denied_write;
-    return mentions(answer, "side encryption") || mentions(answer, "side-encryption") ||
-                   strstr(answer->code, "Encryption") != NULL
+    return mentions(response, "side encryption") || mentions(response, "side-encryption") ||
+                   strstr(response->code, "Encryption") != NULL
                ? &encryption
                : NULL;
 }
@@ -217,75 +218,75 @@ static const char *permissions_for(enum s3_identity_kind kind, bool reads)
                    "(--s3-sse)";
 }
 
-static bool tell_denied(const struct answer *answer, bool reads, const char *seen, struct usher_error *err)
+static bool report_denied(const struct response *response, bool reads, const char *seen, struct usher_error *err)
 {
-    if (answer->code[0] == '\0')
-        return tell(answer, "%h denies access to %p", seen,
-                    "the response is not from S3: check proxies, firewalls and --s3-endpoint", err);
-    if (answer->call->access->identity.kind != S3_IDENTITY_UNKNOWN)
-        return tell(answer, reads ? "%i is not allowed to read %p" : "%i is not allowed to write %p", seen,
-                    permissions_for(answer->call->access->identity.kind, reads), err);
+    if (response->code[0] == '\0')
+        return report(response, "%h denies access to %p", seen,
+                      "the response is not from S3: check proxies, firewalls and --s3-endpoint", err);
+    if (response->call->access->identity.kind != S3_IDENTITY_UNKNOWN)
+        return report(response, reads ? "%i is not allowed to read %p" : "%i is not allowed to write %p", seen,
+                      permissions_for(response->call->access->identity.kind, reads), err);
     if (reads)
-        return tell(answer, "the access keys are not allowed to read %p", seen,
-                    "grant them s3:GetObject and s3:ListBucket on the bucket %b", err);
-    return tell(answer, "the access keys are not allowed to write %p", seen,
-                "grant them s3:PutObject on the bucket %b; if they have it, check whether the bucket policy requires "
-                "encryption (--s3-sse)",
-                err);
+        return report(response, "the access keys are not allowed to read %p", seen,
+                      "grant them s3:GetObject and s3:ListBucket on the bucket %b", err);
+    return report(response, "the access keys are not allowed to write %p", seen,
+                  "grant them s3:PutObject on the bucket %b; if they have it, check whether the bucket policy requires "
+                  "encryption (--s3-sse)",
+                  err);
 }
 
-static bool tell_unconfirmed(const struct answer *answer, struct usher_error *err)
+static bool report_unconfirmed(const struct response *response, struct usher_error *err)
 {
-    const struct s3_request *request = &answer->call->request;
+    const struct s3_request *request = &response->call->request;
     char seen[256];
 
-    snprintf(seen, sizeof seen, "HTTP status %ld, but %s%s", answer->call->status,
+    snprintf(seen, sizeof seen, "HTTP status %ld, but %s%s", response->call->status,
              request->result != NULL ? "the response lacks "
                                      : "not the empty response with an ETag that follows a complete upload",
              request->result != NULL ? request->result : "");
-    return tell(answer,
-                strcmp(request->method, "GET") == 0 ? "%h did not return a valid S3 object listing"
-                                                    : "%h did not confirm that it stored %p",
-                seen, "check that --s3-endpoint is the S3 API, not a console or a web server", err);
+    return report(response,
+                  strcmp(request->method, "GET") == 0 ? "%h did not return a valid S3 object listing"
+                                                      : "%h did not confirm that it stored %p",
+                  seen, "check that --s3-endpoint is the S3 API, not a console or a web server", err);
 }
 
-static bool explain_answer(const struct answer *answer, struct usher_error *err)
+static bool explain_response(const struct response *response, struct usher_error *err)
 {
-    bool reads = strcmp(answer->call->request.method, "GET") == 0;
-    long status = answer->call->status;
-    const struct advice *advice = advice_by_message(answer, reads);
-    char seen[2 * WORD_BYTES];
+    bool reads = strcmp(response->call->request.method, "GET") == 0;
+    long status = response->call->status;
+    const struct advice *advice = advice_by_message(response, reads);
+    char seen[2 * MESSAGE_BYTES];
 
-    if (answer->call->is_unconfirmed)
-        return tell_unconfirmed(answer, err);
-    if (answer->code[0] != '\0')
-        snprintf(seen, sizeof seen, "%s: %s", answer->code, answer->message);
+    if (response->call->is_unconfirmed)
+        return report_unconfirmed(response, err);
+    if (response->code[0] != '\0')
+        snprintf(seen, sizeof seen, "%s: %s", response->code, response->message);
     else
         snprintf(seen, sizeof seen, "HTTP status %ld", status);
-    if (strcmp(answer->code, "RequestTimeTooSkewed") == 0)
-        return tell_clock(answer, seen, err);
-    if (is_about_region(answer))
-        return tell_region(answer, seen, err);
-    if (s3_call_needs_renewal(answer->call))
-        return tell(answer, "%h rejects the temporary credentials of %i", seen,
-                    "check that --s3-endpoint and the identity belong to the same provider", err);
+    if (strcmp(response->code, "RequestTimeTooSkewed") == 0)
+        return report_clock_skew(response, seen, err);
+    if (is_about_region(response))
+        return report_wrong_region(response, seen, err);
+    if (s3_call_needs_renewal(response->call))
+        return report(response, "%h rejects the temporary credentials of %i", seen,
+                      "check that --s3-endpoint and the identity belong to the same provider", err);
     if (advice != NULL)
-        return tell(answer, advice->headline, seen, advice->next, err);
-    if (status == 404 && answer->call->access->host_may_be_bucket)
-        return tell(answer, "%p does not exist", seen,
-                    "check its name; if %h is the bucket's own host name, remove \"%b.\" from --s3-endpoint", err);
+        return report(response, advice->headline, seen, advice->next, err);
+    if (status == 404 && response->call->access->host_may_be_bucket)
+        return report(response, "%p does not exist", seen,
+                      "check its name; if %h is the bucket's own host name, remove \"%b.\" from --s3-endpoint", err);
     for (size_t i = 0; i < sizeof by_code / sizeof by_code[0]; i++)
-        if (strcmp(answer->code, by_code[i].code) == 0)
-            return tell(answer, by_code[i].headline, seen, by_code[i].next, err);
+        if (strcmp(response->code, by_code[i].code) == 0)
+            return report(response, by_code[i].headline, seen, by_code[i].next, err);
     if (status == 401 || status == 403)
-        return tell_denied(answer, reads, seen, err);
+        return report_denied(response, reads, seen, err);
     for (size_t i = 0; i < sizeof by_status / sizeof by_status[0]; i++)
         if (status == by_status[i].status && (reads || status != 404)) /* a write does not need an existing object */
-            return tell(answer, by_status[i].advice.headline, seen, by_status[i].advice.next, err);
-    return tell(answer, "%h rejected the request", seen,
-                answer->code[0] != '\0' ? "look up this error code in the server's documentation"
-                                        : "check that --s3-endpoint is the S3 API",
-                err);
+            return report(response, by_status[i].advice.headline, seen, by_status[i].advice.next, err);
+    return report(response, "%h rejected the request", seen,
+                  response->code[0] != '\0' ? "look up this error code in the server's documentation"
+                                            : "check that --s3-endpoint is the S3 API",
+                  err);
 }
 
 /* The variable that gives libcurl its proxy for this server, or NULL. Its value may contain a password, and is never
@@ -320,9 +321,9 @@ static bool dialed_another_host(const struct s3_call *call)
 }
 
 /* False if the failure is not the proxy's. */
-static bool blame_proxy(const struct answer *answer, struct usher_error *err)
+static bool blame_proxy(const struct response *response, struct usher_error *err)
 {
-    const struct s3_call *call = answer->call;
+    const struct s3_call *call = response->call;
     const char *variable = proxy_variable(call), *seen = call->problem;
     char headline[128];
     long tunnel = 0;
@@ -335,43 +336,43 @@ static bool blame_proxy(const struct answer *answer, struct usher_error *err)
     if (variable == NULL)
         return false;
     snprintf(headline, sizeof headline, "cannot reach %%h through the proxy in %s", variable);
-    (void)tell(answer, headline, seen, "check that proxy, or add the S3 server to NO_PROXY", err);
+    (void)report(response, headline, seen, "check that proxy, or add the S3 server to NO_PROXY", err);
     return true;
 }
 
-static bool explain_silence(const struct answer *answer, struct usher_error *err)
+static bool explain_transport_error(const struct response *response, struct usher_error *err)
 {
-    const struct s3_call *call = answer->call;
-    const char *words = call->problem[0] != '\0' ? call->problem : curl_easy_strerror(call->result);
+    const struct s3_call *call = response->call;
+    const char *cause = call->problem[0] != '\0' ? call->problem : curl_easy_strerror(call->result);
     char seen[CURL_ERROR_SIZE + 64];
 
-    if (blame_proxy(answer, err))
+    if (blame_proxy(response, err))
         return false;
     if (call->result == CURLE_COULDNT_RESOLVE_HOST &&
-        strncmp(call->access->host, answer->place->bucket, strlen(answer->place->bucket)) == 0)
-        return tell(answer, "cannot resolve %h", words,
-                    "check DNS, the region and --s3-endpoint; a server without wildcard DNS needs --s3-addressing=path",
-                    err);
+        strncmp(call->access->host, response->location->bucket, strlen(response->location->bucket)) == 0)
+        return report(
+            response, "cannot resolve %h", cause,
+            "check DNS, the region and --s3-endpoint; a server without wildcard DNS needs --s3-addressing=path", err);
     for (size_t i = 0; i < sizeof by_result / sizeof by_result[0]; i++)
         if (call->result == by_result[i].result)
-            return tell(answer, by_result[i].advice.headline, words, by_result[i].advice.next, err);
-    snprintf(seen, sizeof seen, "after %.1f MB: %s", (double)(call->sent_bytes + call->taken_bytes) / 1e6, words);
-    return tell(answer, "the connection to %h was lost", seen, "try again", err);
+            return report(response, by_result[i].advice.headline, cause, by_result[i].advice.next, err);
+    snprintf(seen, sizeof seen, "after %.1f MB: %s", (double)(call->sent_bytes + call->taken_bytes) / 1e6, cause);
+    return report(response, "the connection to %h was lost", seen, "try again", err);
 }
 
-bool s3_call_explain(const struct s3_call *call, const struct store_place *place, struct usher_error *err)
+bool s3_call_explain(const struct s3_call *call, const struct store_place *location, struct usher_error *err)
 {
-    struct answer answer = {.call = call, .place = place};
+    struct response response = {.call = call, .location = location};
 
-    if (call->has_told)
+    if (call->has_local_error)
         return false;
     if (!call->is_over)
         return usher_error_set(err, "the S3 request failed with an internal libcurl error");
     if (s3_call_has_response(call)) {
-        read_answer(&answer);
-        (void)explain_answer(&answer, err);
+        parse_response(&response);
+        (void)explain_response(&response, err);
     } else {
-        (void)explain_silence(&answer, err);
+        (void)explain_transport_error(&response, err);
     }
     if (err != NULL && deadline_is_over(call->limits->deadline)) /* it ended the retries */
         err->exit = USHER_EXIT_TIMEOUT;

@@ -135,7 +135,7 @@ static int check_limits(void *self, curl_off_t to_download, curl_off_t downloade
     (void)downloaded;
     (void)to_upload;
     (void)uploaded;
-    return store_limits_are_over(attempt->limits, NULL) ? 1 : 0;
+    return store_should_abort(attempt->limits, NULL) ? 1 : 0;
 }
 
 /* Redirects are not followed. Only STS over HTTPS may use a proxy: it is a public service, and the proxy sees only a

@@ -54,7 +54,7 @@ enum s3_failure s3_failure_of(const struct s3_call *call)
 {
     if (call->has_stalled || (call->is_over && call->result == CURLE_OPERATION_TIMEDOUT))
         return S3_FAILURE_TIMEOUT;
-    if (call->has_told || !call->is_over)
+    if (call->has_local_error || !call->is_over)
         return S3_FAILURE_UNKNOWN;
     if (!s3_call_has_response(call))
         return s3_failure_of_result(call->result);
@@ -74,7 +74,7 @@ bool s3_retry_wait(struct s3_retry *retry, enum s3_failure failure, int64_t back
         jitter = UINT8_MAX;
     backoff_ms <<= retry->failures - 1;
     until = deadline_in_ms(backoff_ms / 2 + backoff_ms / 2 * jitter / UINT8_MAX);
-    while (!store_limits_are_over(limits, NULL)) {
+    while (!store_should_abort(limits, NULL)) {
         int64_t left_ms = deadline_left_ms(until);
         if (left_ms == 0)
             return true;

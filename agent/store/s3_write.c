@@ -40,21 +40,21 @@ static bool needs_buffering(const struct s3_call *call)
 
 static bool exists_already(const struct s3 *s3, struct usher_error *err)
 {
-    char place[STORE_TEXT_BYTES];
+    char location[STORE_TEXT_BYTES];
 
-    store_place_write(s3->write.target, place);
-    if (s3->mode.may_have_landed)
+    store_place_write(s3->write.target, location);
+    if (s3->mode.may_be_stored)
         return usher_error_set(err,
                                "the upload of %s was not confirmed" TEXT_SEEN
                                "an attempt got no response, and now an object with this name exists" TEXT_NEXT
                                "verify it with `etcd-usher snapshot %s --check`, or take a snapshot under another name",
-                               place, place);
+                               location, location);
     return usher_error_set(
-        err, "%s already exists, and was not overwritten" TEXT_NEXT "give the new snapshot another name", place);
+        err, "%s already exists, and was not overwritten" TEXT_NEXT "give the new snapshot another name", location);
 }
 
 /* Records whether a restart can help after a call failed permanently. err already describes the failure. */
-static bool note_failure(struct s3 *s3, const struct s3_call *call, struct usher_error *err)
+static bool record_failure(struct s3 *s3, const struct s3_call *call, struct usher_error *err)
 {
     bool has_response = s3_call_has_response(call);
 
@@ -62,28 +62,28 @@ static bool note_failure(struct s3 *s3, const struct s3_call *call, struct usher
     if (has_response &&
         s3_call_has_code(call, "NoSuchUpload")) /* it was aborted, or completed by an attempt that got no response */
         s3->write.failure = S3_FAILURE_TRANSIENT;
-    return s3->write.is_taken && s3->mode.may_have_landed ? exists_already(s3, err) : false;
+    return s3->write.is_taken && s3->mode.may_be_stored ? exists_already(s3, err) : false;
 }
 
-static void note_success(struct s3 *s3, const struct s3_call *call)
+static void record_success(struct s3 *s3, const struct s3_call *call)
 {
     s3->write.is_encrypted |= s3_call_header(call, "x-amz-server-side-encryption")[0] != '\0';
 }
 
 /* --- buffered ----------------------------------------------------------------------------------------------------- */
 /* The caller must end *out_call, even on failure. */
-static bool ask(struct s3 *s3, struct s3_request *request, struct s3_call *out_call, struct usher_error *err)
+static bool send_request(struct s3 *s3, struct s3_request *request, struct s3_call *out_call, struct usher_error *err)
 {
     request->key = s3->write.target->path;
     request->max_reply_bytes = S3_REPLY_BYTES;
-    request->replaces_nothing = request->stores_object && !s3->mode.omits_condition;
-    while (!s3_ask(s3, request, s3->write.target, s3->write.limits, out_call, err)) {
+    request->is_conditional = request->stores_object && !s3->mode.omits_condition;
+    while (!s3_execute(s3, request, s3->write.target, s3->write.limits, out_call, err)) {
         if (!drop_condition(s3, out_call))
-            return note_failure(s3, out_call, err);
+            return record_failure(s3, out_call, err);
         s3_call_end(out_call);
-        request->replaces_nothing = false;
+        request->is_conditional = false;
     }
-    note_success(s3, out_call);
+    record_success(s3, out_call);
     return true;
 }
 
@@ -112,7 +112,7 @@ static bool begin_parts(struct s3 *s3, struct usher_error *err)
     struct bounded_text upload;
     struct s3_call call;
     char id[sizeof s3->write.upload / 3] = "";
-    bool is_done = ask(s3, &request, &call, err);
+    bool is_done = send_request(s3, &request, &call, err);
     const char *at = bounded_text_c(&call.reply);
 
     bounded_text_init(&upload, sizeof s3->write.upload - 1);
@@ -128,7 +128,7 @@ static bool begin_parts(struct s3 *s3, struct usher_error *err)
     return is_done;
 }
 
-static bool note_part(struct s3 *s3, const char *etag, struct usher_error *err)
+static bool record_part(struct s3 *s3, const char *etag, struct usher_error *err)
 {
     if (strpbrk(etag, "<&") != NULL)
         return usher_error_set(err, "%s returned an invalid ETag for part %u", s3->access.host, s3->write.part_count);
@@ -160,12 +160,13 @@ static bool send_buffer(struct s3 *s3, struct usher_error *err)
         request.query = query;
     }
     write->buffered_bytes = 0;
-    is_done = ask(s3, &request, &call, err) && (!is_part || note_part(s3, s3_call_header(&call, "ETag"), err));
+    is_done =
+        send_request(s3, &request, &call, err) && (!is_part || record_part(s3, s3_call_header(&call, "ETag"), err));
     s3_call_end(&call);
     return is_done;
 }
 
-/* A full buffer is sent only when more data follows, so that nothing is complete before s3_write_keep(). */
+/* A full buffer is sent only when more data follows, so that nothing is complete before s3_write_commit(). */
 static bool add_to_buffer(struct s3 *s3, const unsigned char *data, size_t bytes, struct usher_error *err)
 {
     struct s3_write *write = &s3->write;
@@ -195,7 +196,7 @@ static bool complete_parts(struct s3 *s3, struct usher_error *err)
     if (!bounded_text_add_c(&s3->write.parts, "</CompleteMultipartUpload>"))
         return usher_error_set(err, "the snapshot has too many parts");
     request.body = bounded_text_c(&s3->write.parts);
-    is_done = ask(s3, &request, &call, err);
+    is_done = send_request(s3, &request, &call, err);
     s3_call_end(&call);
     if (is_done)
         s3->write.upload[0] = '\0';
@@ -213,7 +214,7 @@ static void abort_parts(struct s3 *s3)
     bool is_aborted;
 
     snprintf(query, sizeof query, "uploadId=%s", s3->write.upload);
-    is_aborted = s3_ask(s3, &request, s3->write.target, &limits, &call, NULL);
+    is_aborted = s3_execute(s3, &request, s3->write.target, &limits, &call, NULL);
     (void)is_aborted;
     s3_call_end(&call);
 }
@@ -234,7 +235,7 @@ static bool begin_stream(struct s3 *s3, struct usher_error *err)
                                        .length_bytes = s3->write.bytes,
                                        .stores_object = true,
                                        .sets_encryption = true,
-                                       .replaces_nothing = !s3->mode.omits_condition,
+                                       .is_conditional = !s3->mode.omits_condition,
                                        .max_reply_bytes = S3_REPLY_BYTES};
 
     /* The server authenticates a request when it begins, so the credentials may expire during this one. */
@@ -253,18 +254,18 @@ static bool fail_stream(struct s3 *s3, struct usher_error *err)
     if (s3_call_needs_renewal(call))
         s3_renew_expire(&s3->access);
     s3->mode.is_buffered = needs_buffering(call);
-    s3->mode.may_have_landed |= s3_may_have_stored(call);
+    s3->mode.may_be_stored |= s3_may_have_stored(call);
     s3->write.has_new_mode = s3->mode.is_buffered || drop_condition(s3, call);
     s3->write.failure = s3_failure_of(call);
     (void)s3_call_explain(call, s3->write.target, err);
-    return note_failure(s3, call, err);
+    return record_failure(s3, call, err);
 }
 
 static bool finish_stream(struct s3 *s3, struct usher_error *err)
 {
     if (!s3_call_finish(&s3->write.stream, err))
         return fail_stream(s3, err);
-    note_success(s3, &s3->write.stream);
+    record_success(s3, &s3->write.stream);
     return true;
 }
 
@@ -286,13 +287,13 @@ bool s3_write_begin(struct s3 *s3, const struct store_place *target, bool is_new
     bool is_streamed = bytes > S3_SMALL_BYTES && bytes <= s3->single_bytes && !s3->mode.is_buffered &&
                        s3->mode.restarts.failures < STREAMED_ATTEMPTS && !s3->access.host_may_be_bucket;
 
-    s3_write_drop(s3);
+    s3_write_end(s3);
     s3->write = (struct s3_write){.limits = limits, .target = target, .is_new_name = is_new_name, .bytes = bytes};
     bounded_text_init(&s3->write.parts, PARTS_BYTES);
     return (is_new_name || name_is_free(s3, err)) && (is_streamed ? begin_stream(s3, err) : begin_buffered(s3, err));
 }
 
-static bool give(struct s3 *s3, const unsigned char *data, size_t bytes, struct usher_error *err)
+static bool send_data(struct s3 *s3, const unsigned char *data, size_t bytes, struct usher_error *err)
 {
     s3->write.given_bytes += bytes;
     if (!s3->write.is_streaming)
@@ -306,30 +307,30 @@ bool s3_write_add(struct s3 *s3, const void *data, size_t bytes, struct usher_er
     uint64_t free_bytes = write->bytes - TRAILING_SUM_BYTES - write->given_bytes;
     size_t now = bytes < free_bytes ? bytes : (size_t)free_bytes, kept = bytes - now;
 
-    if (!give(s3, data, now, err))
+    if (!send_data(s3, data, now, err))
         return false;
     memcpy(write->last + write->last_bytes, (const unsigned char *)data + now, kept);
     write->last_bytes += kept;
     return true;
 }
 
-bool s3_write_keep(struct s3 *s3, struct usher_error *err)
+bool s3_write_commit(struct s3 *s3, struct usher_error *err)
 {
     struct s3_write *write = &s3->write;
-    char place[STORE_TEXT_BYTES];
+    char location[STORE_TEXT_BYTES];
 
-    if (!give(s3, write->last, write->last_bytes, err) ||
+    if (!send_data(s3, write->last, write->last_bytes, err) ||
         !(write->is_streaming ? finish_stream(s3, err)
                               : send_buffer(s3, err) && (write->upload[0] == '\0' || complete_parts(s3, err))))
         return false;
     s3->mode = (struct s3_write_mode){0};
-    store_place_write(write->target, place);
+    store_place_write(write->target, location);
     return s3->access.encryption == NULL || write->is_encrypted ||
            usher_error_set(err,
                            "%s was stored, but may be unencrypted" TEXT_SEEN
                            "%s did not confirm x-amz-server-side-encryption" TEXT_NEXT
                            "enable server-side encryption on that server, or remove --s3-sse",
-                           place, s3->access.host);
+                           location, s3->access.host);
 }
 
 bool s3_write_may_restart(struct s3 *s3)
@@ -340,11 +341,11 @@ bool s3_write_may_restart(struct s3 *s3)
 
     write->is_taken = write->has_new_mode = false;
     write->failure = S3_FAILURE_UNKNOWN;
-    s3_write_drop(s3);
+    s3_write_end(s3);
     return may_restart || s3_retry_wait(&s3->mode.restarts, failure, s3->backoff_ms, write->limits);
 }
 
-void s3_write_drop(struct s3 *s3)
+void s3_write_end(struct s3 *s3)
 {
     struct s3_write *write = &s3->write;
 

@@ -25,15 +25,15 @@ struct arrival {
 
 /* Starts reading a snapshot into the file `path`, or only verifying it if `path` is NULL. `name`, `limits` and `path`
  * are borrowed. Call arrival_done() whatever the result. After any failure, result.reason says why. */
-USHER_MUST_CHECK bool arrival_begin(struct arrival *arrival, const char *name, const struct store_limits *limits,
+USHER_MUST_CHECK bool arrival_begin(struct arrival *reader, const char *name, const struct store_limits *limits,
                                     const char *path, struct usher_error *err);
 /* Fails early if a source of this size cannot fit on the volume. */
-USHER_MUST_CHECK bool arrival_expect(struct arrival *arrival, uint64_t source_bytes, struct usher_error *err);
-USHER_MUST_CHECK bool arrival_add(struct arrival *arrival, const void *piece, size_t bytes, struct usher_error *err);
+USHER_MUST_CHECK bool arrival_expect(struct arrival *reader, uint64_t source_bytes, struct usher_error *err);
+USHER_MUST_CHECK bool arrival_add(struct arrival *reader, const void *piece, size_t bytes, struct usher_error *err);
 /* Ends the input, verifies it, and fills in the result. */
-USHER_MUST_CHECK bool arrival_verify(struct arrival *arrival, struct usher_error *err);
+USHER_MUST_CHECK bool arrival_verify(struct arrival *reader, struct usher_error *err);
 /* Commits the verified file by renaming it to `path`. */
-USHER_MUST_CHECK bool arrival_keep(struct arrival *arrival, struct usher_error *err);
-void arrival_done(struct arrival *arrival);
+USHER_MUST_CHECK bool arrival_keep(struct arrival *reader, struct usher_error *err);
+void arrival_done(struct arrival *reader);
 
 #endif

@@ -18,7 +18,7 @@ static bool open_s3(struct store *store, const struct settings *settings, char *
     store->s3->single_bytes = S3_SINGLE_BYTES;
     store->s3->part_bytes = S3_PART_BYTES;
     store->s3->backoff_ms = S3_BACKOFF_MS;
-    return s3_access_read(store->place.bucket, &settings->s3, environment, &store->s3->access, err);
+    return s3_access_read(store->location.bucket, &settings->s3, environment, &store->s3->access, err);
 }
 
 bool store_open(const char *text, const struct settings *settings, char *const environment[], struct store **out_store,
@@ -29,12 +29,12 @@ bool store_open(const char *text, const struct settings *settings, char *const e
     if (store == NULL)
         return usher_error_set(err, "out of memory");
     store->file = (struct whole_file){.fd = -1, .directory = -1};
-    if (!store_place_parse(text, &store->place, err) ||
-        (store->place.kind == STORE_S3 && !open_s3(store, settings, environment, err))) {
+    if (!store_place_parse(text, &store->location, err) ||
+        (store->location.kind == STORE_S3 && !open_s3(store, settings, environment, err))) {
         store_close(store);
         return false;
     }
-    store_place_write(&store->place, store->written);
+    store_place_write(&store->location, store->written);
     *out_store = store;
     return true;
 }
@@ -50,7 +50,7 @@ void store_close(struct store *store)
     free(store);
 }
 
-const struct store_place *store_place(const struct store *store) { return &store->place; }
+const struct store_place *store_place(const struct store *store) { return &store->location; }
 const char *store_written(const struct store *store) { return store->written; }
 const char *store_fetched(const struct store *store) { return store->fetched; }
 const struct store_result *store_result(const struct store *store) { return &store->result; }
@@ -63,14 +63,14 @@ bool store_write_begin(struct store *store, const struct snapshot_name *name, ui
 
     snapshot_name_write(name, text);
     store->limits = *limits;
-    store->target = store->place;
+    store->target = store->location;
     store->announced_bytes = bytes;
     store->given_bytes = 0;
-    if (!store->place.is_one && !store_place_in(&store->place, text, &store->target, err))
+    if (!store->location.is_one && !store_location_join(&store->location, text, &store->target, err))
         return false;
     store_place_write(&store->target, store->written);
     return store->s3 != NULL
-               ? s3_write_begin(store->s3, &store->target, !store->place.is_one, bytes, &store->limits, err)
+               ? s3_write_begin(store->s3, &store->target, !store->location.is_one, bytes, &store->limits, err)
                : store_file_begin(store, bytes, err);
 }
 
@@ -82,7 +82,7 @@ bool store_write_add(struct store *store, const void *data, size_t bytes, struct
     store->given_bytes += bytes;
     return store->s3 != NULL
                ? s3_write_add(store->s3, data, bytes, err)
-               : !store_limits_are_over(&store->limits, err) && whole_file_add(&store->file, data, bytes, err);
+               : !store_should_abort(&store->limits, err) && whole_file_add(&store->file, data, bytes, err);
 }
 
 bool store_write_keep(struct store *store, struct usher_error *err)
@@ -90,13 +90,13 @@ bool store_write_keep(struct store *store, struct usher_error *err)
     if (store->given_bytes != store->announced_bytes)
         return usher_error_set(err, "etcd sent %" PRIu64 " of the %" PRIu64 " bytes that it announced",
                                store->given_bytes, store->announced_bytes);
-    return store->s3 != NULL ? s3_write_keep(store->s3, err) : whole_file_keep_new(&store->file, err);
+    return store->s3 != NULL ? s3_write_commit(store->s3, err) : whole_file_keep_new(&store->file, err);
 }
 
 void store_write_drop(struct store *store)
 {
     if (store->s3 != NULL)
-        s3_write_drop(store->s3);
+        s3_write_end(store->s3);
     whole_file_drop(&store->file);
 }
 
@@ -105,7 +105,7 @@ bool store_write_may_restart(struct store *store)
     struct stat entry;
 
     return store->s3 != NULL ? s3_write_may_restart(store->s3)
-                             : !store->place.is_one && lstat(store->target.path, &entry) == 0;
+                             : !store->location.is_one && lstat(store->target.path, &entry) == 0;
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
@@ -121,18 +121,18 @@ bool store_find_newest(struct store *store, const struct store_limits *limits, c
     return true;
 }
 
-static bool read_source(const struct store *store, const struct store_place *source, struct arrival *arrival,
+static bool read_source(const struct store *store, const struct store_place *source, struct arrival *reader,
                         struct usher_error *err)
 {
     const char *slash = strrchr(source->path, '/');
     struct snapshot_name name;
 
-    arrival->needs_checksum = snapshot_name_read(slash != NULL ? slash + 1 : source->path, &name);
-    if (store->s3 != NULL ? s3_read(store->s3, source, &store->limits, arrival, err)
-                          : store_file_read(store, source->path, arrival, err))
+    reader->needs_checksum = snapshot_name_read(slash != NULL ? slash + 1 : source->path, &name);
+    if (store->s3 != NULL ? s3_read(store->s3, source, &store->limits, reader, err)
+                          : store_file_read(store, source->path, reader, err))
         return true;
     if (store_is_absent(store, source))
-        arrival->result.reason = REASON_STORE_NOT_FOUND;
+        reader->result.reason = REASON_STORE_NOT_FOUND;
     return false;
 }
 
@@ -140,18 +140,18 @@ static bool read_source(const struct store *store, const struct store_place *sou
 bool store_fetch(struct store *store, const struct store_limits *limits, const char *path, struct usher_error *err)
 {
     struct store_place found;
-    struct arrival arrival;
+    struct arrival reader;
     bool is_done;
 
     store->limits = *limits;
-    store_place_write(&store->place, store->fetched);
+    store_place_write(&store->location, store->fetched);
     if (!store_find(store, &found, err))
         return false;
     store_place_write(&found, store->fetched);
-    is_done = arrival_begin(&arrival, store->fetched, limits, path, err) && read_source(store, &found, &arrival, err) &&
-              arrival_verify(&arrival, err) && arrival_keep(&arrival, err);
-    store->result = arrival.result;
-    arrival_done(&arrival);
+    is_done = arrival_begin(&reader, store->fetched, limits, path, err) && read_source(store, &found, &reader, err) &&
+              arrival_verify(&reader, err) && arrival_keep(&reader, err);
+    store->result = reader.result;
+    arrival_done(&reader);
     return is_done;
 }
 
@@ -168,17 +168,17 @@ bool store_check(struct store *store, const struct store_limits *limits, uint64_
 bool store_receive(int fd, const char *label, const struct store_limits *limits, const char *path, const char *data_dir,
                    struct store_result *out_result, struct usher_error *err)
 {
-    struct arrival arrival;
-    bool is_done = arrival_begin(&arrival, label, limits, path, err) && store_file_copy(fd, limits, &arrival, err) &&
-                   arrival_verify(&arrival, err);
+    struct arrival reader;
+    bool is_done = arrival_begin(&reader, label, limits, path, err) && store_file_copy(fd, limits, &reader, err) &&
+                   arrival_verify(&reader, err);
 
-    if (is_done && data_dir != NULL && !restore_has_room(data_dir, arrival.result.bytes, err)) {
-        arrival.result.reason = REASON_STORE_NO_SPACE;
+    if (is_done && data_dir != NULL && !restore_has_room(data_dir, reader.result.bytes, err)) {
+        reader.result.reason = REASON_STORE_NO_SPACE;
         is_done = false;
     }
-    is_done = is_done && arrival_keep(&arrival, err);
-    *out_result = arrival.result;
-    arrival_done(&arrival);
+    is_done = is_done && arrival_keep(&reader, err);
+    *out_result = reader.result;
+    arrival_done(&reader);
     return is_done;
 }
 

@@ -20,7 +20,7 @@ static void directory_of(const char *path, char out[STORE_PATH_BYTES])
     snprintf(out, STORE_PATH_BYTES, "%.*s", slash == path ? 1 : (int)(slash - path), path);
 }
 
-static bool no_directory(const char *directory, int number, struct usher_error *err)
+static bool directory_error(const char *directory, int number, struct usher_error *err)
 {
     return usher_error_set(err, "%s cannot be used as a directory" TEXT_SEEN "%s" TEXT_NEXT "%s", directory,
                            strerror(number),
@@ -38,7 +38,7 @@ bool store_file_begin(struct store *store, uint64_t bytes, struct usher_error *e
 
     directory_of(path, directory);
     if (access(directory, W_OK | X_OK) != 0)
-        return no_directory(directory, errno, err);
+        return directory_error(directory, errno, err);
     if (lstat(path, &entry) == 0)
         return usher_error_set(
             err, "%s already exists, and was not overwritten" TEXT_NEXT "give the new snapshot another name", path);
@@ -70,7 +70,7 @@ bool store_file_walk(const char *directory, const struct folder_visitor *visitor
     bool is_done = true;
 
     if (entries == NULL)
-        return no_directory(directory, errno, err);
+        return directory_error(directory, errno, err);
     while (is_done && (errno = 0, entry = readdir(entries)) != NULL)
         is_done = visit_entry(entries, entry->d_name, visitor, err);
     if (is_done && errno != 0) /* a partial listing could omit the newest snapshot */
@@ -104,7 +104,7 @@ static bool wait_for_input(int fd, const char *label, const struct store_limits 
     struct deadline silence = deadline_in_ms(silence_ms);
     struct pollfd input = {.fd = fd, .events = POLLIN};
 
-    while (!store_limits_are_over(limits, err)) {
+    while (!store_should_abort(limits, err)) {
         int ready = poll(&input, 1, POLL_MS);
         if (ready > 0)
             return true;
@@ -156,7 +156,7 @@ static bool delete_snapshot(const struct store *store, const struct snapshot_nam
     char name[SNAPSHOT_NAME_BYTES], path[STORE_PATH_BYTES + SNAPSHOT_NAME_BYTES];
 
     snapshot_name_write(snapshot, name);
-    snprintf(path, sizeof path, "%s/%s", store->place.path, name);
+    snprintf(path, sizeof path, "%s/%s", store->location.path, name);
     return unlink(path) == 0 || errno == ENOENT ||
            usher_error_errno(err, errno, "cannot delete the old snapshot %s", path);
 }
@@ -166,9 +166,9 @@ bool store_tidy(struct store *store, const struct snapshot_retention *retention,
     struct name_list list = {0};
     bool is_done, *deletes;
 
-    if (store->place.kind != STORE_FILE || store->place.is_one || retention->keep == 0)
+    if (store->location.kind != STORE_FILE || store->location.is_one || retention->keep == 0)
         return true;
-    is_done = store_file_list(store->place.path, &list, err);
+    is_done = store_file_list(store->location.path, &list, err);
     deletes = calloc(list.count + 1, sizeof *deletes);
     if (deletes == NULL) {
         name_list_done(&list);

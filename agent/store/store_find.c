@@ -9,8 +9,8 @@
 
 enum { SHOWN_MAX = 5, SHOWN_NAME_BYTES = 200 };
 
-bool store_place_in(const struct store_place *folder, const char *name, struct store_place *out,
-                    struct usher_error *err)
+bool store_location_join(const struct store_place *folder, const char *name, struct store_place *out,
+                         struct usher_error *err)
 {
     const char *slash = folder->path[0] == '\0' || strcmp(folder->path, "/") == 0 ? "" : "/";
     int length;
@@ -24,19 +24,19 @@ bool store_place_in(const struct store_place *folder, const char *name, struct s
 
 bool store_walk(const struct store *store, const struct folder_visitor *visitor, struct usher_error *err)
 {
-    return store->s3 != NULL ? s3_walk(store->s3, &store->place, &store->limits, visitor, err)
-                             : store_file_walk(store->place.path, visitor, err);
+    return store->s3 != NULL ? s3_walk(store->s3, &store->location, &store->limits, visitor, err)
+                             : store_file_walk(store->location.path, visitor, err);
 }
 
 bool store_stat(const struct store *store, struct folder_item *out, struct usher_error *err)
 {
-    return store->s3 != NULL ? s3_stat(store->s3, &store->place, &store->limits, out, err)
-                             : store_file_stat(store->place.path, out, err);
+    return store->s3 != NULL ? s3_stat(store->s3, &store->location, &store->limits, out, err)
+                             : store_file_stat(store->location.path, out, err);
 }
 
-bool store_is_absent(const struct store *store, const struct store_place *place)
+bool store_is_absent(const struct store *store, const struct store_place *location)
 {
-    return store->s3 != NULL ? store->s3->status == 404 : access(place->path, F_OK) != 0 && errno == ENOENT;
+    return store->s3 != NULL ? store->s3->status == 404 : access(location->path, F_OK) != 0 && errno == ENOENT;
 }
 
 /* Credentials may be allowed to read and not to list. A policy for "PREFIX/" and below denies reading the object
@@ -48,7 +48,7 @@ bool store_probe_single(const struct store *store, bool is_listed, bool *out_is_
     struct usher_error problem = {0};
 
     *out_is_single = false;
-    if (store->place.path[0] == '\0' || (!is_listed && s3 != NULL && s3->status != 403))
+    if (store->location.path[0] == '\0' || (!is_listed && s3 != NULL && s3->status != 403))
         return is_listed;
     *out_is_single = store_stat(store, out, &problem);
     if (*out_is_single || !is_listed)
@@ -90,18 +90,19 @@ static bool add_to_sample(void *self, const struct folder_item *item, struct ush
  */
 static bool explain_no_snapshot(struct store *store, struct usher_error *err)
 {
-    char place[STORE_TEXT_BYTES], names[SHOWN_MAX * (SHOWN_NAME_BYTES + 2)] = "";
+    char location[STORE_TEXT_BYTES], names[SHOWN_MAX * (SHOWN_NAME_BYTES + 2)] = "";
     struct sample sample = {0};
     const struct folder_visitor visitor = {.prefix = "", .visit = add_to_sample, .self = &sample};
     bool is_denied = store->s3 != NULL && store->s3->status == 403; /* by the probe for a single object */
 
     if (!store_walk(store, &visitor, err))
         return false;
-    store_place_write(&store->place, place);
+    store_place_write(&store->location, location);
     store->result.reason = sample.count == 0 ? REASON_STORE_NOT_FOUND : REASON_STORE_AMBIGUOUS;
     if (sample.count == 0)
         return usher_error_set(
-            err, "there is no snapshot in %s" TEXT_SEEN "the location is empty" TEXT_NEXT "check it for typos%s", place,
+            err, "there is no snapshot in %s" TEXT_SEEN "the location is empty" TEXT_NEXT "check it for typos%s",
+            location,
             is_denied ? "; if it names one object, the credentials may not read that, or it is archived" : "");
     for (size_t i = 0; i < sample.shown_count; i++)
         snprintf(names + strlen(names), sizeof names - strlen(names), "%s%s", i > 0 ? ", " : "", sample.items[i].name);
@@ -110,44 +111,44 @@ static bool explain_no_snapshot(struct store *store, struct usher_error *err)
         "cannot choose a snapshot in %s: none of its files has a name that etcd-usher generates" TEXT_SEEN
         "newest first (%zu of %zu): %s" TEXT_NEXT
         "append the name of the one to use, as in %s/%s; `etcd-usher snapshot %s --list` shows all files",
-        place, sample.shown_count, sample.count, names, place, sample.items[0].name, place);
+        location, sample.shown_count, sample.count, names, location, sample.items[0].name, location);
 }
 
 /* --- a folder with generated snapshot names ----------------------------------------------------------------------- */
-static bool place_of(const struct store *store, const struct snapshot_name *name, struct store_place *out,
-                     struct usher_error *err)
+static bool location_of(const struct store *store, const struct snapshot_name *name, struct store_place *out,
+                        struct usher_error *err)
 {
     char text[SNAPSHOT_NAME_BYTES];
 
     snapshot_name_write(name, text);
-    return store_place_in(&store->place, text, out, err);
+    return store_location_join(&store->location, text, out, err);
 }
 
 /* Only the user can choose between the two candidates. */
-static bool ask_for_one(struct store *store, const struct snapshot_name *at, const struct snapshot_name *other,
-                        bool are_two_clusters, struct usher_error *err)
+static bool refuse_ambiguous(struct store *store, const struct snapshot_name *at, const struct snapshot_name *other,
+                             bool are_two_clusters, struct usher_error *err)
 {
-    char place[STORE_TEXT_BYTES], other_place[STORE_TEXT_BYTES];
+    char location[STORE_TEXT_BYTES], other_location[STORE_TEXT_BYTES];
     struct store_place found, another;
 
-    if (!place_of(store, at, &found, err) || !place_of(store, other, &another, err))
+    if (!location_of(store, at, &found, err) || !location_of(store, other, &another, err))
         return false;
-    store_place_write(&found, place);
-    store_place_write(&another, other_place);
+    store_place_write(&found, location);
+    store_place_write(&another, other_location);
     store->result.reason = REASON_STORE_AMBIGUOUS;
     if (are_two_clusters)
         usher_error_set(err,
                         "two clusters write their snapshots to the same backup location" TEXT_SEEN
                         "the newest of each are %s and %s" TEXT_NEXT
                         "specify the snapshot to use, and give each cluster its own backup location",
-                        place, other_place);
+                        location, other_location);
     else
         usher_error_set(err,
                         "the latest snapshot has a lower revision than an earlier one" TEXT_SEEN
                         "%s has a higher revision than the latest, %s: a new cluster was bootstrapped without the old "
                         "data, or a clock was "
                         "wrong" TEXT_NEXT "specify the snapshot to use",
-                        other_place, place);
+                        other_location, location);
     if (err != NULL)
         err->exit = USHER_EXIT_REFUSED;
     return false;
@@ -159,11 +160,11 @@ static bool choose(struct store *store, const struct name_list *list, struct sto
 
     switch (snapshot_series_newest(list->names, list->count, &at, &other)) {
     case SNAPSHOT_NEWEST_FOUND:
-        return place_of(store, &list->names[at], out, err);
+        return location_of(store, &list->names[at], out, err);
     case SNAPSHOT_NEWEST_OF_TWO:
-        return ask_for_one(store, &list->names[at], &list->names[other], true, err);
+        return refuse_ambiguous(store, &list->names[at], &list->names[other], true, err);
     case SNAPSHOT_NEWEST_LACKS_WRITES:
-        return ask_for_one(store, &list->names[at], &list->names[other], false, err);
+        return refuse_ambiguous(store, &list->names[at], &list->names[other], false, err);
     case SNAPSHOT_NEWEST_UNKNOWN:
         break;
     }
@@ -177,16 +178,16 @@ bool store_find(struct store *store, struct store_place *out, struct usher_error
     struct name_list list = {0};
     const struct folder_visitor visitor = name_list_visitor(&list);
     struct folder_item single;
-    bool is_single = store->place.is_one, is_found = is_single || store_walk(store, &visitor, err);
+    bool is_single = store->location.is_one, is_found = is_single || store_walk(store, &visitor, err);
 
-    store->result =
-        (struct store_result){.reason = !is_found && store_is_absent(store, &store->place) ? REASON_STORE_NOT_FOUND
-                                                                                           : REASON_STORE_UNREADABLE};
+    store->result = (struct store_result){.reason = !is_found && store_is_absent(store, &store->location)
+                                                        ? REASON_STORE_NOT_FOUND
+                                                        : REASON_STORE_UNREADABLE};
     if (!is_single && list.count == 0)
         is_found = store_probe_single(store, is_found, &is_single, &single, err);
     name_list_sort(&list);
     if (is_single)
-        *out = store->place;
+        *out = store->location;
     else
         is_found = is_found && choose(store, &list, out, err);
     name_list_done(&list);

@@ -20,7 +20,7 @@ struct row {
 };
 
 struct collection {
-    const struct store_place *place;
+    const struct store_place *location;
     struct row *rows; /* CAPACITY of them */
     size_t count;
 };
@@ -54,19 +54,19 @@ static void trim(struct collection *all)
     memmove(all->rows, all->rows + excess, all->count * sizeof *all->rows);
 }
 
-static bool add(struct collection *all, const struct store_place *place, const struct folder_item *item,
+static bool add(struct collection *all, const struct store_place *location, const struct folder_item *item,
                 struct usher_error *err)
 {
-    const char *slash = strrchr(place->path, '/');
+    const char *slash = strrchr(location->path, '/');
     struct store_entry entry = {
         .name.time = snapshot_time_from_unix(item->modified_s), .time_s = item->modified_s, .bytes = item->bytes};
     char text[STORE_TEXT_BYTES];
     struct row *row;
 
-    entry.has_our_name = snapshot_name_read(slash != NULL ? slash + 1 : place->path, &entry.name);
+    entry.has_our_name = snapshot_name_read(slash != NULL ? slash + 1 : location->path, &entry.name);
     if (entry.has_our_name)
         entry.time_s = snapshot_time_to_unix(entry.name.time);
-    store_place_write(place, text);
+    store_place_write(location, text);
     if (all->count == CAPACITY)
         trim(all);
     row = &all->rows[all->count];
@@ -81,9 +81,10 @@ static bool add(struct collection *all, const struct store_place *place, const s
 static bool visit(void *self, const struct folder_item *item, struct usher_error *err)
 {
     struct collection *all = self;
-    struct store_place place;
+    struct store_place location;
 
-    return item->is_folder || (store_place_in(all->place, item->name, &place, err) && add(all, &place, item, err));
+    return item->is_folder ||
+           (store_location_join(all->location, item->name, &location, err) && add(all, &location, item, err));
 }
 
 static bool collect(const struct store *store, struct collection *all, struct usher_error *err)
@@ -92,13 +93,13 @@ static bool collect(const struct store *store, struct collection *all, struct us
     struct folder_item single;
     bool is_listed, is_single = false;
 
-    if (store->place.is_one)
-        return store_stat(store, &single, err) && add(all, &store->place, &single, err);
+    if (store->location.is_one)
+        return store_stat(store, &single, err) && add(all, &store->location, &single, err);
     is_listed = store_walk(store, &visitor, err);
     if (all->count > 0)
         return is_listed;
     return store_probe_single(store, is_listed, &is_single, &single, err) &&
-           (!is_single || add(all, &store->place, &single, err));
+           (!is_single || add(all, &store->location, &single, err));
 }
 
 /* Returns one allocation with the entries followed by their locations, or NULL if out of memory. */
@@ -126,7 +127,7 @@ static struct store_entry *pack(const struct collection *all)
 bool store_list(struct store *store, const struct store_limits *limits, struct store_entry **out_entries,
                 size_t *out_count, struct usher_error *err)
 {
-    struct collection all = {.place = &store->place, .rows = calloc(CAPACITY, sizeof *all.rows)};
+    struct collection all = {.location = &store->location, .rows = calloc(CAPACITY, sizeof *all.rows)};
     struct store_entry *entries = NULL;
 
     store->result = (struct store_result){.reason = REASON_STORE_UNREADABLE};
@@ -138,7 +139,7 @@ bool store_list(struct store *store, const struct store_limits *limits, struct s
         entries = pack(&all);
         if (entries == NULL)
             usher_error_set(err, "out of memory");
-    } else if (store_is_absent(store, &store->place)) {
+    } else if (store_is_absent(store, &store->location)) {
         store->result.reason = REASON_STORE_NOT_FOUND;
     }
     for (size_t i = 0; i < all.count; i++)

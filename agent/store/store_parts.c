@@ -4,7 +4,7 @@
 #include "store_parts.h"
 #include "usher/util/text_parts.h"
 
-bool store_limits_are_over(const struct store_limits *limits, struct usher_error *err)
+bool store_should_abort(const struct store_limits *limits, struct usher_error *err)
 {
     if (limits->is_over != NULL && limits->is_over(limits->self))
         return !usher_error_set(err, "the operation was interrupted");
@@ -31,18 +31,18 @@ void name_list_done(struct name_list *list)
     *list = (struct name_list){0};
 }
 
-static bool has_room(struct name_list *list, struct usher_error *err)
+static bool ensure_capacity(struct name_list *list, struct usher_error *err)
 {
-    size_t room = list->room == 0 ? 64 : 2 * list->room;
+    size_t capacity = list->capacity == 0 ? 64 : 2 * list->capacity;
     struct snapshot_name *names;
 
-    if (list->count < list->room)
+    if (list->count < list->capacity)
         return true;
-    names = room <= NAME_LIST_MAX ? reallocarray(list->names, room, sizeof *names) : NULL;
+    names = capacity <= NAME_LIST_MAX ? reallocarray(list->names, capacity, sizeof *names) : NULL;
     if (names == NULL)
         return usher_error_set(err, "the backup location has more than %zu snapshots, too many to list", list->count);
     list->names = names;
-    list->room = room;
+    list->capacity = capacity;
     return true;
 }
 
@@ -53,7 +53,7 @@ static bool name_list_add(void *self, const struct folder_item *item, struct ush
 
     if (item->is_folder || !snapshot_name_read(item->name, &name))
         return true;
-    if (!has_room(list, err))
+    if (!ensure_capacity(list, err))
         return false;
     list->names[list->count++] = name;
     return true;

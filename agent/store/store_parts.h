@@ -7,7 +7,7 @@
 /* A growable list of the snapshot names in a folder. */
 struct name_list {
     struct snapshot_name *names;
-    size_t count, room;
+    size_t count, capacity;
 };
 
 enum { NAME_LIST_MAX = 1000 * 1000 };
@@ -36,7 +36,7 @@ struct folder_visitor name_list_visitor(struct name_list *list);
 struct s3;
 
 struct store {
-    struct store_place place;
+    struct store_place location;
     struct store_limits limits;                                /* of the call in progress */
     char written[STORE_TEXT_BYTES], fetched[STORE_TEXT_BYTES]; /* locations, formatted as text */
     struct store_place target;                                 /* of the current write */
@@ -49,20 +49,20 @@ struct store {
 /* Sets err to a usage error, and returns false. */
 bool store_refuse(struct usher_error *err, const char *what, const char *next);
 /* Returns true, and sets err, if the call was cancelled or its deadline has passed. */
-bool store_limits_are_over(const struct store_limits *limits, struct usher_error *err);
+bool store_should_abort(const struct store_limits *limits, struct usher_error *err);
 
 /* --- resolving a location to a snapshot (store_find.c) ------------------------------------------------------------ */
 /* The location of the file or object `name` in `folder`. */
-USHER_MUST_CHECK bool store_place_in(const struct store_place *folder, const char *name, struct store_place *out,
-                                     struct usher_error *err);
+USHER_MUST_CHECK bool store_location_join(const struct store_place *folder, const char *name, struct store_place *out,
+                                          struct usher_error *err);
 /* Visits the items directly in the store's folder, in no particular order. */
 USHER_MUST_CHECK bool store_walk(const struct store *store, const struct folder_visitor *visitor,
                                  struct usher_error *err);
 /* Size and modification time of the file or object that the store's location names. False if there is none, or it
  * cannot be read. */
 USHER_MUST_CHECK bool store_stat(const struct store *store, struct folder_item *out, struct usher_error *err);
-/* After a request for `place` failed, returns true if the cause is that it does not exist. */
-bool store_is_absent(const struct store *store, const struct store_place *place);
+/* After a request for `location` failed, returns true if the cause is that it does not exist. */
+bool store_is_absent(const struct store *store, const struct store_place *location);
 /* Checks whether the location names a single file or object, after its listing had no usable entry or failed
  * (`is_listed` false). Returns false if that cannot be determined, or if the listing's error still applies; err says
  * why. */

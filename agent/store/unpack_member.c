@@ -104,7 +104,7 @@ enum unpack_step unpack_inflate(struct unpack *unpack, struct usher_error *err)
             unpack_corrupt(unpack, stream->msg != NULL ? stream->msg : zError(result), err);
             return STEP_FAILED;
         }
-        if (store_limits_are_over(unpack->limits, err) ||
+        if (store_should_abort(unpack->limits, err) ||
             !unpack_member_add(unpack, unpack->output, sizeof unpack->output - stream->avail_out, err))
             return STEP_FAILED;
     } while (result == Z_OK && stream->avail_out == 0);

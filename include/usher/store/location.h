@@ -23,7 +23,7 @@ struct store_place {
 bool store_place_is_meant(const char *text);
 /* Parses a location. On failure, err describes the mistake and has the exit code USHER_EXIT_USAGE. */
 USHER_MUST_CHECK bool store_place_parse(const char *text, struct store_place *out, struct usher_error *err);
-void store_place_write(const struct store_place *place, char out_text[STORE_TEXT_BYTES]);
+void store_place_write(const struct store_place *location, char out_text[STORE_TEXT_BYTES]);
 
 enum { SNAPSHOT_NAME_BYTES = 80 };
 

@@ -13,9 +13,9 @@ const char *store_sum_text(const unsigned char sum[STORE_SUM_BYTES], char out[ST
 
 /* Prints {"ok", "place", "bytes", "sha256", "reason", "bare_database"}, and "space_warning" unless that is NULL.
  * Returns false if the line cannot be written. */
-USHER_MUST_CHECK bool store_print_result(FILE *to, const char *place, const struct store_result *result,
+USHER_MUST_CHECK bool store_print_result(FILE *to, const char *location, const struct store_result *result,
                                          const char *space_warning, struct usher_error *err);
 /* Prints {"ok", "place", "reason", "message"}. Best effort: the exit code reports the failure too. */
-void store_print_failure(FILE *to, const char *place, enum reason reason, const char *message);
+void store_print_failure(FILE *to, const char *location, enum reason reason, const char *message);
 
 #endif
