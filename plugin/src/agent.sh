@@ -1,7 +1,7 @@
 # Runs etcd-usher in a pod of the "new" StatefulSet.
 pod='' container=usher
 
-enter() { # POD: commands run there from now on
+enter() { # POD: selects the pod for the following commands
     for container in usher usher-init; do
         new exec "$1" -c "$container" -- etcd-usher version >/dev/null 2>&1 && { pod=$1; return; }
     done
@@ -16,8 +16,8 @@ find_member_pod() {
 }
 usher() { new exec "$pod" -c "$container" -- etcd-usher "$@"; }
 
-# Runs a command of the agent, shows its progress, and succeeds if its JSON result says so. The first release has no such result: there
-# PHRASE, an extended regular expression, has to be in its text.
+# Runs an agent command, shows its progress, and succeeds if its JSON result reports success. The first release prints
+# no JSON result, so its text must match PHRASE, an extended regular expression.
 confirmed() { # PHRASE COMMAND [FLAGS...]
     local phrase=$1 line status=1
     shift

@@ -24,7 +24,7 @@ TEXT
 approve_operands() { [ $# -gt 0 ] || say POD; }
 approve_flag() { target_flag "$@"; }
 
-# An init container exits when it refuses. The log of its last run has the question.
+# An init container exits when it refuses, so the question is in the log of its last run.
 question_of_exited_init() {
     local log
     log=$(new logs "$subject" -c usher-init --tail=10 2>/dev/null) || return 1
@@ -46,7 +46,8 @@ read_question() {
     [ -n "$permit" ]
 }
 
-# As read_question. A question disappears for a moment when the agent restarts or misses an answer, so a pod that is not ready gets 10 s.
+# Like read_question, but waits up to 10 s for a pod that is not ready: a question disappears briefly when the agent
+# restarts or misses a response.
 await_question() {
     local status since=$SECONDS
     progress "reading the permit request of $subject"

@@ -1,12 +1,13 @@
-# The fallback for pods of the first release, whose agents report in prose and know no restore requests.
-# They restore only by the permit restore= and --restore-from, so this has to stop the StatefulSet and edit its template.
+# Fallback for pods of the first release, whose agents print no JSON and do not support restore requests. They restore
+# only with the permit restore= and --restore-from, so the plugin has to stop the StatefulSet and edit its template.
 first_pod() {
     local start
     start=$(get new '{.spec.ordinals.start}')
     printf %s "$to_set-${start:-0}"
 }
 
-# Onto the volume of the pod that founds; it says under which name it has it. `kubectl exec` can lose the end of it: then nothing is there.
+# Copies the snapshot to the volume of the bootstrap pod, and prints the location that the agent reports. If `kubectl
+# exec` truncates the input, the agent stores nothing.
 send() { # FILE
     local try name said cause=''
     [ -n "$(get new '{.spec.volumeClaimTemplates[*].metadata.name}')" ] || fail "$to_set has no persistent volumes to hold the snapshot. Upload it to S3, and restore from there" 3
@@ -26,7 +27,8 @@ $cause"
   Then run: kubectl usher restore --from $1"
 }
 
-# Can the pods read it, and is it whole? Nobody stops before that is known. From then on the very snapshot is meant that was read: another one may be the newest later.
+# Verifies that the pods can read the snapshot and that it is intact, before any pod is stopped. The restore then uses
+# exactly that snapshot, because a newer one may appear later.
 try_to_read() {
     local keys said found='' try status hint=''
     enter "$(first_pod)" || { [ "${what#s3:}" != "$what" ] && find_member_pod; } || {
@@ -40,7 +42,7 @@ try_to_read() {
         status=$?
         said=$(plain <<<"$said")
         found=$(sed -n 's/ is whole: [0-9.]* [kM]B, .*//p' <<<"$said")
-        [ "$status/$found" = 0/ ] || break # neither an answer nor an error: the connection was lost
+        [ "$status/$found" = 0/ ] || break # no result and no error: the connection was lost
     done
     case $said in *'--check: no such flag'*)
         say "$what was not checked, because etcd-usher in $pod is too old. A problem will show only when the new pods start."
@@ -56,14 +58,15 @@ $hint}" 3
     what=$found
 }
 
-# What could not be read is no sign that they are gone. No pipe: kubectl writes piece by piece, and ends badly when nobody reads on.
+# A failed read does not prove that the pods are gone. No pipe is used: kubectl writes incrementally, and fails if grep
+# exits early.
 has_pods() {
     local owners
     owners=$(new get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{"\n"}{end}') || return 0
     grep -q "^$to_set/" <<<"$owners"
 }
 
-# A pod on a node that is gone never ends by itself, and one that is only cut off may still run.
+# A pod on a failed node never finishes terminating, and one on a partitioned node may still be running.
 until_all_ended() {
     local since=$SECONDS was_told=''
     progress "waiting for all pods of $to_set to terminate"
@@ -77,7 +80,7 @@ until_all_ended() {
     done
 }
 
-# Each of these would lose volumes, restore another snapshot, or never start again.
+# Each of these conditions would lose volumes, restore the wrong snapshot, or keep the pods from starting again.
 refuse_unsafe_settings() {
     local policy partition bootstrap cause=''
     { policy=$(get new '{.spec.persistentVolumeClaimRetentionPolicy.whenScaled}') && partition=$(get new '{.spec.updateStrategy.rollingUpdate.partition}') &&
@@ -91,7 +94,7 @@ refuse_unsafe_settings() {
 
 record_field() { new get configmap "$record" -o "jsonpath={.data.$1}"; }
 
-# Ready pods alone are no success: they may have started the old cluster again.
+# Ready pods do not prove success: they may have restarted the old cluster.
 await_new_cluster() { # OLD-ID REPLICAS
     local ready id since=$SECONDS
     progress "waiting for the new cluster"
@@ -110,7 +113,7 @@ stop_and_permit() { # OLD-ID REPLICAS LOCATION
     do_it new annotate --overwrite statefulset "$to_set" "etcd-usher.io/members=$2" "etcd-usher.io/restoring=$1" || fail "cannot annotate the StatefulSet $to_set; see kubectl's error above"
     do_it new scale statefulset "$to_set" --replicas=0 || fail "cannot scale $to_set to 0. $state"
     until_all_ended
-    # Before the permit: with what a former restore left there the set would go back to that.
+    # Set this before the permit, or the pods could restore the snapshot that an earlier restore left in this variable.
     do_it new set env statefulset "$to_set" -c 'usher*' "USHER_RESTORE_FROM=$3" || fail "cannot set USHER_RESTORE_FROM. $state"
     do_it new patch configmap "$record" --type=merge -p "data: {permit: restore=$1}" || fail "cannot write the permit to the ConfigMap $record. $state"
     do_it new scale statefulset "$to_set" --replicas="$2" || fail "cannot scale $to_set to $2. $state"
@@ -145,12 +148,13 @@ restore_old_pods() {
     await_new_cluster "${id:-${begun:-0}}" "$replicas"
 }
 
-# The same with the newest volume that is left of a lost quorum. Which one that is, and whether it may be taken, the program says.
+# Rescue: a restore from the newest surviving volume after quorum loss. The agent decides which volume that is, and
+# whether it may be used.
 newest_in() { sed -n 's/^\([^ ]*\) (\([0-9a-f]*\), .*: its volume has the newest data that is left\. .*/\1 \2/p' <<<"$1"; } # POD MEMBER-ID
 ask_for_newest() { usher rescue ${gone:+--gone="$gone"} 2>&1 </dev/null | plain; }
 
-# Behind a cut network each side takes the other for gone: who can be asked from here has to say the same.
-all_agree() { # POD that was asked, ITS ANSWER
+# In a network partition each side considers the other lost, so all reachable agents must name the same volume.
+all_agree() { # QUERIED-POD ITS-ANSWER
     local name said
     for name in $(pods_of new); do
         { [ "$name" != "$1" ] && enter "$name"; } || continue
@@ -176,7 +180,7 @@ download_newest_volume() {
     take_snapshot "$what" "${newest#* }" --from-volume || fail "the download is incomplete. Nothing was changed"
 }
 
-# Exit code 2 is the agent's own: it has no such command. A lost connection is no answer.
+# The agent exits with 2 for an unknown command. A lost connection proves nothing.
 has_command() { # COMMAND
     usher "$1" --help >/dev/null 2>&1 </dev/null
     [ $? -ne 2 ]
@@ -225,7 +229,8 @@ rejects_output_flag() { case $1 in *'--output: no such flag'* | *'--output: not 
 # `retire` ends with the advice to stop the member's pod, which `move` has done. Only the display depends on this released phrase.
 without_retire_advice() { sed '/^who was to go is out/d'; }
 
-# Their `move` prints lines of STEP NUMBER MEMBER REASON TEXT, and calls the side that is left "old" on the way back too.
+# The first release's `move` prints lines of STEP NUMBER MEMBER REASON TEXT, and calls the site that loses its members
+# "old" even in a rollback.
 steps_from_released_pod() { # WORD...
     local lines
     lines=$(within_seconds 30 usher move "$@" 2>/dev/null) && ! grep -vqE '^[a-z-]+ [0-9]+ [0-9a-f-]+ [a-z0-9-]+ .' <<<"$lines" || return 1

@@ -29,7 +29,7 @@ errand_parts() {
 }
 errand_part() { sed -n "s/^$1 //p" <<<"$parts"; }
 
-# It stands where the first member will: under its name, which the headless Service gives it, and with its settings.
+# The pod takes the place of the first member: it has the same DNS name in the headless Service, and the same settings.
 errand_pod() {
     local parts volumes labels mounts name
     parts=$(errand_parts) || return
@@ -42,7 +42,7 @@ errand_pod() {
     fi
     printf '{"apiVersion":"v1","kind":"Pod","metadata":{"name":"%s","labels":%s}' "$errand" "$labels"
     printf ',"spec":{"restartPolicy":"Never","activeDeadlineSeconds":7200,"hostname":"%s-0","subdomain":"%s"' "$to_set" "$(errand_part service)"
-    printf ',"readinessGates":[{"conditionType":"etcd-usher.io/never"}]' # no client is sent there
+    printf ',"readinessGates":[{"conditionType":"etcd-usher.io/never"}]' # never ready, so it gets no client traffic
     printf ',"enableServiceLinks":false,"automountServiceAccountToken":false,"terminationGracePeriodSeconds":1'
     for name in serviceAccountName dnsPolicy; do field $name "$(errand_part $name | sed 's/..*/"&"/')"; done
     for name in securityContext hostAliases dnsConfig imagePullSecrets nodeSelector tolerations; do field $name "$(errand_part $name)"; done
@@ -60,7 +60,7 @@ start_errand() {
     case $(new get pod "$errand" --ignore-not-found -o 'jsonpath={.metadata.deletionTimestamp}/{.status.phase}') in
         /Running) return ;;
         '' | / | /Pending) ;;
-        *) new delete pod "$errand" --ignore-not-found >/dev/null ;; # one that ends, too: this waits until it is gone
+        *) new delete pod "$errand" --ignore-not-found >/dev/null ;; # also if it is terminating: this waits until it is gone
     esac
     progress "starting the temporary pod $errand"
     { errand_pod | new apply -f - && new wait --for=condition=ContainersReady "pod/$errand" --timeout=2m; } >/dev/null ||
@@ -72,7 +72,7 @@ end_errand() {
     has_errand=''
 }
 
-# Only a side without pods has one that stands in: it has the first member's name.
+# The temporary pod is used only if the StatefulSet has 0 replicas, because it takes the first member's DNS name.
 find_pod() {
     local since=$SECONDS
     until find_member_pod; do

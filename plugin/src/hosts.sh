@@ -21,7 +21,7 @@ TEXT
 hosts_unlisted_flags() { migrate_help; }
 hosts_flag() { migrate_flag "$@"; }
 
-# Under which names the members of a side look for this pod: what its agent advertises, else those of its headless Service.
+# Prints the host names that members use for this pod: those its agent advertises, else those in its headless Service.
 names_of() { # SIDE POD
     local side=$1 pod=$2 url service space
     for where in initContainers containers; do

@@ -5,7 +5,7 @@ losing=old gaining=new both_sides_run=''
 remember_whole() { # SIDE REPLICAS WHOLE WANTED: prints the number
     local side=$1 replicas=$2 whole=$3 wanted=$4
     [ -z "$wanted" ] || [ "$wanted" = "$whole" ] || whole=0
-    [ -n "$wanted" ] || [ "$replicas" -le "$whole" ] || whole=0 # it has grown since
+    [ -n "$wanted" ] || [ "$replicas" -le "$whole" ] || whole=0 # it was scaled up since
     if [ "$whole" -eq 0 ]; then
         whole=${wanted:-$replicas}
         [ -n "$dry" ] || [ "$whole" -eq 0 ] ||
@@ -15,7 +15,8 @@ remember_whole() { # SIDE REPLICAS WHOLE WANTED: prints the number
     printf %s "$whole"
 }
 
-# NAME/ADDRESS,... of the losing side: pods that are ready, and those that its set wants. One that restarts comes back, and is not dead meanwhile.
+# Prints NAME/ADDRESS,... for the site that loses its members: the ready pods, and those within its replica count. A
+# restarting pod will return, so it must not count as dead.
 kept_pods() { # REPLICAS
     local found start number
     { start=$(get "$losing" '{.spec.ordinals.start}') && found=$(ready_pods "$losing"); } ||
@@ -89,11 +90,11 @@ take_step() { # STEP NUMBER MEMBER QUORUM
     esac
 }
 
-next() { # the words for the program, from how both sides are now
+next() { # prints the current state of both sites, as arguments for the agent
     local source target source_whole target_whole ready
     source=$(side "$losing") && target=$(side "$gaining") || exit 3
     source_whole=$(cut -d: -f2 <<<"$source")
-    [ "${target%%:*}" != 0 ] || [ "${source%%:*}" = 0 ] || source_whole=0 # nothing has begun: what stands there is of a former move
+    [ "${target%%:*}" != 0 ] || [ "${source%%:*}" = 0 ] || source_whole=0 # not started yet: the annotation is from an earlier migration
     source_whole=$(remember_whole "$losing" "${source%%:*}" "$source_whole" '') || exit 1
     target_whole=$(remember_whole "$gaining" "${target%%:*}" "$(cut -d: -f2 <<<"$target")" "$([ -n "$back" ] || printf %s "${members:-$source_whole}")") || exit 1
     ready=$(kept_pods "${source%%:*}") || exit 1
@@ -162,7 +163,7 @@ migrate_command() {
     while :; do
         words=$(next) || exit
         case " $words" in *' source=0:'* | *' target=0:'*) both_sides_run='' ;; *) both_sides_run=yes ;; esac
-        # shellcheck disable=SC2086 # each of these is a word, or several, or none
+        # shellcheck disable=SC2086 # each of these expands to zero or more words
         ask_for_step $words $prepared $moved $back ${dry:+--dry-run}
         follow_answer
         [ -z "$dry" ] || { move_status=partly-planned; say "The plan is incomplete: the agent in $pod cannot plan beyond this step."; return 0; }
@@ -171,7 +172,7 @@ migrate_command() {
 
 finish() {
     progress "comparing the data of all members"
-    # At the end of the way back the pod that was asked until now may be the last one that ends.
+    # At the end of a rollback, the pod that was queried so far may be the last one to terminate.
     until confirmed "$released_verify_result" verify; do
         ! enter "$pod" || fail "the migration finished, but the members' data differs or could not be compared. For details, run: $(line_of new exec "$pod" -c "$container" -- etcd-usher verify)"
         find_pod

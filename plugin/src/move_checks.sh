@@ -1,12 +1,12 @@
 # The preflight checks of a migration.
 
 # `kubectl exec` also exits with 0 when the connection was lost, so only a complete JSON answer counts.
-checked() { # OUTPUT of preflight: 0 = fine, 3 = a finding stops the move, 1 = the answer is incomplete
+checked() { # OUTPUT of preflight; returns 0 = passed, 3 = a finding blocks the migration, 1 = incomplete output
     case $1 in *'"severity": "stop"'*) return 3 ;; esac
     grep -qE '^\[?\]$' <<<"$1"
 }
 
-# The findings in preflight's JSON, for people. Other lines pass through.
+# Formats the findings in preflight's JSON as text. Other lines pass through.
 show_findings() {
     awk '
         function value(line, out, at) {
@@ -96,7 +96,7 @@ check() {
         status=$?
         [ "$status" -ne 0 ] || break
         [ "$status" -ne 3 ] || addresses_reach || break
-        [ "$status" -eq 3 ] || find_pod # it has gone in the meantime
+        [ "$status" -eq 3 ] || find_pod # the pod has disappeared in the meantime
         [ "$try" = 3 ] || sleep 3
     done
     say "$said" | show_findings | plain | sed 's/^/    /'

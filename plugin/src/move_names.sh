@@ -1,5 +1,5 @@
 # Keeps the DNS names of both sides current while `move` runs, and warns when it exits in the middle of a migration.
-names_keeper='' # the PID of the process that does it
+names_keeper='' # the PID of the background process that updates them
 
 keep_names() {
     [ "$from" != "$to" ] && [ -z "$dry" ] || return 0
@@ -17,7 +17,7 @@ keep_names() {
 # With peer TLS, etcd accepts a connection only if its address resolves to a name in the certificate. So a new pod is published at once.
 refresh_names() { [ -z "$names_keeper" ] || renew >/dev/null 2>&1; }
 
-forget_names() { # with --remove for good
+forget_names() { # [--remove]: stops the updates; --remove also deletes the names
     [ -n "$names_keeper" ] || return 0
     kill "$names_keeper" 2>/dev/null
     wait "$names_keeper" 2>/dev/null
@@ -52,7 +52,7 @@ leave_names() {
     done
 }
 
-# Fails, with advice, if the target cannot reach the addresses of the source. No name helps then.
+# Fails, with advice, if the target cannot reach the source's addresses, in which case DNS names cannot help.
 addresses_reach() {
     local urls
     [ -n "$names_keeper" ] || return 0

@@ -1,4 +1,4 @@
-# The addresses under which one side of a migration reaches the pods of the other.
+# The addresses at which one site of a migration reaches the pods of the other.
 
 # Prints the IPv4 addresses of a host name, or else its IPv6 addresses. DNS in Kubernetes serves only addresses for the pods of a Service.
 resolve_host() { # HOST

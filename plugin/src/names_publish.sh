@@ -1,10 +1,10 @@
 # Publishes the members of each side in the other side's DNS, with a headless Service without a selector, an EndpointSlice
 # for CoreDNS, and Endpoints for kube-dns.
 # It changes and removes only objects that carry its label.
-label='etcd-usher.io/names-of' # its value: the StatefulSet whose pods they name
+label='etcd-usher.io/names-of' # its value is the StatefulSet whose pods are published
 owner='' old_side='' new_side=''
 
-at() { # SIDE, with the namespace in what follows
+at() { # SIDE ARGUMENT...: runs kubectl in that context; the caller passes the namespace
     local context
     context=$(context_of "$1")
     shift
@@ -12,8 +12,8 @@ at() { # SIDE, with the namespace in what follows
 }
 context_of() { [ "$1" = old ] && printf %s "$from" || printf %s "$to"; }
 
-# --- which sets ------------------------------------------------------------------------------------------------------------------------------
-# A set that was installed with `kubectl usher values` says whom it follows.
+# --- selecting the StatefulSets ---
+# A target that was installed with `kubectl usher values` names its source in an annotation.
 detect_sets() {
     local name follows found='' count=0
     [ -n "$from_named" ] || from_set=''
@@ -38,7 +38,7 @@ read_side() { # SIDE SET: prints NAMESPACE/SERVICE
     printf %s "$found"
 }
 
-# --- names of one side on the other ------------------------------------------------------------------------------------------------------------
+# --- publishing the names of one site in the other ---
 name_objects() { # NAMESPACE SERVICE SET ADDRESSES
     local pod address list='' type=IPv4
     case $4 in *:*) type=IPv6 ;; esac
@@ -89,7 +89,8 @@ apply_names() { # SIDE NAMESPACE SERVICE SET ADDRESSES
         warn "the DNS names in context $(context_of "$side") work with CoreDNS, but not with kube-dns, because Endpoints cannot be written: $(tail -n 1 <<<"$error" | plain)"
 }
 
-# ours: there is none, or one that we made; foreign: somebody else's; same: that of the pods themselves, since both contexts lead to one cluster.
+# Prints the owner of a Service: "ours" if it is absent or this plugin created it; "same" if it is the pods' own
+# Service, because both contexts refer to one cluster; otherwise "foreign".
 whose() { # SIDE NAMESPACE SERVICE OTHER-SIDE OTHER-NAMESPACE
     local found
     found=$(at "$1" -n "$2" get service "$3" --ignore-not-found -o 'jsonpath={.metadata.labels.etcd-usher\.io/names-of}/{.metadata.uid}') || return
@@ -100,7 +101,8 @@ whose() { # SIDE NAMESPACE SERVICE OTHER-SIDE OTHER-NAMESPACE
     esac
 }
 
-# On SIDE, the pods of OTHER. In the namespace that their long names have, and, for short ones, in that of the pods who look for them.
+# Publishes the pods of OTHER on SIDE: in the namespace of their fully qualified names, and, for short names, in the
+# namespace of the pods that resolve them.
 publish_names() { # SIDE ITS-NAMESPACE OTHER SET NAMESPACE/SERVICE ADDRESSES
     local side=$1 here=$2 other=$3 set=$4 far=${5%%/*} service=${5#*/} space
     for space in "$far" $([ "$here" = "$far" ] || say "$here"); do
@@ -121,7 +123,7 @@ publish_names() { # SIDE ITS-NAMESPACE OTHER SET NAMESPACE/SERVICE ADDRESSES
     done
 }
 
-# Both ways; a side whose pods are where they were is left alone.
+# Updates both directions, and skips a site whose pod addresses have not changed.
 was_old=none was_new=none
 renew() {
     local found
@@ -133,12 +135,12 @@ renew() {
     was_new=$found
 }
 
-# One that has ended stays in the list of processes until somebody asks for its exit code.
+# kill -0 also succeeds for a zombie, so the process state is checked too.
 owner_is_there() { [ -z "$owner" ] || { kill -0 "$owner" && [[ $(ps -o stat= -p "$owner") != Z* ]]; } 2>/dev/null; }
 
 keep_renewing() {
     local status last=0
-    trap 'exit 0' TERM INT # between two commands: none of them comes after a --remove
+    trap 'exit 0' TERM INT # runs between commands, so no update can follow a --remove
     while owner_is_there; do
         renew 2>/dev/null
         status=$?
@@ -153,13 +155,13 @@ keep_renewing() {
     done
 }
 
-space_of() { # SIDE: also where its set is gone
+space_of() { # SIDE: prints its namespace, even if its StatefulSet was deleted
     local space=$from_space
     [ "$1" = old ] || space=$to_space
     space=${space:-$(kubectl config view --minify --context "$(context_of "$1")" -o 'jsonpath={..namespace}')}
     say "${space:-default}"
 }
-remove_names() { # SIDE SET, whose names go; without one all that were ever made there
+remove_names() { # SIDE [SET]: deletes the names published for SET, or for all StatefulSets
     local space
     for space in $(printf '%s\n' "$(space_of old)" "$(space_of new)" | sort -u); do
         at "$1" -n "$space" delete endpointslices,services -l "$label${2:+=$2}" --ignore-not-found >/dev/null || return

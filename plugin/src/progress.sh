@@ -15,7 +15,8 @@ progress() { # TEXT
     printf '=%s\n' "$activity" >&9
 }
 
-# Exits with the plugin, also when that is killed: the pipe is closed then. In bash 3.2 only the elapsed time tells that from a timeout.
+# Exits with the plugin, even if that is killed, because the pipe then closes. In bash 3.2 only the elapsed time
+# distinguishes that from a timeout.
 ticker() {
     local line text='' since=$SECONDS printed=$SECONDS before limit
     trap '' INT TERM HUP
@@ -34,7 +35,7 @@ ticker() {
     done
 }
 
-still_waiting() { # SINCE WORDS: prints them after 20 s
+still_waiting() { # SINCE TEXT: prints TEXT after 20 s
     [ $((SECONDS - $1)) -ge 20 ] && say "  still waiting $2"
 }
 

@@ -35,7 +35,7 @@ replace_flag() { # FLAG VALUE
     esac
 }
 
-# The pod that is replaced is asked last: it may be the only one of this site.
+# The pod being replaced is queried only as a last resort: it may be the only pod of this site.
 enter_for_replace() {
     local name order is_old=''
     order=$(grep -vxF "$subject" <<<"$target_pods"; grep -xF "$subject" <<<"$target_pods")
@@ -79,7 +79,7 @@ claims_state() {
     say "$found"
 }
 
-# The pod's readiness is only the cue. The proof is the member list.
+# Pod readiness only triggers the check. The member list is the proof.
 has_rejoined() {
     call_agent replace "$subject" --dry-run --timeout=5s </dev/null >/dev/null 2>&1
     [ -n "$answer" ] || { target_pods=$(pods_of new); enter_for_replace; return 1; }
@@ -127,7 +127,8 @@ confirm_replacement() {
     confirm "Replace $subject?"
 }
 
-# Sets `pod_uid`. kubectl deletes by name, so the agent's answer counts only if the pod was not recreated while it was on its way.
+# Sets `pod_uid`. kubectl deletes by name, so the agent's answer is valid only if the pod was not recreated during the
+# call.
 remove_member() { # PLAN
     local asked_about
     pod_uid=$(uid_of pod "$subject") || fail "cannot read the pod $subject. $state"

@@ -3,11 +3,11 @@
 # finds a pod to run it in, and acts on the fields of its JSON answer.
 answer='' told=''
 
-# Of the agent's last answer. A quote inside a value is escaped, so no value can pass for a key.
+# Prints a field of the agent's last answer. Quotes inside values are escaped, so no value can be mistaken for a key.
 field_of() { sed -n "s/.*\"$1\":\"\{0,1\}\([A-Za-z0-9._-]*\).*/\1/p" <<<"$answer"; }
 
 
-# A pod gets its keys for S3 when it starts. Those of today, which the next one gets, may be others.
+# Prints the S3 credentials that are in the Secret now. They may differ from those that a running pod got at its start.
 keys_of_today() {
     local name secret key value where variables=''
     for where in initContainers containers; do
@@ -41,7 +41,7 @@ await_restore_pod() {
     done
 }
 
-# Sets `answer`, and shows the agent's text unless it is the same as last time. False if no whole answer came.
+# Sets `answer`, and shows the agent's text unless it is unchanged. Fails if the answer is missing or incomplete.
 call_restore() { # FLAGS...; standard input is passed on
     answer=$(new exec -i "$pod" -c "$container" -- etcd-usher restore --output=json ${gone:+--gone="$gone"} "$@" 2>"$scratch/stderr")
     local text
@@ -53,7 +53,7 @@ call_restore() { # FLAGS...; standard input is passed on
     [ -n "$answer" ]
 }
 
-# The pods may hold older credentials than their Secret does by now.
+# The pods may hold older credentials than their Secret.
 ask_with_source() { # FLAGS...
     local keys
     set -- "$@" ${allow_older:+"$allow_older"} ${again:+"$again"}
@@ -104,7 +104,7 @@ show_log_of() { # POD
     { new logs "$1" -c usher --tail=1; new logs "$1" -c etcd --tail=1; } 2>&1 | plain | cut -c -1000 | sed 's/^/    /'
 }
 
-# An init container exits when its member starts, and takes our command with it: then another pod is asked.
+# An init container exits when its member starts, which kills the command. It is then repeated in another pod.
 follow() {
     local request since=$SECONDS
     request=$(field_of request)
@@ -135,7 +135,8 @@ wake() {
     state="$to_set was scaled up to $whole; nothing else was changed."
 }
 
-# No pod runs: a temporary one with the same settings checks the snapshot, before anything is scaled or deleted for it.
+# If no pod is running, a temporary pod with the same settings verifies the snapshot before anything is scaled or
+# deleted.
 check_in_errand() {
     say "No pod of $to_set is running: checking the snapshot in a temporary pod."
     start_errand

@@ -5,19 +5,20 @@ old() { kubectl --context "$from" ${from_space:+--namespace "$from_space"} "$@";
 new() { kubectl --context "$to" ${to_space:+--namespace "$to_space"} "$@"; }
 set_of() { [ "$1" = old ] && printf %s "$from_set" || printf %s "$to_set"; }
 role_of() { [ "$1" = old ] && printf source || printf target; }
-line_of() { # the line of kubectl as a person types it
+line_of() { # SIDE ARGUMENT...: prints the kubectl command as a user would type it
     local side=$1 context=$from space=$from_space
     shift
     [ "$side" = old ] || { context=$to space=$to_space; }
     printf 'kubectl%s --context %s%s %s' "$(printed_kubectl_flags)" "$context" "${space:+ -n $space}" "$*"
 }
-do_it() { # carries out what it shows
+do_it() { # SIDE ARGUMENT...: prints the kubectl command, and runs it unless this is a dry run
     say "  $(line_of "$@")"
     [ -n "$dry" ] || "$@" >/dev/null
 }
 get() { "$1" get statefulset "$(set_of "$1")" --ignore-not-found -o "jsonpath=$2"; }
 
-# REPLICAS:WHOLE:agent|plain. What the side is when it is whole stands on the StatefulSet, from the first step on.
+# Prints REPLICAS:FULL-SIZE:agent|plain. The full size is kept in an annotation of the StatefulSet from the first step
+# on.
 side() {
     local side=$1 answer replicas whole names kind=plain
     answer=$(get "$side" '{.spec.replicas} {.metadata.annotations.etcd-usher\.io/members} / {.spec.template.spec.containers[*].name} {.spec.template.spec.initContainers[*].name}') ||
@@ -39,14 +40,14 @@ missing() {
 }
 
 part() { get new "{.spec.template.spec.$1}"; }
-of_usher() { # a field of its usher container, wherever that stands
+of_usher() { # FIELD: prints it for the usher container, whether that is an init container or a regular one
     local value
     value=$(part "initContainers[?(@.name==\"usher\")].$1")
     [ -n "$value" ] || value=$(part "containers[?(@.name==\"usher\")].$1")
     printf %s "$value"
 }
 
-pods_of() { # SIDE; those that end are no longer asked
+pods_of() { # SIDE: prints its pods, except terminating and completed ones
     "$1" get pods -o 'jsonpath={range .items[?(@.status.phase!="Succeeded")]}{.metadata.ownerReferences[0].name}/{.metadata.name}/{.metadata.deletionTimestamp}{"\n"}{end}' |
         sed -n "s|^$(set_of "$1")/\(.*\)/$|\1|p"
 }

@@ -57,7 +57,7 @@ file_result() { # FILE
     result="{\"ok\":true,\"file\":$(json_string "$1"),\"bytes\":$(($(wc -c <"$1")))}"
 }
 
-# FILE appears only when it is complete, and an older one stays until then.
+# FILE appears only when it is complete; an existing file is kept until then.
 save_to_file() { # FILE, or nothing
     local file=$1 try
     check_snapshot_file "$file"
@@ -105,7 +105,7 @@ enter_for_location() {
     progress "reading $location from $pod"
 }
 
-# With the credentials that are in the Secret now, as a restore does: those that the pod started with may only allow writing.
+# Uses the credentials that are in the Secret now, as a restore does: those that the pod started with may be write-only.
 read_location() { # FLAG
     local keys=''
     case $location in s3://*) keys=$(keys_of_today) || keys='' ;; esac

@@ -13,7 +13,8 @@ sha256() {
     { command -v sha256sum >/dev/null && sha256sum; } || { command -v shasum >/dev/null && shasum -a 256; } || openssl dgst -sha256 -r
 }
 
-# `kubectl exec` can lose the end of a large file, and end with 0. The last 32 bytes of a whole snapshot are the SHA-256 of the rest.
+# `kubectl exec` can truncate a large file and still exit with 0. The last 32 bytes of an intact snapshot are the
+# SHA-256 of the rest.
 is_whole() { # FILE
     local bytes
     bytes=$(wc -c <"$1") && [ "$bytes" -gt 32 ] &&

@@ -87,7 +87,7 @@ status_command() {
     [ ${#context_list[@]} -eq 1 ] || refuse_single_cluster_flags
     make_scratch
     progress "reading the pods in $contexts"
-    # In parallel: a cluster that is down takes its 10 s.
+    # Query in parallel, because an unreachable cluster takes 10 s to time out.
     for i in "${!context_list[@]}"; do
         to=${context_list[i]}
         { status_pods >"$scratch/$i" 2>"$scratch/$i.error" || rm -f "$scratch/$i"; } &

@@ -1,4 +1,4 @@
-# The one StatefulSet of a command, and the pod in which its agent is asked.
+# Selects the StatefulSet that a command works on, and the pod whose agent is queried.
 target_named=''
 
 target_help() { # [DEFAULT of --set]
@@ -68,7 +68,7 @@ enter_any() { # POD...
         progress "connecting to $name"
         enter "$name" </dev/null && return
     done
-    # The probes were silent. This shows kubectl's error, such as a missing permission for pods/exec.
+    # The attempts above hid their errors. This one shows kubectl's error, such as a missing permission for pods/exec.
     new exec "$1" -c usher -- etcd-usher version >/dev/null </dev/null
     fail "cannot run etcd-usher in any pod of $to_set. Check the pods: $(line_of new get pods -o wide)"
 }

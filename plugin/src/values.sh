@@ -36,7 +36,7 @@ values_flag() { # FLAG VALUE
     esac
 }
 
-# What the file lacks: in it, and for who does not open it.
+# Reports a missing setting both in the generated file and on standard error, for users who do not open the file.
 lacks() { printf 'kubectl usher values: %s\n' "$*" >&2; say "# To do: $*"; }
 to_run() { # TEXT COMMAND
     lacks "$1:"
@@ -73,7 +73,7 @@ usher_values() { # the agent's image and schedule, if the source has an agent
     esac
 }
 
-is_taken() { # FLAG: is it one that the new side wants as well?
+is_taken() { # FLAG: true if it should be copied to the target
     case $1 in
         auto-compaction-* | backend-* | compact* | corrupt-check-time | downgrade-* | election-timeout | enable-* | experimental-* | feature-gates | grpc-* | heartbeat-interval | \
             initial-election-tick-advance | log-* | logger | max-* | memory-mlock | metrics | pre-vote | quota-backend-bytes | raft-* | snapshot-* | socket-* | strict-reconfig-check | \
@@ -88,7 +88,7 @@ flag_values() {
         value=$(setting "$name")
         case $value in
             '') continue ;;
-            */* | *'$'*) left="$left${left:+, }--$name=$value" ;; # a file, or a variable of the old pods
+            */* | *'$'*) left="$left${left:+, }--$name=$value" ;; # refers to a file or a variable of the source pods
             *) list="$list
   - $(quoted "--$name=$value")" ;;
         esac
@@ -137,7 +137,7 @@ backups() {
     [ -z "$place" ] || lacks "snapshots: the source saves backups to $place. The target saves none until you set snapshots.to and its credentials"
 }
 
-old_name() { # that of the Service for clients, where each side's own may have it
+old_name() { # keeps the name of the source's client Service, unless both sites share a namespace
     local port
     [ "$set" != "$service" ] || return 0
     port=$(old get service "$set" --ignore-not-found -o 'jsonpath={.spec.ports[0].port}' 2>/dev/null)

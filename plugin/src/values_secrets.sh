@@ -36,7 +36,7 @@ tls_values() { # client|peer PREFIX server|peer
     say "  $1: {enabled: true, existingSecret: ${secret:-MAKE-ONE}, clientCertAuth: ${asks:-false}}"
 }
 
-file_names() { # the chart has one name for both
+file_names() { # the chart uses the same file names for client and peer TLS
     local key flag name
     for key in certFile:tls.crt:cert-file keyFile:tls.key:key-file caFile:ca.crt:trusted-ca-file; do
         flag=${key##*:} name=$(setting "$flag")
@@ -46,7 +46,7 @@ file_names() { # the chart has one name for both
     done
 }
 
-# The names under which clients know the source. Those of its pods, and those that the chart adds for the target, are left out.
+# The DNS names that clients use for the source, except those of its pods and those that the chart adds for the target.
 client_hosts() {
     local host list=''
     while read -r host; do

@@ -8,7 +8,7 @@ is_etcd() { # CONTAINER=IMAGE
     esac
     return 1
 }
-container_of() { # what `containers` of a set says: the one that is etcd's
+container_of() { # picks etcd's container from the containers of a StatefulSet
     local one
     for one in $1; do
         is_etcd "$one" && { say "$one"; return; }
@@ -38,7 +38,7 @@ find_source_set() {
     set=$running image=${container#*=} container=${container%%=*}
 }
 
-# All that is read of it, at once: parts with their names, and after each its lines.
+# Reads everything needed from the source in one request, as named sections that are each followed by their lines.
 template() { while read -r name path; do printf '{"\\n@%s\\n"}%s' "$name" "$path"; done; }
 read_all() {
     old get statefulset "$set" -o "jsonpath=$(paths | template)"
@@ -71,7 +71,7 @@ config_map_variables() { # SIDE CONFIGMAP...
     done
 }
 as_flags() { sed -n 's/^ETCD_\([A-Z0-9_]*=\)/\1/p' | awk -F= '{ name = tolower($1); gsub(/_/, "-", name); print name substr($0, length($1) + 1) }'; }
-from_words() { # also of a script: --flag=value, and --flag value
+from_words() { # parses --flag=value and --flag value, also within a script
     tr -d "\"'" | tr -s ' \t\134' '\n' | awk '
         /^--?[a-z]/ { if (flag != "") print flag "=true"; flag = $0; sub(/^--?/, "", flag); if (flag ~ /=/) { print flag; flag = "" }; next }
         flag != "" { print flag "=" $0; flag = "" }
@@ -95,9 +95,9 @@ read_source_set() {
     all=$(read_all 2>&1) || fail "cannot read the StatefulSet $set: ${all##*$'\n'}" 3
     IFS='|' read -r space service replicas start claim size class <<<"$(value_part facts)"
     first=$set-${start:-0}
-    # Another name than the old one: under it the new members are known on the old side, and the old ones here.
+    # The target needs a different name from the source, because each site's members are published in the other's DNS.
     case $set in *-b) new=${set%-b} ;; *) new=${set:0:38}-b ;; esac
-    # FLAG=VALUE, one on each line; the last of several counts.
+    # One FLAG=VALUE per line; the last occurrence wins.
     settings=$(
         # shellcheck disable=SC2046 # one word for each ConfigMap
         config_map_variables old $(value_part maps) | as_flags
