@@ -1,4 +1,4 @@
-{{- /* etcd's own flags. What founds or joins a cluster is not among them: the launcher sets that from the start plan. */}}
+{{- /* etcd's flags, except those that bootstrap or join a cluster: the launcher sets these from the start plan. */}}
 {{- define "etcd.flags" -}}
 {{- $peer := .Values.tls.peer -}}
 {{- $client := .Values.tls.client -}}
@@ -75,12 +75,12 @@ quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (rege
 {{- end }}
 {{- end }}
 
-{{- /* etcd 3.7 knows the short name alone, 3.4 and 3.5 the long one alone, 3.6 both. */}}
+{{- /* etcd 3.4 and 3.5 accept only the experimental- name, 3.7 only the short one, and 3.6 both. */}}
 {{- define "etcd.skipSanFlag" -}}
 {{- if regexMatch "^v?3[.][45]([.-]|$)" (toString .Values.image.tag) }}experimental-{{ end }}peer-skip-client-san-verification
 {{- end }}
 
-{{- /* What only shows when values are seen together. All at once, in words. */}}
+{{- /* Validates combinations of values, and reports all problems at once. */}}
 {{- define "etcd.check" -}}
 {{- $problems := list }}
 {{- $v := .Values }}

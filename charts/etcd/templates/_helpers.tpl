@@ -2,7 +2,8 @@
 {{- default .Chart.Name .Values.nameOverride | trunc 63 | trimSuffix "-" -}}
 {{- end }}
 
-{{- /* 40 characters: a pod's name, with its ordinal, is a DNS label, and so is that of its revision. */}}
+{{- /* At most 40 characters, because the pod name (with its ordinal) and the revision name must fit in a DNS
+label. */}}
 {{- define "etcd.fullname" -}}
 {{- $name := include "etcd.name" . -}}
 {{- if .Values.fullnameOverride -}}
@@ -22,8 +23,9 @@
 {{- .Values.scaledBy | default (ternary "" "kubectl" (not .Values.join.deferStart)) | default (ternary "both" "helm" (regexMatch "^v?([4-9]|[1-9][0-9])[.]" .Capabilities.HelmVersion.Version)) -}}
 {{- end }}
 
-{{- /* How many members. Helm 4 applies on the server, where a number that kubectl set is kubectl's: another one would end the upgrade. So that of the
-live set is repeated, unless the user changed `replicaCount` since the last upgrade. Without a cluster to ask there is no live set. */}}
+{{- /* The replica count. Helm 4 uses server-side apply, where kubectl owns a count that it has set, and a different one
+would fail the upgrade. So the live StatefulSet's count is reused, unless the user changed `replicaCount` since the last
+upgrade. Without cluster access there is no live count. */}}
 {{- define "etcd.replicas" -}}
 {{- $by := include "etcd.scaledBy" . -}}
 {{- $count := int .Values.replicaCount -}}
@@ -78,7 +80,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 {{- end }}
 
-{{- /* Each mesh has its own word for "not this pod": the newer ones as labels, the older ones as annotations. */}}
+{{- /* Each service mesh has its own opt-out: a label in newer meshes, an annotation in older ones. */}}
 {{- define "etcd.meshLabels" -}}
 {{- if eq .Values.serviceMesh "out" -}}
 sidecar.istio.io/inject: "false"
@@ -93,7 +95,7 @@ consul.hashicorp.com/connect-inject: "false"
 {{- end }}
 {{- end }}
 
-{{- /* metadata of an object; (list $ SUFFIX ANNOTATIONS), and LABELS where it has some of its own */}}
+{{- /* An object's metadata. Takes (list $ SUFFIX ANNOTATIONS), and optionally additional LABELS. */}}
 {{- define "etcd.metadata" -}}
 {{- $root := index . 0 -}}
 name: {{ include "etcd.fullname" $root }}{{ index . 1 }}
@@ -110,8 +112,9 @@ annotations: {{- tpl (toYaml .) $root | nindent 2 }}
 {{- end }}
 {{- end }}
 
-{{- /* OpenShift takes a pod whose user and groups are those of the namespace, or none: then it fills them in. A set that runs there as 65532 was allowed to
-(SCC anyuid or nonroot), and goes on so: without a user in the pod it would get another one, or root. */}}
+{{- /* OpenShift admits a pod whose user and groups are in the namespace's range, or unset, in which case it assigns
+them. A StatefulSet that already runs there as 65532 was granted that (SCC anyuid or nonroot), and keeps it: without an
+explicit user it would get a different one, or root. */}}
 {{- define "etcd.isOpenShift" -}}
 {{- if eq .Values.platform "openshift" }}true
 {{- else if and (not .Values.platform) (.Capabilities.APIVersions.Has "security.openshift.io/v1") -}}
@@ -137,7 +140,7 @@ annotations: {{- tpl (toYaml .) $root | nindent 2 }}
 {{- end }}
 {{- end }}
 
-{{- /* The chart's own, and those of a parent chart, which may be names or objects with a name. */}}
+{{- /* The pull secrets of this chart and of a parent chart, given as names or as objects with a name. */}}
 {{- define "etcd.imagePullSecrets" -}}
 {{- $names := list }}
 {{- range concat (.Values.imagePullSecrets | default list) (dig "imagePullSecrets" list (.Values.global | default dict) | default list) }}
@@ -170,7 +173,8 @@ peer: {{ include "etcd.peerSecret" . }}
 {{- define "etcd.generatesPassword" -}}{{ if and .Values.auth.enabled .Values.auth.generatePassword (not .Values.auth.existingSecret) }}true{{ end }}{{- end }}
 {{- define "etcd.authSecret" -}}{{ tpl .Values.auth.existingSecret . | default (printf "%s-auth" (include "etcd.fullname" .)) }}{{- end }}
 
-{{- /* The credentials of etcdctl, as variables; takes (list $ CERTIFICATE-DIRECTORY), which is empty where it shows no certificate. */}}
+{{- /* The credentials of etcdctl, as variables. Takes (list $ CERTIFICATE-DIRECTORY); the directory is empty if etcdctl
+presents no client certificate. */}}
 {{- define "etcd.ctlCredentials" -}}
 {{- $v := (first .).Values }}
 {{- if $v.tls.client.enabled }}
@@ -199,7 +203,7 @@ peer: {{ include "etcd.peerSecret" . }}
 {{- .Values.advertise.peerUrl | default (printf "%s://$(POD_NAME).%s:%d" (include "etcd.advertisedScheme" .Values.tls.peer) (include "etcd.headlessDomain" .) (int .Values.ports.peer)) -}}
 {{- end }}
 
-{{- /* What etcd shows or believes: mounts of the usher and of the test. */}}
+{{- /* The mounts of etcd's client TLS certificates and CA, for the agent and the Helm test. */}}
 {{- define "etcd.clientTlsMounts" -}}
 {{- if .Values.tls.client.enabled }}
 - {name: client-tls, mountPath: /etc/etcd/tls/client, readOnly: true}
@@ -229,7 +233,7 @@ peer: {{ include "etcd.peerSecret" . }}
 
 {{- define "etcd.usherCertDir" -}}/etc/etcd/tls/{{ ternary "usher" "client" (not (empty .Values.tls.usher.existingSecret)) }}{{- end }}
 
-{{- /* A client certificate of our own is shown wherever there is one to show. */}}
+{{- /* True if the agent presents a client certificate, which it does whenever one is available. */}}
 {{- define "etcd.usherShowsCert" -}}
 {{- if and .Values.tls.client.enabled (or .Values.tls.client.clientCertAuth .Values.tls.usher.existingSecret) }}true{{ end -}}
 {{- end }}
@@ -238,7 +242,8 @@ peer: {{ include "etcd.peerSecret" . }}
 {{- if or .Values.join.tlsSecret .Values.join.tlsServerName .Values.join.user .Values.join.passwordSecret }}true{{ end -}}
 {{- end }}
 
-{{- /* Variables of the containers that write or read snapshots in a bucket; nothing where none of `snapshots.s3` is set. What lies in a secret stays there. */}}
+{{- /* The variables of containers that read or write snapshots in S3; empty if `snapshots.s3` is unset. Secret values
+are referenced, never copied. */}}
 {{- define "etcd.s3Env" -}}
 {{- $s3 := .Values.snapshots.s3 }}
 {{- if $s3.secretName }}
@@ -311,7 +316,7 @@ peer: {{ include "etcd.peerSecret" . }}
 {{- end }}
 {{- end }}
 
-{{- /* What this chart knows about its own pods: see the library's etcd-usher.settings. */}}
+{{- /* The agent settings that this chart derives from its values: see etcd-usher.settings in the library chart. */}}
 {{- define "etcd-usher.chartSettings" -}}
 {{- $own := printf "dns:%s:%d" (include "etcd.headlessDomain" .) (int .Values.ports.client) -}}
 {{- $remote := include "etcd.joinIsRemote" . -}}
@@ -325,7 +330,7 @@ remoteEndpoints: {{ .Values.join.endpoints | toJson }}
 {{- end }}
 localEndpoint: {{ include "etcd.clientScheme" . }}://127.0.0.1:{{ int .Values.ports.client }}
 port: {{ int .Values.ports.usher }}
-{{- /* A digest names no version; the tag beside it may be of another image. */}}
+{{- /* A digest does not identify a version, and the tag next to it may belong to another image. */}}
 etcdVersion: {{ ternary .Values.image.tag "" (empty .Values.image.digest) | quote }}
 token: {{ .Values.initialClusterToken | default (printf "%s-%s" .Release.Namespace (include "etcd.fullname" .)) | quote }}
 expectClusterId: {{ .Values.join.expectClusterId | quote }}

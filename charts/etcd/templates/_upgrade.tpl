@@ -69,7 +69,7 @@ it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check 
 {{- end }}
 {{- end }}
 
-{{- /* True for a StatefulSet without replicas that has had a cluster of its own. */}}
+{{- /* True for a StatefulSet that is scaled to 0 and has had a cluster of its own. */}}
 {{- define "etcd.isPaused" -}}
 {{- $root := first . }}
 {{- if and (not (int (last .).spec.replicas)) (not $root.Values.join.endpoints) }}
@@ -115,7 +115,7 @@ it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check 
 {{- toJson . | regexFind "\"USHER_ETCD_VERSION\",\"value\":\"v?3[.][0-9]+[.][0-9]+" | regexFind "3[.].*" }}
 {{- end }}
 
-{{- /* The same two rules as the launcher's, which would hold the first restarted pod back. */}}
+{{- /* The launcher's two version rules, which would otherwise block the first restarted pod. */}}
 {{- define "etcd.versionProblems" -}}
 {{- $root := first . }}
 {{- $wanted := tpl (include "etcd-usher.settings" $root | fromYaml).etcdVersion $root | regexFind "^v?3[.][0-9]+[.][0-9]+" | trimPrefix "v" }}

@@ -43,7 +43,8 @@ metadata:
   {{- include "etcd.metadata" (list $ $suffix (dict)) | nindent 2 }}
 spec:
   secretName: {{ include "etcd.fullname" $ }}{{ $suffix }}
-  {{- /* The usher shows the server's certificate as its own, and etcd would take a common name in it for a user's. */}}
+  {{- /* The agent presents the server certificate as its client certificate, and etcd would treat a common name in it
+as a user name. */}}
   {{- if eq $which "peer" }}
   commonName: {{ include "etcd.fullname" $ }}
   {{- end }}

@@ -1,4 +1,5 @@
-{{- /* The endpoints of a monitor; (list $ MONITOR). Ports by name: the operator knows their numbers from 0.79 on alone. */}}
+{{- /* The endpoints of a monitor; takes (list $ MONITOR). Ports are given by name, because the Prometheus Operator
+accepts numbers only since 0.79. */}}
 {{- define "etcd.scraped" -}}
 {{- $monitor := index . 1 -}}
 {{- range ternary (list "metrics" "usher") (list "usher") (index . 0).Values.metrics.enabled }}
@@ -165,7 +166,8 @@ spec:
 {{- $name := include "etcd.fullname" . }}
 {{- $chosen := dict "namespace" .Release.Namespace "set" $name }}
 {{- $board := .Files.Get "dashboards/etcd-usher.json" | fromJson }}
-{{- /* Each release has its own: Grafana takes no second one with the same uid, and its sidecar puts all files into one folder. */}}
+{{- /* The uid and file name are unique per release: Grafana rejects a duplicate uid, and its sidecar puts all files in
+one directory. */}}
 {{- $_ := set $board "uid" (printf "%s/%s" .Release.Namespace $name | sha256sum | trunc 40) }}
 {{- $_ := set $board "title" (printf "etcd %s/%s" .Release.Namespace $name) }}
 {{- range $variable := $board.templating.list }}

@@ -116,7 +116,7 @@ spec:
   ports:
     - {name: client, port: {{ int $.Values.ports.client }}, targetPort: {{ int $.Values.ports.client }}, protocol: TCP}
     - {name: peer, port: {{ int $.Values.ports.peer }}, targetPort: {{ int $.Values.ports.peer }}, protocol: TCP}
-    {{- /* The agents of different sites take turns to restart through this port. */}}
+    {{- /* The agents of different sites coordinate restarts through this port. */}}
     - {name: usher, port: {{ int $.Values.ports.usher }}, targetPort: {{ int $.Values.ports.usher }}, protocol: TCP}
 {{- end }}
 {{- end }}

@@ -11,13 +11,13 @@ app.kubernetes.io/component: test
 {{- include "etcd.ctlCredentials" (list . (ternary "" (include "etcd.usherCertDir" .) (empty (include "etcd.usherShowsCert" .)))) }}
 {{- end }}
 
-{{- /* There is no shell in the image, so each step is a container, and etcdctl's exit code is what is checked:
-  auth    with `auth.enabled`, and by etcd-usher: each member refuses a client without credentials;
-  voters  a quorum read through each pod's own member: a learner refuses it, so this many voters answer;
-  put     a value, through the client Service, under a key of this run alone;
-  get     `put --ignore-value` is refused when the key is not there: the value came through to each pod;
-  del     the key is taken away again;
-  members the members, last, because `helm test --logs` shows the last container's log alone. */}}
+{{- /* The image has no shell, so each step is a container whose exit code is checked:
+  auth    with `auth.enabled`, run by etcd-usher: each member rejects a client without credentials;
+  voters  a linearizable read through each pod's member: a learner rejects it, so this counts the voters;
+  put     writes a key that is unique to this run, through the client Service;
+  get     `put --ignore-value` fails if the key is missing, so this shows that the write reached each pod;
+  del     deletes the key;
+  members lists the members. It is last, because `helm test --logs` shows only the last container's log. */}}
 {{- $service := printf "%s://%s.%s.svc.%s:%d" (include "etcd.clientScheme" .) (include "etcd.fullname" .) .Release.Namespace .Values.clusterDomain (int .Values.service.port) }}
 {{- $pods := list }}
 {{- range $i := until (int (include "etcd.replicas" .)) }}

@@ -1,4 +1,5 @@
-{{- /* Variables that the settings may use; first in every list, because Kubernetes expands only what stands above. */}}
+{{- /* Variables that settings may refer to. They come first in every list, because Kubernetes expands only earlier
+ones. */}}
 {{- define "etcd-usher.podEnv" -}}
 - name: POD_NAME
   valueFrom: {fieldRef: {fieldPath: metadata.name}}
@@ -16,7 +17,7 @@
 {{- end }}
 {{- end }}
 
-{{- /* What the launcher in etcd's container needs to know. */}}
+{{- /* The environment of the launcher, in etcd's container. */}}
 {{- define "etcd-usher.launcherEnv" -}}
 {{- $s := include "etcd-usher.settings" . | fromYaml -}}
 {{ include "etcd-usher.podEnv" . }}
@@ -24,7 +25,8 @@
 - {name: USHER_LEAVE_TIMEOUT, value: {{ printf "%ds" (int $s.leaveTimeoutSeconds) | quote }}}
 {{- end }}
 
-{{- /* All settings, the same for init and sidecar: each takes what it knows. What is not set is not written: the agent's own default holds. */}}
+{{- /* All settings, shared by init and sidecar; each uses those it knows. Unset values are omitted, so that the agent's
+defaults apply. */}}
 {{- define "etcd-usher.env" -}}
 {{- $s := include "etcd-usher.settings" . | fromYaml -}}
 {{- $settings := list
@@ -121,7 +123,8 @@ resources: {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- end }}
 
-{{- /* Copies the launcher to where etcd's container finds it: images of etcd have no shell, and not this program either. */}}
+{{- /* Copies the launcher to a volume shared with etcd's container, because etcd images have neither a shell nor the
+launcher. */}}
 {{- define "etcd-usher.installContainer" -}}
 {{- $s := include "etcd-usher.settings" . | fromYaml -}}
 - name: usher-install
@@ -142,7 +145,8 @@ resources: {{- toYaml . | nindent 2 }}
   volumeMounts: {{- include "etcd-usher.volumeMounts" . | nindent 4 }}
 {{- end }}
 
-{{- /* Port, probes and mounts that both kinds of sidecar share. The port is a number everywhere: names hold within one container only. */}}
+{{- /* Port, probes and mounts that both kinds of sidecar share. The port is always a number, because a port name is
+valid only within its own container. */}}
 {{- define "etcd-usher.sidecarBody" -}}
 {{- $s := include "etcd-usher.settings" . | fromYaml -}}
 {{ include "etcd-usher.containerBasics" . }}
@@ -161,7 +165,8 @@ volumeMounts: {{- include "etcd-usher.volumeMounts" . | nindent 2 }}
   {{- include "etcd-usher.sidecarBody" . | nindent 2 }}
 {{- end }}
 
-{{- /* Init and sidecar in one. etcd starts when the startup probe is green, that is when this life's plan is written. */}}
+{{- /* Init and sidecar in one container. etcd starts when the startup probe succeeds, which it does once the current
+start plan is written. */}}
 {{- define "etcd-usher.nativeSidecar" -}}
 - name: usher
   restartPolicy: Always
@@ -171,7 +176,7 @@ volumeMounts: {{- include "etcd-usher.volumeMounts" . | nindent 2 }}
   startupProbe: {{- include "etcd-usher.startupProbe" . | nindent 4 }}
 {{- end }}
 
-{{- /* All that belongs under initContainers. */}}
+{{- /* The entries for initContainers. */}}
 {{- define "etcd-usher.initContainers" -}}
 {{- include "etcd-usher.check" . -}}
 {{ include "etcd-usher.installContainer" . }}
@@ -182,7 +187,7 @@ volumeMounts: {{- include "etcd-usher.volumeMounts" . | nindent 2 }}
 {{- end }}
 {{- end }}
 
-{{- /* All that belongs under containers, beside etcd: nothing with a native sidecar. */}}
+{{- /* The entries for containers, next to etcd. Empty with a native sidecar. */}}
 {{- define "etcd-usher.containers" -}}
 {{- include "etcd-usher.check" . -}}
 {{- if not (include "etcd-usher.isNative" .) }}
@@ -205,8 +210,8 @@ volumeMounts: {{- include "etcd-usher.volumeMounts" . | nindent 2 }}
   mountPath: {{ (include "etcd-usher.settings" . | fromYaml).planDir }}
 {{- end }}
 
-{{- /* Under lifecycle of etcd's container. It holds SIGTERM back while the member leaves: of two voters one must not be gone before. A hook
-on the sidecar would not: all hooks of a pod start at once. */}}
+{{- /* The lifecycle of etcd's container. The hook delays SIGTERM while the member is removed, because with two voters
+the removal needs both. A hook on the sidecar would not work: all hooks of a pod start at once. */}}
 {{- define "etcd-usher.lifecycle" -}}
 {{- $s := include "etcd-usher.settings" . | fromYaml -}}
 {{- if eq $s.leaveBy "hook" -}}

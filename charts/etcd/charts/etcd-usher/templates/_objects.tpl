@@ -14,8 +14,8 @@
 {{- end }}
 {{- end }}
 
-{{- /* What the set remembers outside its volumes. There is no `data` here, so no upgrade resets it and no right to create it is needed;
-it outlives the release, because the volumes do. */}}
+{{- /* The set record: state that the StatefulSet keeps outside its volumes. It has no `data` here, so upgrades do not
+reset it, and the agent needs no permission to create it. It outlives the release, because the volumes do. */}}
 {{- define "etcd-usher.setRecord" -}}
 apiVersion: v1
 kind: ConfigMap
@@ -33,8 +33,9 @@ metadata:
 {{- tpl (printf "%s-usher" (include "etcd-usher.settings" . | fromYaml).statefulSet) . -}}
 {{- end }}
 
-{{- /* The whole of the rights: no list, no watch, no create or delete but events, nothing outside the namespace. They outlive the release: members of a
-set that is deleted ask the API while they end, and leave where others carry the cluster. */}}
+{{- /* All RBAC permissions of the agent: no list, watch or delete, no create except for events, and nothing outside the
+namespace. They outlive the release: the agents of a deleted StatefulSet query the API while they terminate, and remove
+their members if the cluster continues elsewhere. */}}
 {{- define "etcd-usher.role" -}}
 {{- $s := include "etcd-usher.settings" . | fromYaml -}}
 apiVersion: rbac.authorization.k8s.io/v1
@@ -98,7 +99,8 @@ metadata:
 automountServiceAccountToken: false
 {{- end }}
 
-{{- /* Role, binding and set record in one: a file of an existing chart that holds {{ include "etcd-usher.objects" . }} is enough. */}}
+{{- /* Role, RoleBinding and set record together. An existing chart needs only a file with {{ include
+"etcd-usher.objects" . }}. */}}
 {{- define "etcd-usher.objects" -}}
 {{- if (include "etcd-usher.settings" . | fromYaml).api }}
 {{ include "etcd-usher.role" . }}

@@ -12,7 +12,7 @@ timeoutSeconds: 2
 failureThreshold: 3
 {{- end }}
 
-{{- /* Waiting for a cluster may take as long as it takes; being killed meanwhile would help nobody. */}}
+{{- /* The wait for a cluster is unbounded, and restarting the container would not shorten it. */}}
 {{- define "etcd-usher.startupProbe" -}}
 httpGet: {path: /startupz, port: {{ int (include "etcd-usher.settings" . | fromYaml).port }}}
 periodSeconds: 1
@@ -20,8 +20,9 @@ timeoutSeconds: 2
 failureThreshold: 2592000
 {{- end }}
 
-{{- /* For etcd's own container. It fails when etcd should run and its port has not accepted for 60 s; it never asks for a quorum, and it
-holds while etcd is kept back. Two minutes of a missing answer (a sidecar that restarts) are no reason to stop etcd. */}}
+{{- /* For etcd's container. It fails if etcd should be running and its port has not accepted connections for 60 s. It
+never requires a quorum, and it succeeds while the agent holds etcd back. It tolerates two minutes without a response,
+so that a sidecar restart does not stop etcd. */}}
 {{- define "etcd-usher.etcdLivenessProbe" -}}
 httpGet: {path: /etcd/livez, port: {{ int (include "etcd-usher.settings" . | fromYaml).port }}}
 periodSeconds: 10

@@ -97,7 +97,7 @@ securityContext:
 {{- $settings := include "etcd-usher.defaults" . | fromYaml -}}
 {{- $chart := include "etcd-usher.chartSettings" . | fromYaml -}}
 {{- if hasKey $chart "Error" }}{{ fail (printf "etcd-usher.chartSettings is not YAML: %s" $chart.Error) }}{{ end -}}
-{{- /* An empty text is "not set": it does not wipe out what the chart knows. */}}
+{{- /* An empty string means unset, and does not override the chart's value. */}}
 {{- $user := dict -}}
 {{- range $key, $value := .Values.usher | default dict }}
 {{- if not (or (kindIs "invalid" $value) (and (kindIs "string" $value) (eq $value ""))) }}{{ $_ := set $user $key (deepCopy $value) }}{{ end }}
@@ -105,7 +105,7 @@ securityContext:
 {{- toYaml (mergeOverwrite $settings $chart $user) -}}
 {{- end }}
 
-{{- /* Checks what only shows when all settings are known; every template that renders a container includes it. */}}
+{{- /* Validates the merged settings. Every template that renders a container includes it. */}}
 {{- define "etcd-usher.check" -}}
 {{- $s := include "etcd-usher.settings" . | fromYaml -}}
 {{- $problems := list -}}
