@@ -1,10 +1,11 @@
-# The image: both programs, static, and nothing else: no library, no shell, no package manager. Any builder takes it (no BuildKit needed), from a checkout or the
-# URL of a git repository. `make image` builds it and, where no registry can be reached, makes the base by its name from Debian's packages.
+# The image contains the two static programs, and no shared library, shell or package manager. Any builder can build it
+# (BuildKit is not needed), from a checkout or a git URL. `make image` builds it, and creates the base image from Debian
+# packages if no registry is reachable.
 ARG BASE=debian:bookworm-slim
 FROM ${BASE} AS build
 RUN apt-get update && apt-get install -y --no-install-recommends gcc make pkg-config dpkg-dev libc6-dev musl-tools libnghttp2-dev libjansson-dev \
     libssl-dev zlib1g-dev libcrypt-dev libprotobuf-c-dev protobuf-c-compiler ca-certificates && rm -rf /var/lib/apt/lists/*
-# The libraries first: they take longer than our own code, and change less often.
+# Build the libraries first, so that their layer is cached: they take longer than the agent, and change less often.
 COPY Makefile /src/
 COPY tests/tools/deps /src/tests/tools/
 COPY packaging/static-libraries /src/packaging/
@@ -12,7 +13,7 @@ RUN make -C /src FLAVOUR=static build/static/libraries/packages
 COPY agent /src/agent
 COPY include /src/include
 COPY packaging/image-root packaging/sbom /src/packaging/
-# The date of the files and in the SBOM: nothing else differs between two builds of one commit from the same packages.
+# The timestamp of the files and the SBOM. Nothing else differs between two builds of one commit from the same packages.
 ARG SOURCE_DATE_EPOCH
 RUN make -C /src -j"$(nproc)" FLAVOUR=static CFLAGS='-g0 -pipe' all && /src/packaging/image-root /src/build/static /image
 

@@ -9,33 +9,35 @@ PYTEST := $(PYTHON) -m pytest -q -p no:cacheprovider
 V ?= 0
 Q := $(if $(filter 1,$(V)),,@)
 say = $(if $(filter 1,$(V)),,@printf '  %-4s %s\n' $(1) $(2))
-# Go is needed for etcd 3.5 to 3.7 alone; a Go from its own archive is often not on the PATH.
+# Go is needed only to build etcd 3.5 to 3.7. When installed from its tarball, it is often not on the PATH.
 export PATH := $(PATH):/usr/local/go/bin
 export FLAVOUR PYTHON
 MAKEFLAGS += --no-print-directory
 
-# --- flags ---------------------------------------------------------------------------------------------------------------------------
-# supported FLAG...: those that this compiler takes (gcc 12 knows no -fstrict-flex-arrays, clang 14 no -ftrivial-auto-var-init=zero).
+# --- flags ---
+# supported FLAG...: the flags that this compiler accepts (gcc 12 lacks -fstrict-flex-arrays, and clang 14 lacks
+# -ftrivial-auto-var-init=zero).
 supported = $(foreach flag,$(1),$(shell $(CC) -Werror $(flag) -x c -c /dev/null -o /dev/null 2>/dev/null && echo $(flag)))
 
 WARNINGS := -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes -Wformat=2 -Wswitch-enum -Wvla -Wundef \
 	-Wimplicit-fallthrough -Werror=format-security -Werror=implicit-function-declaration -Werror=incompatible-pointer-types -Werror=int-conversion
-# The OpenSSF compiler guide. -z now costs nothing that can be measured here: nearly all relocations are those of the shared libraries,
-# which Debian links with -z now themselves (4.5 ms to load them either way). -z nodlopen is left out: ld marks shared objects alone.
+# From the OpenSSF compiler hardening guide. -z now has no measurable cost: nearly all relocations are in the shared
+# libraries, which Debian already links with -z now (4.5 ms to load them either way). -z nodlopen is omitted, because ld
+# applies it only to shared objects.
 HARDENING := -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3 -fstack-protector-strong -fno-delete-null-pointer-checks -fno-strict-overflow \
 	-fno-strict-aliasing -fPIE \
 	$(call supported,-fstack-clash-protection -fcf-protection=full -mbranch-protection=standard -ftrivial-auto-var-init=zero -fstrict-flex-arrays=3)
 LINK_HARDENING := -pie -Wl,-z,relro,-z,now,-z,noexecstack -Wl,--as-needed -Wl,--no-copy-dt-needed-entries
 OPTIMIZE := -O2
 
-# The sanitizers bring their own checks of memory; fortify would hide some of what they see.
+# The sanitizers have their own memory checks, and _FORTIFY_SOURCE would hide some errors from them.
 ifeq ($(FLAVOUR),debug)
 OPTIMIZE := -Og
 else ifeq ($(FLAVOUR),asan)
 OPTIMIZE := -O1
 HARDENING := -fPIE
 FLAVOUR_FLAGS := -fsanitize=address,undefined,float-cast-overflow -fno-sanitize-recover=all -fno-omit-frame-pointer \
-	-Wno-format-truncation -Wno-restrict # between its checks gcc sees lengths that cannot be
+	-Wno-format-truncation -Wno-restrict # the instrumentation causes false positives in gcc
 else ifeq ($(FLAVOUR),ubsan)
 HARDENING := -fPIE
 FLAVOUR_FLAGS := -fsanitize=undefined,float-cast-overflow -fno-sanitize-recover=all -fno-omit-frame-pointer
@@ -51,7 +53,7 @@ endif
 PACKAGES := libcurl jansson libmicrohttpd libssl libcrypto libprotobuf-c zlib
 PACKAGE_CFLAGS := $(shell pkg-config --cflags $(PACKAGES) 2>/dev/null)
 PACKAGE_LIBS := $(or $(shell pkg-config --libs $(PACKAGES) 2>/dev/null),-lcurl -ljansson -lmicrohttpd -lssl -lcrypto -lprotobuf-c -lz)
-# As the image has it: all within the program. glibc has files and DNS for names within itself.
+# Links everything statically, as for the image. glibc has the files and DNS resolvers built in.
 ifeq ($(FLAVOUR),static)
 STATIC := $(BUILD)/libraries
 PACKAGE_CFLAGS := -I$(STATIC)/include
@@ -59,18 +61,18 @@ PACKAGE_LIBS := -L$(STATIC)/lib -lcurl -lnghttp2 -ljansson -lmicrohttpd -lssl -l
 LINK_HARDENING := $(LINK_HARDENING:-pie=-static-pie) -Wl,-z,pack-relative-relocs
 endif
 
-# What protoc-c makes is the same for all flavours, and for the compilers a header of the system: its lines are not ours to mend.
+# The output of protoc-c is shared by all flavours. It is included with -isystem to suppress warnings in generated code.
 GENERATED := build/generated
 ALL_CPPFLAGS := -D_GNU_SOURCE -Iinclude -isystem $(GENERATED) $(PACKAGE_CFLAGS) $(CPPFLAGS)
 ALL_CFLAGS := -std=c17 $(OPTIMIZE) -g $(WARNINGS) $(if $(filter 1,$(WERROR)),-Werror) $(HARDENING) $(FLAVOUR_FLAGS) $(CFLAGS)
 ALL_LDFLAGS := $(LINK_HARDENING) $(FLAVOUR_FLAGS) $(LDFLAGS)
 LIBRARIES := $(PACKAGE_LIBS) -lcrypt -lresolv -lpthread
-# Tests find what they need wherever they are started from; helpers shared by a folder's tests lie beside them.
+# Absolute paths let the tests run from any directory. Helpers shared by a directory's tests are in that directory.
 TEST_FLAGS := -DUSHER_WIRE_DIR=\"$(CURDIR)/tests/wire\" -DUSHER_TESTS_DIR=\"$(CURDIR)/tests\"
-# There are over a hundred programs of them, and binutils' other linker takes a third of the time for each.
+# There are over a hundred test programs, and gold links each in a third of the time.
 TEST_LINKER := $(shell $(CC) -fuse-ld=gold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=gold)
 
-# --- what is built -------------------------------------------------------------------------------------------------------------------
+# --- build ---
 DIRECTORIES := core util settings record disk http store etcd kube join sidecar serve operate import world command
 SOURCES := $(foreach name,$(DIRECTORIES),$(sort $(wildcard agent/$(name)/*.c agent/$(name)/*/*.c)))
 OBJECTS := $(SOURCES:%.c=$(BUILD)/%.o) $(BUILD)/etcd_calls.pb-c.o
@@ -95,14 +97,15 @@ TEST_OBJECTS := $(call objects_of,$(UNIT_SOURCES) $(WIRE_SOURCES) $(MODEL_SOURCE
 .DELETE_ON_ERROR:
 .SECONDARY:
 
-help: ## this list
+help: ## list the targets
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1|\2/p' Makefile | awk -F'|' '{ printf "  make %-14s %s\n", $$1, $$2 }'
 	@echo '  V=1 shows the commands; FLAVOUR=debug|static|asan|ubsan|tsan|coverage; WERROR=1; CC=clang-19'
 
 all: $(PROGRAMS) ## build both programs into build/release
 	@:
 
-# remember TEXT: writes the target only when TEXT changed, so that other flags make other objects, and a removed source leaves the archive.
+# remember TEXT: rewrites the target only if TEXT has changed, so that new flags trigger a rebuild, and a deleted source
+# is dropped from the archive.
 remember = @mkdir -p $(@D); printf '%s\n' '$(subst ','\'',$(1))' | cmp -s - $@ || printf '%s\n' '$(subst ','\'',$(1))' > $@
 $(BUILD)/flags: FORCE
 	$(call remember,$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS) | $(ALL_LDFLAGS) | $(LAUNCHER_CC) $(LAUNCHER_CFLAGS))
@@ -114,7 +117,7 @@ $(BUILD)/libraries/packages: packaging/static-libraries
 	$(call say,LIBS,'$(@D) (two minutes, once)')
 	$(Q)CC='$(CC)' CFLAGS='$(OPTIMIZE) $(HARDENING)' packaging/static-libraries $(@D)
 
-# Its warnings are shown, and kept beside the object for `make lint`.
+# Compiler warnings are shown, and also saved next to the object for `make lint`.
 compile = $(CC) $(if $(MAKE_TERMERR),-fdiagnostics-color=always) $(1) -MMD -MP -c $< -o $@ 2>$(@:.o=.warnings); \
 	status=$$?; cat $(@:.o=.warnings) >&2; exit $$status
 
@@ -141,8 +144,9 @@ $(BUILD)/tests/%.o: tests/%.c $(BUILD)/flags
 $(LIBRARY): $(OBJECTS) $(BUILD)/objects
 	$(Q)rm -f $@ && ar rcs $@ $(OBJECTS)
 
-# No build ID: it differs from folder to folder, and with it every package. In a static program glibc warns that other sources of names than files and DNS
-# need its shared library. (ld's own --no-warnings hides errors, too, and links a program that lacks functions.)
+# No build ID: it depends on the build directory, and would make packages irreproducible. In a static link, glibc warns
+# that name services other than files and DNS need its shared library; those warnings are filtered out. (ld's
+# --no-warnings also hides errors, and links a program with undefined functions.)
 GLIBC_WARNS := 'in statically linked applications requires|: in function .*:$$'
 $(BUILD)/etcd-usher: $(BUILD)/agent/main.o $(LIBRARY)
 	$(call say,LD,$@)
@@ -180,8 +184,9 @@ $(BUILD)/sim: $(call objects_of,$(SIM_SOURCES)) $(LIBRARY)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_CFLAGS) $^ $(ALL_LDFLAGS) $(LIBRARIES) -o $@
 
-# The launcher runs in images that hold nothing: static, libc alone, small. musl where it is installed, else glibc.
-LAUNCHER_SOURCES := $(sort $(wildcard agent/launcher/*.c)) agent/core/cluster/version.c agent/core/cluster/etcd_flags.c # the last gate judges by the same tables
+# The launcher must run in images without libraries, so it is small, static and needs only libc: musl if that is
+# installed, else glibc.
+LAUNCHER_SOURCES := $(sort $(wildcard agent/launcher/*.c)) agent/core/cluster/version.c agent/core/cluster/etcd_flags.c # the launcher checks versions and flags with the agent's tables
 LAUNCHER_CC ?= $(if $(filter release debug static,$(FLAVOUR)),$(or $(shell command -v musl-gcc),$(CC)),$(CC))
 LAUNCHER_CFLAGS := -std=c17 -Os -D_GNU_SOURCE -Iinclude $(WARNINGS) $(if $(filter 1,$(WERROR)),-Werror) \
 	-fstack-protector-strong -fno-delete-null-pointer-checks -fno-strict-overflow -fno-strict-aliasing -fno-asynchronous-unwind-tables \
@@ -191,9 +196,9 @@ $(BUILD)/etcd-usher-exec: $(LAUNCHER_SOURCES) $(wildcard agent/launcher/*.h) inc
 	$(call say,LD,'$@ (static)')
 	$(Q)$(LAUNCHER_CC) $(LAUNCHER_CFLAGS) $(LAUNCHER_SOURCES) $(LAUNCHER_LDFLAGS) -o $@
 
-# --- installed ------------------------------------------------------------------------------------------------------------------------
-# The unit etcd.service and the example of /etc/etcd.env lie in share/etcd-usher: in the folder of units it would take the place of the
-# distribution's own etcd.service, unasked, at its next start. docs/without-kubernetes.md puts both into place.
+# --- installation ---
+# etcd.service and the sample /etc/etcd.env are installed in share/etcd-usher. In the unit directory, etcd.service would
+# silently override the distribution's unit at its next start. docs/without-kubernetes.md shows how to install both.
 UNITS ?= $(PREFIX)/lib/systemd/system
 ZSH ?= $(PREFIX)/share/zsh/site-functions
 SHARE := $(PREFIX)/share
@@ -205,7 +210,7 @@ COMPLETERS := kubectl_complete-usher $(PLUGIN_LINKS:kubectl-%=kubectl_complete-%
 PLUGINS := $(PLUGIN) $(addprefix plugin/,$(PLUGIN_LINKS))
 MANUALS := $(PROGRAMS) $(PLUGINS)
 INSTALLED := $(notdir $(MANUALS)) $(COMPLETERS)
-# A man page has the date of the commit, so that it is the same whenever it is made.
+# Man pages carry the commit date, so that they are reproducible.
 DATED = SOURCE_DATE_EPOCH=$${SOURCE_DATE_EPOCH:-$$(git log -1 --format=%ct 2>/dev/null || date +%s)}
 placed = sed 's|/usr/local/bin/|$(PREFIX)/bin/|' manifests/systemd/$(1) | install -D -m 0644 /dev/stdin $(DESTDIR)$(2)/$(1)
 
@@ -215,7 +220,7 @@ plugin: ## regenerate plugin/kubectl-usher from plugin/src
 reference: all $(BUILD)/sample-metrics ## regenerate docs/reference/ and docs/reasons.md from the program
 	$(Q)$(PYTHON) manual/reference $(BUILD)
 
-install: all ## programs, units, man pages and completions, below $(DESTDIR)$(PREFIX)
+install: all ## install programs, units, man pages and completions under $(DESTDIR)$(PREFIX)
 	$(call say,TO,$(DESTDIR)$(PREFIX))
 	$(Q)install -D -m 0755 -t $(DESTDIR)$(PREFIX)/bin $(PROGRAMS) $(PLUGIN)
 	$(Q)for name in $(PLUGIN_LINKS) $(COMPLETERS); do ln -sf kubectl-usher $(DESTDIR)$(PREFIX)/bin/$$name || exit 1; done
@@ -231,56 +236,56 @@ install: all ## programs, units, man pages and completions, below $(DESTDIR)$(PR
 	$(Q)install -D -m 0644 -t $(DESTDIR)$(SHARE)/doc/etcd-usher LICENSE docs/*.md
 	$(Q)install -D -m 0644 -t $(DESTDIR)$(SHARE)/doc/etcd-usher/reference docs/reference/*.md
 
-uninstall: ## remove what install put there; settings and data stay
+uninstall: ## remove the installed files; configuration and data are kept
 	$(Q)rm -rf $(addprefix $(DESTDIR),$(addprefix $(PREFIX)/bin/,$(INSTALLED)) $(patsubst %,$(SHARE)/man/man1/%.1,$(INSTALLED)) \
 		$(UNITS)/etcd-usher.service $(PREFIX)/lib/sysusers.d/etcd-usher.conf $(SHARE)/bash-completion/completions/etcd-usher $(ZSH)/_etcd-usher \
 		$(SHARE)/etcd-usher $(SHARE)/doc/etcd-usher)
 
-# --- packed ----------------------------------------------------------------------------------------------------------------------------
+# --- packaging ---
 PACKED ?= build/packages
 
-deb: all ## a Debian package in build/packages, made by debhelper and looked at by lintian
+deb: all ## build a Debian package in build/packages with debhelper, and check it with lintian
 	@tests/tools/deps build package
 	@packaging/deb $(PACKED)
 
-packages: all ## the same, and its SBOM, both charts (.tgz, and an OCI layout for `skopeo copy`), the plugin with its krew manifest, SHA256SUMS; one commit, the same bytes
+packages: all ## reproducibly build the Debian package, its SBOM, both charts (.tgz, and an OCI layout for `skopeo copy`), the plugin with its krew manifest, and SHA256SUMS
 	@rm -rf $(PACKED)
 	@$(MAKE) deb
 	@for chart in etcd etcd-usher; do $(DATED) packaging/pack-chart charts/$$chart $(PACKED) || exit 1; done
 	@$(DATED) packaging/pack-plugin $(PLUGIN) $(PACKED)
 	@cd $(PACKED) && sha256sum -- * >SHA256SUMS && cat SHA256SUMS
 
-# --- what they stand on --------------------------------------------------------------------------------------------------------------
-deps: ## install, by name, the Debian packages that building and testing need
+# --- dependencies and tools ---
+deps: ## install the Debian packages needed to build and test
 	@tests/tools/deps build demo test lint
 
 tools: ## build etcd 3.5, 3.6 and 3.7 from their Go modules, once (cached)
 	@for version in 3.5 3.6 3.7; do tests/tools/build-etcd $$version || exit 1; done
 
-s3-server: ## build SeaweedFS from its Go module for the tests of snapshots in S3, once (cached; many minutes)
+s3-server: ## build SeaweedFS from its Go module for the S3 tests, once (cached; many minutes)
 	@tests/tools/build-s3-server
 
 lab-tools: ## build Kubernetes from its Go modules for test-kube, once (cached; minutes)
 	@tests/tools/build-lab
 
-image: ## the container image, from the Dockerfile; prints its size (needs a container engine)
+image: ## build the container image and print its size (needs a container engine)
 	@tests/tools/deps image
 	@packaging/image
 
-# --- tests ---------------------------------------------------------------------------------------------------------------------------
-picture: all ## make the picture and the table of README.md anew, from a cluster that moves (Chromium is needed)
+# --- tests ---
+picture: all ## regenerate the picture and the table in README.md from a real migration (needs Chromium)
 	@$(PYTHON) tests/demo/picture.py $(BUILD)
 
-demo: ## the main job, end to end, on real etcd (under a minute)
+demo: ## run an end-to-end demo on real etcd (under a minute)
 	@tests/tools/deps build demo
 	@$(MAKE) all
 	@$(PYTHON) tests/demo/demo.py $(BUILD)
 
-test: ## every family that fits in minutes
+test: ## run the test suites that finish in minutes
 	@tests/tools/deps build demo test
 	@tests/run test
 
-check: ## everything: sanitizers, valgrind, all planted bugs, the whole cluster matrix, faults, lint
+check: ## run everything: sanitizers, valgrind, all mutants, the full cluster matrix, fault injection, lint
 	@tests/tools/deps build demo test lint static
 	@tests/run check
 
@@ -293,59 +298,59 @@ unit-programs: $(UNIT_TESTS)
 unit: $(UNIT_TESTS) ## unit tests
 	@tests/run-cmocka unit $^
 
-wire: $(WIRE_TESTS) ## replies recorded from real etcd, and hostile ones
+wire: $(WIRE_TESTS) ## parser tests with recorded etcd responses and malformed ones
 	@tests/run-cmocka wire $^
 
 c-tests: $(UNIT_TESTS) $(WIRE_TESTS)
 	@tests/run-cmocka $(FLAVOUR) $^
 
-model: $(BUILD)/model ## every small cluster through the decisions
+model: $(BUILD)/model ## model-check the decisions on every small cluster
 	@$(BUILD)/model
 
-sim: $(BUILD)/sim ## many ushers, one simulated cluster, virtual time; SIM="FIRST COUNT" runs other seeds
+sim: $(BUILD)/sim ## simulate many agents and one cluster in virtual time; SIM="FIRST COUNT" selects the seeds
 	@$(BUILD)/sim $(or $(SIM),1 150)
 
-mutants: test-programs ## bugs drawn by a seed: do the fast tests catch them? MUTANTS="SEED COUNT" draws others
+mutants: test-programs ## mutation-test the fast tests; MUTANTS="SEED COUNT" selects the mutants
 	@COMPILE='$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS)' LINK='$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS)' LIBRARIES='-lcmocka $(LIBRARIES)' \
 		$(PYTHON) -B tests/mutants/draw.py $(or $(MUTANTS),HEAD 20)
 
-fuzz: ## each parser with recorded and mutated bytes, under the sanitizers; FUZZ=N mutations a file, FUZZ_SEED=N other ones
+fuzz: ## fuzz each parser under the sanitizers; FUZZ=N sets the mutations per file, FUZZ_SEED=N the seed
 	@$(MAKE) FLAVOUR=asan fuzz-run
 
 fuzz-run: $(BUILD)/fuzz
 	@$(BUILD)/fuzz $(FUZZ)
 
-launcher-test: all ## the launcher's own tests
+launcher-test: all ## launcher tests
 	@$(PYTEST) tests/launcher
 
 cluster: all ## a sample of the scenarios on real etcd processes
 	@tests/cluster/run sample
 
-cluster-full: all ## all scenarios, all versions of etcd
+cluster-full: all ## all scenarios on all etcd versions
 	@tests/cluster/run full
 
-fault: all ## kill -9 at each system call, lost disks, cut networks
+fault: all ## fault injection: kill -9 at each system call, lost disks, network partitions
 	@$(PYTEST) tests/fault
 
-test-kube: all ## on real Kubernetes: a sample of the scenarios on real pods (ten minutes)
+test-kube: all ## a sample of the scenarios on real Kubernetes (ten minutes)
 	@tests/tools/deps build test kube
 	@USHER_IMAGE=$$(tests/kube/prepare) && export USHER_IMAGE && USHER_SAMPLE=1 tests/run-pytest -n 2 --dist loadfile -m 'not slow' tests/kube
 
-test-kube-all: all ## on real Kubernetes: every scenario, three files at a time (over half an hour)
+test-kube-all: all ## all scenarios on real Kubernetes, three files at a time (over half an hour)
 	@tests/tools/deps build test kube
 	@USHER_IMAGE=$$(tests/kube/prepare) && export USHER_IMAGE && tests/run-pytest -n 3 --dist loadfile --durations=20 tests/kube
 
-test-charts: all ## charts and manifests: what they render and refuse, run as processes, asked of a real API server
+test-charts: all ## test charts and manifests: rendering and validation, as local processes, and against a real API server
 	@tests/tools/deps build demo charts
 	@tests/tools/build-helm >/dev/null
 	@tests/run-pytest $(CHARTS) tests/charts
 
-bench: ## speed and memory against what one would use instead
+bench: ## compare speed and memory with alternative tools
 	@tests/tools/deps build demo test bench static
 	@$(MAKE) all
 	@$(PYTHON) tests/bench/run.py $(BENCH)
 
-lint: ## compilers with -Werror, analyzers, purity of core, floors, hardening, spelling
+lint: ## compilers with -Werror, static analyzers, purity of core, layering, hardening, spelling
 	@tests/tools/deps build test lint
 	-@$(MAKE) -j2 all
 	@tests/lint/run
@@ -353,7 +358,7 @@ lint: ## compilers with -Werror, analyzers, purity of core, floors, hardening, s
 asan: ## unit and wire tests under the address and undefined-behaviour sanitizers
 	@$(MAKE) FLAVOUR=asan c-tests
 
-ubsan: ## unit and wire tests under the undefined-behaviour sanitizer alone
+ubsan: ## unit and wire tests under the undefined-behaviour sanitizer only
 	@$(MAKE) FLAVOUR=ubsan c-tests
 
 tsan: ## unit tests under the thread sanitizer
@@ -362,11 +367,11 @@ tsan: ## unit tests under the thread sanitizer
 valgrind: $(UNIT_TESTS) ## unit tests under valgrind
 	@UNDER='valgrind -q --error-exitcode=99 --leak-check=full --errors-for-leak-kinds=definite --suppressions=tests/lint/valgrind-suppressions' tests/run-cmocka valgrind $^
 
-arm64: ## both programs and the fast tests compiled for arm64 here, and run under qemu
+arm64: ## cross-compile both programs and the fast tests for arm64, and run them under qemu
 	@tests/tools/deps build arm64
 	@tests/run-arm64 $(ARM64)
 
-coverage: ## lines reached by the unit and wire tests
+coverage: ## line coverage of the unit and wire tests
 	@rm -rf build/coverage
 	@$(MAKE) FLAVOUR=coverage c-tests
 	@tests/tools/coverage build/coverage
