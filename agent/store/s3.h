@@ -72,6 +72,6 @@ USHER_MUST_CHECK bool s3_walk(struct s3 *s3, const struct store_place *folder, c
 USHER_MUST_CHECK bool s3_stat(struct s3 *s3, const struct store_place *object, const struct store_limits *limits,
                               struct folder_item *out, struct usher_error *err);
 USHER_MUST_CHECK bool s3_read(struct s3 *s3, const struct store_place *from, const struct store_limits *limits,
-                              struct arrival *to, struct usher_error *err);
+                              struct snapshot_reader *to, struct usher_error *err);
 
 #endif

@@ -8,26 +8,26 @@
 /* The unpacked size is not known in advance, and an etcd on the same volume must keep its free space. */
 enum { RESERVE_BYTES = 1024 * 1024 };
 
-static bool fail(struct arrival *reader, enum reason reason)
+static bool fail(struct snapshot_reader *reader, enum reason reason)
 {
     if (reason != REASON_UNKNOWN)
         reader->result.reason = reason;
     return false;
 }
 
-bool arrival_expect(struct arrival *reader, uint64_t source_bytes, struct usher_error *err)
+bool snapshot_reader_expect(struct snapshot_reader *reader, uint64_t source_bytes, struct usher_error *err)
 {
     return reader->file.path == NULL || whole_file_has_room(&reader->file, source_bytes, err) ||
            fail(reader, REASON_STORE_NO_SPACE);
 }
 
-static bool save(struct arrival *reader, const void *piece, size_t bytes, struct usher_error *err)
+static bool save(struct snapshot_reader *reader, const void *piece, size_t bytes, struct usher_error *err)
 {
     if (reader->file.path == NULL)
         return true;
     if (bytes > reader->reserved_bytes) {
         reader->reserved_bytes = bytes > RESERVE_BYTES ? bytes : RESERVE_BYTES;
-        if (!arrival_expect(reader, reader->reserved_bytes, err))
+        if (!snapshot_reader_expect(reader, reader->reserved_bytes, err))
             return false;
     }
     reader->reserved_bytes -= bytes;
@@ -36,18 +36,18 @@ static bool save(struct arrival *reader, const void *piece, size_t bytes, struct
 
 static bool take_unpacked(void *self, const void *piece, size_t bytes, struct usher_error *err)
 {
-    struct arrival *reader = self;
+    struct snapshot_reader *reader = self;
 
     bare_database_add(&reader->bare, piece, bytes);
     bolt_stream_add(reader->structure, piece, bytes);
     return trailing_sum_add(&reader->sum, piece, bytes, err) && save(reader, piece, bytes, err);
 }
 
-bool arrival_begin(struct arrival *reader, const char *name, const struct store_limits *limits, const char *path,
-                   struct usher_error *err)
+bool snapshot_reader_begin(struct snapshot_reader *reader, const char *name, const struct store_limits *limits,
+                           const char *path, struct usher_error *err)
 {
-    *reader =
-        (struct arrival){.name = name, .result.reason = REASON_STORE_UNREADABLE, .file = {.fd = -1, .directory = -1}};
+    *reader = (struct snapshot_reader){
+        .name = name, .result.reason = REASON_STORE_UNREADABLE, .file = {.fd = -1, .directory = -1}};
     reader->unpack = unpack_new(name, limits, (struct unpack_sink){take_unpacked, reader});
     if (reader->unpack == NULL)
         return usher_error_set(err, "out of memory");
@@ -56,7 +56,7 @@ bool arrival_begin(struct arrival *reader, const char *name, const struct store_
            (path == NULL || whole_file_begin(&reader->file, path, err));
 }
 
-bool arrival_add(struct arrival *reader, const void *piece, size_t bytes, struct usher_error *err)
+bool snapshot_reader_add(struct snapshot_reader *reader, const void *piece, size_t bytes, struct usher_error *err)
 {
     reader->source_bytes += bytes;
     return unpack_add(reader->unpack, piece, bytes, err) || fail(reader, unpack_failure(reader->unpack));
@@ -64,7 +64,7 @@ bool arrival_add(struct arrival *reader, const void *piece, size_t bytes, struct
 
 /* --- verification ------------------------------------------------------------------------------------------------- */
 /* Installed kubectl plugins match "is no whole snapshot", and send the file again. */
-static bool verify_checksum(struct arrival *reader, struct usher_error *err)
+static bool verify_checksum(struct snapshot_reader *reader, struct usher_error *err)
 {
     if (trailing_sum_is_right(&reader->sum)) {
         memcpy(reader->result.sum, reader->sum.last, STORE_SUM_BYTES);
@@ -79,7 +79,7 @@ static bool verify_checksum(struct arrival *reader, struct usher_error *err)
     return fail(reader, REASON_STORE_INCOMPLETE);
 }
 
-static bool append_checksum(struct arrival *reader, struct usher_error *err)
+static bool append_checksum(struct snapshot_reader *reader, struct usher_error *err)
 {
     struct trailing_sum *sum = &reader->sum;
 
@@ -90,7 +90,7 @@ static bool append_checksum(struct arrival *reader, struct usher_error *err)
     return save(reader, reader->result.sum, STORE_SUM_BYTES, err);
 }
 
-static bool verify_structure(struct arrival *reader, struct usher_error *err)
+static bool verify_structure(struct snapshot_reader *reader, struct usher_error *err)
 {
     struct usher_error problem = {0};
     enum data_health health = bolt_stream_end(reader->structure, &problem);
@@ -107,7 +107,7 @@ static bool verify_structure(struct arrival *reader, struct usher_error *err)
 
 /* The checksum comes first: after a failed transfer, the advice is to repeat it, whatever the damaged bytes look like.
  */
-bool arrival_verify(struct arrival *reader, struct usher_error *err)
+bool snapshot_reader_verify(struct snapshot_reader *reader, struct usher_error *err)
 {
     if (!unpack_end(reader->unpack, err))
         return fail(reader, unpack_failure(reader->unpack));
@@ -116,12 +116,12 @@ bool arrival_verify(struct arrival *reader, struct usher_error *err)
            verify_structure(reader, err);
 }
 
-bool arrival_keep(struct arrival *reader, struct usher_error *err)
+bool snapshot_reader_commit(struct snapshot_reader *reader, struct usher_error *err)
 {
     return reader->file.path == NULL || whole_file_keep(&reader->file, err) || fail(reader, REASON_STORE_UNREADABLE);
 }
 
-void arrival_done(struct arrival *reader)
+void snapshot_reader_done(struct snapshot_reader *reader)
 {
     whole_file_drop(&reader->file);
     trailing_sum_done(&reader->sum);

@@ -10,7 +10,7 @@
 #include "usher/disk/snapshot_checksum.h"
 #include "usher/util/atomic_file.h"
 
-struct arrival {
+struct snapshot_reader {
     const char *name;      /* for messages; borrowed */
     bool needs_checksum;   /* set by the caller if the source cannot be a bare database */
     uint64_t source_bytes; /* received so far, before unpacking */
@@ -24,16 +24,19 @@ struct arrival {
 };
 
 /* Starts reading a snapshot into the file `path`, or only verifying it if `path` is NULL. `name`, `limits` and `path`
- * are borrowed. Call arrival_done() whatever the result. After any failure, result.reason says why. */
-USHER_MUST_CHECK bool arrival_begin(struct arrival *reader, const char *name, const struct store_limits *limits,
-                                    const char *path, struct usher_error *err);
+ * are borrowed. Call snapshot_reader_done() whatever the result. After any failure, result.reason says why. */
+USHER_MUST_CHECK bool snapshot_reader_begin(struct snapshot_reader *reader, const char *name,
+                                            const struct store_limits *limits, const char *path,
+                                            struct usher_error *err);
 /* Fails early if a source of this size cannot fit on the volume. */
-USHER_MUST_CHECK bool arrival_expect(struct arrival *reader, uint64_t source_bytes, struct usher_error *err);
-USHER_MUST_CHECK bool arrival_add(struct arrival *reader, const void *piece, size_t bytes, struct usher_error *err);
+USHER_MUST_CHECK bool snapshot_reader_expect(struct snapshot_reader *reader, uint64_t source_bytes,
+                                             struct usher_error *err);
+USHER_MUST_CHECK bool snapshot_reader_add(struct snapshot_reader *reader, const void *piece, size_t bytes,
+                                          struct usher_error *err);
 /* Ends the input, verifies it, and fills in the result. */
-USHER_MUST_CHECK bool arrival_verify(struct arrival *reader, struct usher_error *err);
+USHER_MUST_CHECK bool snapshot_reader_verify(struct snapshot_reader *reader, struct usher_error *err);
 /* Commits the verified file by renaming it to `path`. */
-USHER_MUST_CHECK bool arrival_keep(struct arrival *reader, struct usher_error *err);
-void arrival_done(struct arrival *reader);
+USHER_MUST_CHECK bool snapshot_reader_commit(struct snapshot_reader *reader, struct usher_error *err);
+void snapshot_reader_done(struct snapshot_reader *reader);
 
 #endif

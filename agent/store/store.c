@@ -121,7 +121,7 @@ bool store_find_newest(struct store *store, const struct store_limits *limits, c
     return true;
 }
 
-static bool read_source(const struct store *store, const struct store_place *source, struct arrival *reader,
+static bool read_source(const struct store *store, const struct store_place *source, struct snapshot_reader *reader,
                         struct usher_error *err)
 {
     const char *slash = strrchr(source->path, '/');
@@ -140,7 +140,7 @@ static bool read_source(const struct store *store, const struct store_place *sou
 bool store_fetch(struct store *store, const struct store_limits *limits, const char *path, struct usher_error *err)
 {
     struct store_place found;
-    struct arrival reader;
+    struct snapshot_reader reader;
     bool is_done;
 
     store->limits = *limits;
@@ -148,10 +148,11 @@ bool store_fetch(struct store *store, const struct store_limits *limits, const c
     if (!store_find(store, &found, err))
         return false;
     store_place_write(&found, store->fetched);
-    is_done = arrival_begin(&reader, store->fetched, limits, path, err) && read_source(store, &found, &reader, err) &&
-              arrival_verify(&reader, err) && arrival_keep(&reader, err);
+    is_done = snapshot_reader_begin(&reader, store->fetched, limits, path, err) &&
+              read_source(store, &found, &reader, err) && snapshot_reader_verify(&reader, err) &&
+              snapshot_reader_commit(&reader, err);
     store->result = reader.result;
-    arrival_done(&reader);
+    snapshot_reader_done(&reader);
     return is_done;
 }
 
@@ -168,17 +169,17 @@ bool store_check(struct store *store, const struct store_limits *limits, uint64_
 bool store_receive(int fd, const char *label, const struct store_limits *limits, const char *path, const char *data_dir,
                    struct store_result *out_result, struct usher_error *err)
 {
-    struct arrival reader;
-    bool is_done = arrival_begin(&reader, label, limits, path, err) && store_file_copy(fd, limits, &reader, err) &&
-                   arrival_verify(&reader, err);
+    struct snapshot_reader reader;
+    bool is_done = snapshot_reader_begin(&reader, label, limits, path, err) &&
+                   store_file_copy(fd, limits, &reader, err) && snapshot_reader_verify(&reader, err);
 
     if (is_done && data_dir != NULL && !restore_has_room(data_dir, reader.result.bytes, err)) {
         reader.result.reason = REASON_STORE_NO_SPACE;
         is_done = false;
     }
-    is_done = is_done && arrival_keep(&reader, err);
+    is_done = is_done && snapshot_reader_commit(&reader, err);
     *out_result = reader.result;
-    arrival_done(&reader);
+    snapshot_reader_done(&reader);
     return is_done;
 }
 

@@ -118,7 +118,7 @@ static bool wait_for_input(int fd, const char *label, const struct store_limits 
     return false;
 }
 
-bool store_file_copy(int fd, const struct store_limits *limits, struct arrival *to, struct usher_error *err)
+bool store_file_copy(int fd, const struct store_limits *limits, struct snapshot_reader *to, struct usher_error *err)
 {
     char *piece = malloc(PIECE_BYTES);
     bool is_good = piece != NULL || usher_error_set(err, "out of memory");
@@ -127,7 +127,7 @@ bool store_file_copy(int fd, const struct store_limits *limits, struct arrival *
     while (is_good && bytes != 0 && (is_good = wait_for_input(fd, to->name, limits, err))) {
         bytes = read(fd, piece, PIECE_BYTES);
         if (bytes > 0)
-            is_good = arrival_add(to, piece, (size_t)bytes, err);
+            is_good = snapshot_reader_add(to, piece, (size_t)bytes, err);
         else if (bytes < 0 && errno != EINTR && errno != EAGAIN)
             is_good = usher_error_errno(err, errno, "cannot read %s", to->name);
     }
@@ -135,13 +135,13 @@ bool store_file_copy(int fd, const struct store_limits *limits, struct arrival *
     return is_good;
 }
 
-bool store_file_read(const struct store *store, const char *path, struct arrival *to, struct usher_error *err)
+bool store_file_read(const struct store *store, const char *path, struct snapshot_reader *to, struct usher_error *err)
 {
     struct folder_item file = {0};
     bool is_done;
     int from;
 
-    if (!store_file_stat(path, &file, err) || !arrival_expect(to, file.bytes, err))
+    if (!store_file_stat(path, &file, err) || !snapshot_reader_expect(to, file.bytes, err))
         return false;
     from = open(path, O_RDONLY | O_CLOEXEC);
     if (from < 0)

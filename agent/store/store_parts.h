@@ -78,9 +78,9 @@ USHER_MUST_CHECK bool store_file_walk(const char *directory, const struct folder
                                       struct usher_error *err);
 USHER_MUST_CHECK bool store_file_stat(const char *path, struct folder_item *out, struct usher_error *err);
 /* Feeds `to` with everything up to the end of `fd`. Fails if nothing arrives for the silence limit. */
-USHER_MUST_CHECK bool store_file_copy(int fd, const struct store_limits *limits, struct arrival *to,
+USHER_MUST_CHECK bool store_file_copy(int fd, const struct store_limits *limits, struct snapshot_reader *to,
                                       struct usher_error *err);
-USHER_MUST_CHECK bool store_file_read(const struct store *store, const char *from, struct arrival *to,
+USHER_MUST_CHECK bool store_file_read(const struct store *store, const char *from, struct snapshot_reader *to,
                                       struct usher_error *err);
 
 #endif
