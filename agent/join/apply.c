@@ -21,7 +21,7 @@
  * When to start identifying an unavailable voter, and how often to repeat that. etcd requires each voter to have been
  * connected for 5 s.
  */
-enum { AWAY_AFTER_MS = 8000, AWAY_EVERY_MS = 10000 };
+enum { UNAVAILABLE_AFTER_MS = 8000, UNAVAILABLE_EVERY_MS = 10000 };
 enum { RESTORE_STEP_AGAIN_MS = 250 };
 
 /* Maps the outcome of a membership call to an apply_result. `err` receives etcd's message. */
@@ -60,7 +60,7 @@ static enum apply_result no_voter(int64_t *out_again_in_ms, struct usher_error *
 }
 
 /* etcd accepts one learner at a time. Its error does not name the current one, so take that from the member list. */
-static void wait_for_turn(struct usher *usher, struct usher_error *err)
+static void note_learner_limit(struct usher *usher, struct usher_error *err)
 {
     char text[LEARNER_TEXT_BYTES];
 
@@ -76,16 +76,17 @@ static void wait_for_turn(struct usher *usher, struct usher_error *err)
 /*
  * A restarting voter is back within seconds, and the check is slow. So it runs only for a lasting refusal, every 10 s.
  */
-static void name_who_is_away(struct usher *usher, const char *address, struct usher_error *err)
+static void describe_unavailable_voters(struct usher *usher, const char *address, struct usher_error *err)
 {
     int64_t now_ms = usher->world->now_ms(usher->world->self);
-    bool is_lasting = usher->waiting_for == REASON_VOTER_AWAY && now_ms - usher->waiting_since_ms >= AWAY_AFTER_MS;
+    bool is_lasting =
+        usher->waiting_for == REASON_VOTER_AWAY && now_ms - usher->waiting_since_ms >= UNAVAILABLE_AFTER_MS;
 
     if (!is_lasting) {
         usher->away[0] = '\0';
         return;
     }
-    if (usher->away[0] == '\0' || now_ms - usher->away_at_ms >= AWAY_EVERY_MS) {
+    if (usher->away[0] == '\0' || now_ms - usher->away_at_ms >= UNAVAILABLE_EVERY_MS) {
         whom_describe_away(usher, address, usher->away, sizeof usher->away);
         usher->away_at_ms = now_ms;
     }
@@ -96,19 +97,19 @@ static void name_who_is_away(struct usher *usher, const char *address, struct us
  * Tries the leader first, then the others in rotation. A voter refuses the add if it lacks a connection to another
  * voter, but a fully connected one accepts it.
  */
-static const char *whom_to_ask(const struct usher *usher)
+static const char *choose_voter_for_add(const struct usher *usher)
 {
     const char *leader = usher_some_voter(usher, (struct member_id){0});
-    size_t turn = usher->is_unhealthy ? usher->attempts : 0, count = 0;
+    size_t rotation = usher->is_unhealthy ? usher->attempts : 0, count = 0;
 
     for (size_t i = 0; i < usher->view.endpoint_count; i++)
         count += usher->view.endpoints[i].state == ENDPOINT_SERVING ? 1 : 0;
-    turn = count > 0 ? turn % count : 0;
-    for (size_t i = 0; turn > 0 && i < usher->view.endpoint_count; i++) {
+    rotation = count > 0 ? rotation % count : 0;
+    for (size_t i = 0; rotation > 0 && i < usher->view.endpoint_count; i++) {
         const struct endpoint_view *endpoint = &usher->view.endpoints[i];
         bool may_serve =
             endpoint->state == ENDPOINT_SERVING && cluster_id_equals(endpoint->cluster, usher->view.cluster);
-        if (may_serve && !url_equals(endpoint->address, leader) && --turn == 0)
+        if (may_serve && !url_equals(endpoint->address, leader) && --rotation == 0)
             return endpoint->address;
     }
     return leader;
@@ -139,10 +140,10 @@ static void add(const struct usher *usher, const char *address, bool as_voter, s
         world->add_learner(world->self, address, urls, deadline, out, out_list);
 }
 
-static enum apply_result add_us(struct usher *usher, bool as_voter, struct member_list *list, int64_t *out_again_in_ms,
-                                struct usher_error *err)
+static enum apply_result add_local_member(struct usher *usher, bool as_voter, struct member_list *list,
+                                          int64_t *out_again_in_ms, struct usher_error *err)
 {
-    const char *address = whom_to_ask(usher);
+    const char *address = choose_voter_for_add(usher);
     struct etcd_answer answer = {0};
     enum apply_result result;
 
@@ -155,9 +156,9 @@ static enum apply_result add_us(struct usher *usher, bool as_voter, struct membe
     usher->learners_refused = 0;
     usher->is_unhealthy = result == APPLY_REFUSED && answer.refusal == REFUSAL_UNHEALTHY_CLUSTER;
     if (result == APPLY_REFUSED && answer.refusal == REFUSAL_TOO_MANY_LEARNERS)
-        wait_for_turn(usher, err);
+        note_learner_limit(usher, err);
     if (usher->is_unhealthy)
-        name_who_is_away(usher, address, err);
+        describe_unavailable_voters(usher, address, err);
     if (result != APPLY_DONE)
         return result;
     usher->counters.adds++;
@@ -193,7 +194,7 @@ static enum apply_result apply_add(struct usher *usher, bool as_voter, int64_t *
         usher_error_set(err, "out of memory");
         return failed(out_again_in_ms);
     }
-    result = add_us(usher, as_voter, list, out_again_in_ms, err);
+    result = add_local_member(usher, as_voter, list, out_again_in_ms, err);
     free(list);
     return result;
 }
@@ -227,7 +228,7 @@ static enum apply_result apply_remove(struct usher *usher, struct member_id targ
 }
 
 /* Updates usher.json first, so that the state of the old data can never be taken for that of new data. */
-static bool forget_old_life(struct usher *usher, struct usher_error *err)
+static bool clear_member_state(struct usher *usher, struct usher_error *err)
 {
     usher->notes.nonce[0] = '\0';
     usher->notes.nonce_was_used = false;
@@ -242,7 +243,7 @@ static bool forget_old_life(struct usher *usher, struct usher_error *err)
     return apply_notes(usher, err);
 }
 
-static const char *archive_word(enum reason reason)
+static const char *archive_label(enum reason reason)
 {
     switch ((int)reason) {
     case REASON_ARCHIVE_STALE:
@@ -260,8 +261,8 @@ static const char *archive_word(enum reason reason)
     }
 }
 
-static enum apply_result apply_set_aside(struct usher *usher, const struct join_decision *decision,
-                                         int64_t *out_again_in_ms, struct usher_error *err)
+static enum apply_result apply_archive_or_delete(struct usher *usher, const struct join_decision *decision,
+                                                 int64_t *out_again_in_ms, struct usher_error *err)
 {
     const struct settings *settings = usher->settings;
     char path[PATH_BYTES + 128] = "";
@@ -285,10 +286,10 @@ static enum apply_result apply_set_aside(struct usher *usher, const struct join_
      * Keep the state for remains of our own aborted first start (J6): the next attempt continues with the claim's nonce
      * or the join record.
      */
-    if (decision->action != JOIN_DELETE_REMAINS && !forget_old_life(usher, err))
+    if (decision->action != JOIN_DELETE_REMAINS && !clear_member_state(usher, err))
         return failed(out_again_in_ms);
     if (decision->action == JOIN_ARCHIVE)
-        is_done = data_dir_archive(settings->data_dir, settings->wal_dir, archive_word(decision->reason),
+        is_done = data_dir_archive(settings->data_dir, settings->wal_dir, archive_label(decision->reason),
                                    decision->target, path, sizeof path, err);
     else
         is_done = data_dir_delete_member(settings->data_dir, settings->wal_dir, decision->action == JOIN_DROP, err);
@@ -316,7 +317,7 @@ static enum apply_result apply_mark_left(struct usher *usher, int64_t *out_again
  * At a start, records in usher.json which slot owns the data, and that a bootstrap is over once its WAL exists. Best
  * effort: a start never waits for it, and the sidecar retries.
  */
-static void keep_start_notes(struct usher *usher)
+static void save_state_at_start(struct usher *usher)
 {
     bool has_new_wal =
         usher->facts.wal.state == WAL_IDS && usher->notes.nonce[0] != '\0' && !usher->notes.nonce_was_used;
@@ -343,7 +344,7 @@ static bool apply_start(struct usher *usher, const struct join_decision *decisio
         return usher_error_wrap(err, "the start= permit is not used, because it cannot be removed first");
     if (!apply_plan(usher, decision, err))
         return false;
-    keep_start_notes(usher);
+    save_state_at_start(usher);
     if (!apply_record_adopt(usher, decision->cluster, decision->target,
                             usher->view.live == LIVE_REACHABLE ? &usher->view.list : NULL, usher->start_by,
                             &record_error))
@@ -371,7 +372,7 @@ enum apply_result apply_join(struct usher *usher, const struct join_decision *de
     case JOIN_ARCHIVE:
     case JOIN_DROP:
     case JOIN_DELETE_REMAINS:
-        return apply_set_aside(usher, decision, out_again_in_ms, err);
+        return apply_archive_or_delete(usher, decision, out_again_in_ms, err);
     case JOIN_CONFIRM_STOP:
     case JOIN_WITHDRAW_RESTORE:
     case JOIN_BEGIN_RESTORE:

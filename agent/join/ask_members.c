@@ -1,25 +1,25 @@
 #include "usher/join/ask_members.h"
 
-enum { QUESTIONS_MAX = 2 * MEMBERS_MAX };
+enum { QUERIES_MAX = 2 * MEMBERS_MAX };
 
-struct questions {
-    const char *addresses[QUESTIONS_MAX];
-    size_t members[QUESTIONS_MAX], count; /* members[i]: the list index of the member at addresses[i] */
+struct queries {
+    const char *addresses[QUERIES_MAX];
+    size_t members[QUERIES_MAX], count; /* members[i]: the list index of the member at addresses[i] */
 };
 
-static void add(struct questions *questions, size_t member, const char *address)
+static void add(struct queries *queries, size_t member, const char *address)
 {
-    if (questions->count >= QUESTIONS_MAX)
+    if (queries->count >= QUERIES_MAX)
         return;
-    questions->addresses[questions->count] = address;
-    questions->members[questions->count++] = member;
+    queries->addresses[queries->count] = address;
+    queries->members[queries->count++] = member;
 }
 
 /*
  * Picks the address at which each member responded to the poll, which may not be one of its URLs; then every member's
  * first URL, then the second, and so on.
  */
-static void choose(const struct cluster_view *view, const bool wanted[MEMBERS_MAX], struct questions *out)
+static void choose(const struct cluster_view *view, const bool wanted[MEMBERS_MAX], struct queries *out)
 {
     const struct member_list *list = &view->list;
     const struct endpoint_view *seen[MEMBERS_MAX] = {NULL};
@@ -40,21 +40,21 @@ static void choose(const struct cluster_view *view, const bool wanted[MEMBERS_MA
 void ask_members(const struct world *world, const struct cluster_view *view, const bool wanted[MEMBERS_MAX],
                  struct deadline deadline, struct member_answers *out)
 {
-    struct questions questions = {.count = 0};
-    struct etcd_status answers[QUESTIONS_MAX];
-    bool has_answered[QUESTIONS_MAX] = {false};
+    struct queries queries = {.count = 0};
+    struct etcd_status answers[QUERIES_MAX];
+    bool has_answered[QUERIES_MAX] = {false};
 
     for (size_t i = 0; i < MEMBERS_MAX; i++)
         out->address[i] = NULL;
-    choose(view, wanted, &questions);
-    if (questions.count > 0)
-        world->statuses(world->self, questions.addresses, questions.count, deadline, answers, has_answered);
-    for (size_t k = 0; k < questions.count; k++) {
-        size_t i = questions.members[k];
+    choose(view, wanted, &queries);
+    if (queries.count > 0)
+        world->statuses(world->self, queries.addresses, queries.count, deadline, answers, has_answered);
+    for (size_t k = 0; k < queries.count; k++) {
+        size_t i = queries.members[k];
         if (!has_answered[k] || out->address[i] != NULL ||
             !member_id_equals(answers[k].member, view->list.members[i].id))
             continue;
         out->status[i] = answers[k];
-        out->address[i] = questions.addresses[k];
+        out->address[i] = queries.addresses[k];
     }
 }

@@ -15,7 +15,7 @@ enum kind {
     KIND_UNKNOWN = 0,
     KIND_TEXT, /* includes numbers that etcd stores as strings */
     KIND_NUMBER,
-    KIND_SWITCH,
+    KIND_BOOL,
     KIND_DURATION, /* in the file: nanoseconds */
     KIND_LIST,
     KIND_OURS,   /* written by us, or not a server setting */
@@ -43,7 +43,7 @@ static const char numbers[] =
     "max-concurrent-streams max-learners "
     "max-request-bytes max-snapshots max-txn-ops max-wals quota-backend-bytes self-signed-cert-validity "
     "snapshot-catchup-entries snapshot-count ";
-static const char switches[] =
+static const char booleans[] =
     " debug enable-distributed-tracing enable-log-rotation enable-pprof enable-v2 "
     "experimental-compact-hash-check-enabled "
     "experimental-enable-distributed-tracing experimental-enable-lease-checkpoint "
@@ -92,35 +92,35 @@ static const struct {
     {"client-cert-file", "client-transport-security", "client-cert-file", KIND_TEXT, {0}},
     {"client-key-file", "client-transport-security", "client-key-file", KIND_TEXT, {0}},
     {"trusted-ca-file", "client-transport-security", "trusted-ca-file", KIND_TEXT, {0}},
-    {"client-cert-auth", "client-transport-security", "client-cert-auth", KIND_SWITCH, {0}},
-    {"auto-tls", "client-transport-security", "auto-tls", KIND_SWITCH, {0}},
+    {"client-cert-auth", "client-transport-security", "client-cert-auth", KIND_BOOL, {0}},
+    {"auto-tls", "client-transport-security", "auto-tls", KIND_BOOL, {0}},
     {"client-cert-allowed-hostname", "client-transport-security", "allowed-hostname", KIND_LIST, {3, 5, 15}},
     {"peer-cert-file", "peer-transport-security", "cert-file", KIND_TEXT, {0}},
     {"peer-key-file", "peer-transport-security", "key-file", KIND_TEXT, {0}},
     {"peer-client-cert-file", "peer-transport-security", "client-cert-file", KIND_TEXT, {0}},
     {"peer-client-key-file", "peer-transport-security", "client-key-file", KIND_TEXT, {0}},
     {"peer-trusted-ca-file", "peer-transport-security", "trusted-ca-file", KIND_TEXT, {0}},
-    {"peer-client-cert-auth", "peer-transport-security", "client-cert-auth", KIND_SWITCH, {0}},
-    {"peer-auto-tls", "peer-transport-security", "auto-tls", KIND_SWITCH, {0}},
+    {"peer-client-cert-auth", "peer-transport-security", "client-cert-auth", KIND_BOOL, {0}},
+    {"peer-auto-tls", "peer-transport-security", "auto-tls", KIND_BOOL, {0}},
     {"peer-cert-allowed-cn", "peer-transport-security", "allowed-cn", KIND_LIST, {3, 5, 15}},
     {"peer-cert-allowed-hostname", "peer-transport-security", "allowed-hostname", KIND_LIST, {3, 5, 15}},
     {"peer-skip-client-san-verification",
      "peer-transport-security",
      "skip-client-san-verification",
-     KIND_SWITCH,
+     KIND_BOOL,
      {3, 6, 0}},
     {"experimental-peer-skip-client-san-verification",
      "peer-transport-security",
      "skip-client-san-verification",
-     KIND_SWITCH,
+     KIND_BOOL,
      {3, 6, 0}},
-    {"socket-reuse-port", "socket-options", "reuse-port", KIND_SWITCH, {0}},
-    {"socket-reuse-address", "socket-options", "reuse-address", KIND_SWITCH, {0}},
+    {"socket-reuse-port", "socket-options", "reuse-port", KIND_BOOL, {0}},
+    {"socket-reuse-address", "socket-options", "reuse-address", KIND_BOOL, {0}},
     {"experimental-snapshot-catchup-entries", NULL, "experimental-snapshot-catch-up-entries", KIND_NUMBER, {0}},
     {"experimental-backend-bbolt-freelist-type", NULL, "backend-bbolt-freelist-type", KIND_TEXT, {0}},
 };
 
-static bool holds(const char *names, const char *flag)
+static bool contains(const char *names, const char *flag)
 {
     size_t length = strlen(flag);
 
@@ -135,23 +135,23 @@ static enum kind kind_of(const char *flag)
     static const struct {
         const char *names;
         enum kind kind;
-    } all[] = {{texts, KIND_TEXT}, {numbers, KIND_NUMBER}, {switches, KIND_SWITCH}, {durations, KIND_DURATION},
+    } all[] = {{texts, KIND_TEXT}, {numbers, KIND_NUMBER}, {booleans, KIND_BOOL}, {durations, KIND_DURATION},
                {lists, KIND_LIST}, {ours, KIND_OURS},      {no_key, KIND_NO_KEY}};
 
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
-        if (holds(all[i].names, flag))
+        if (contains(all[i].names, flag))
             return all[i].kind;
     return KIND_UNKNOWN;
 }
 
 /* Parses a boolean as Go's flag package does. */
-static json_t *read_switch(const char *text)
+static json_t *read_bool(const char *text)
 {
     static const char yes[] = " 1 t T TRUE true True ", no[] = " 0 f F FALSE false False ";
 
     return text[0] == '\0' || strchr(text, ' ') != NULL ? NULL
-           : holds(yes, text)                           ? json_true()
-           : holds(no, text)                            ? json_false()
+           : contains(yes, text)                        ? json_true()
+           : contains(no, text)                         ? json_false()
                                                         : NULL;
 }
 
@@ -211,7 +211,7 @@ static json_t *read_list(const char *text)
 /* Guesses the type of a setting that no etcd up to 3.7 knows. Only a newer etcd could read it. */
 static json_t *guess(const char *text)
 {
-    json_t *value = strcmp(text, "true") == 0 || strcmp(text, "false") == 0 ? read_switch(text) : read_number(text);
+    json_t *value = strcmp(text, "true") == 0 || strcmp(text, "false") == 0 ? read_bool(text) : read_number(text);
 
     return value != NULL ? value : json_string(text);
 }
@@ -222,9 +222,9 @@ static json_t *read_value(enum kind kind, const char *text, const char **out_all
     case KIND_NUMBER:
         *out_allowed = "an integer";
         return read_number(text);
-    case KIND_SWITCH:
+    case KIND_BOOL:
         *out_allowed = "true or false";
-        return read_switch(text);
+        return read_bool(text);
     case KIND_DURATION:
         *out_allowed = "a duration such as 100ms or 1h30m";
         return read_duration(text);

@@ -45,30 +45,30 @@ static const json_t *read_list(struct reading *reading, const json_t *object, co
     return value;
 }
 
-static void bad_word(struct reading *reading, const char *key, const struct word_table *table)
+static void bad_name(struct reading *reading, const char *key, const struct name_table *table)
 {
     char wanted[512] = "one of:";
 
     for (size_t i = 0; i < table->count; i++)
-        snprintf(wanted + strlen(wanted), sizeof wanted - strlen(wanted), "%s %s", i > 0 ? "," : "", table->words[i]);
+        snprintf(wanted + strlen(wanted), sizeof wanted - strlen(wanted), "%s %s", i > 0 ? "," : "", table->names[i]);
     bad(reading, key, wanted);
 }
 
-static int read_word_value(struct reading *reading, const json_t *value, const char *key,
-                           const struct word_table *table)
+static int read_enum_value(struct reading *reading, const json_t *value, const char *key,
+                           const struct name_table *table)
 {
     for (size_t i = 0; json_is_string(value) && i < table->count; i++)
-        if (strcmp(json_string_value(value), table->words[i]) == 0)
+        if (strcmp(json_string_value(value), table->names[i]) == 0)
             return (int)i;
-    bad_word(reading, key, table);
+    bad_name(reading, key, table);
     return 0;
 }
 
-static int read_word(struct reading *reading, const json_t *object, const char *key, const struct word_table *table)
+static int read_enum(struct reading *reading, const json_t *object, const char *key, const struct name_table *table)
 {
     const json_t *value = json_object_get(object, key);
 
-    return value == NULL ? 0 : read_word_value(reading, value, key, table);
+    return value == NULL ? 0 : read_enum_value(reading, value, key, table);
 }
 
 static uint64_t read_hex_value(struct reading *reading, const json_t *value, const char *key)
@@ -191,8 +191,8 @@ static void read_endpoints(struct reading *reading, const json_t *object, struct
         read_text(reading, value, "problem", endpoint->problem, sizeof endpoint->problem);
         endpoint->is_remembered = read_bool(reading, value, "remembered");
         endpoint->is_learner = read_bool(reading, value, "learner");
-        endpoint->state = (enum endpoint_state)read_word(reading, value, "state", &words_endpoint);
-        endpoint->reach = (enum reach)read_word(reading, value, "reach", &words_reach);
+        endpoint->state = (enum endpoint_state)read_enum(reading, value, "state", &names_endpoint);
+        endpoint->reach = (enum reach)read_enum(reading, value, "reach", &names_reach);
         endpoint->cluster.value = read_hex(reading, value, "cluster");
         endpoint->member.value = read_hex(reading, value, "member");
         endpoint->leader.value = read_hex(reading, value, "leader");
@@ -205,15 +205,15 @@ static void take_versions(struct cluster_view *view)
 {
     for (size_t i = 0; i < view->list.count; i++) {
         struct member *member = &view->list.members[i];
-        const struct endpoint_view *told = cluster_view_who_answers_as(view, view->cluster, member->id);
-        if (told != NULL && member->was_asked_version && member->version[0] == '\0')
-            memcpy(member->version, told->version, sizeof member->version);
+        const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, view->cluster, member->id);
+        if (endpoint != NULL && member->was_asked_version && member->version[0] == '\0')
+            memcpy(member->version, endpoint->version, sizeof member->version);
     }
 }
 
 static void read_view(struct reading *reading, const json_t *object, struct cluster_view *out)
 {
-    out->live = (enum live_cluster)read_word(reading, object, "live", &words_live);
+    out->live = (enum live_cluster)read_enum(reading, object, "live", &names_live);
     out->cluster.value = read_hex(reading, object, "cluster");
     out->list_from.value = read_hex(reading, object, "list-from");
     out->access = (enum reason)read_number(reading, object, "access", 0); /* by its number */
@@ -231,7 +231,7 @@ static void read_record(struct reading *reading, json_t *object, struct set_reco
     const char *name;
     size_t i;
 
-    out->state = (enum record_state)read_word(reading, object, "state", &words_record);
+    out->state = (enum record_state)read_enum(reading, object, "state", &names_record);
     out->cluster.value = read_hex(reading, object, "cluster");
     read_text(reading, object, "claim-slot", out->claim.slot, sizeof out->claim.slot);
     read_text(reading, object, "claim-nonce", out->claim.nonce, sizeof out->claim.nonce);
@@ -264,8 +264,8 @@ static void read_record(struct reading *reading, json_t *object, struct set_reco
 
 static void read_volume(struct reading *reading, const json_t *object, struct volume_facts *out)
 {
-    out->is_readable = (enum tri)read_word(reading, object, "readable", &words_tri);
-    out->is_another_slots = (enum tri)read_word(reading, object, "another-slots", &words_tri);
+    out->is_readable = (enum tri)read_enum(reading, object, "readable", &names_tri);
+    out->is_another_slots = (enum tri)read_enum(reading, object, "another-slots", &names_tri);
     read_text(reading, object, "owner-slot", out->owner_slot, sizeof out->owner_slot);
     out->left.cluster.value = read_hex(reading, object, "left-cluster");
     out->left.member.value = read_hex(reading, object, "left-member");
@@ -282,13 +282,13 @@ static void read_settings(struct reading *reading, const json_t *object, struct 
     read_text(reading, object, "slot", out->slot_name, sizeof out->slot_name);
     read_text(reading, object, "name", out->name, sizeof out->name);
     read_urls(reading, object, "peer-urls", &out->peer_urls);
-    out->bootstrap = (enum bootstrap_mode)read_word(reading, object, "bootstrap", &words_bootstrap);
+    out->bootstrap = (enum bootstrap_mode)read_enum(reading, object, "bootstrap", &names_bootstrap);
     read_text(reading, object, "bootstrap-once-name", out->bootstrap_once_name, sizeof out->bootstrap_once_name);
     out->expected_cluster.value = read_hex(reading, object, "expected-cluster");
-    out->rejoin = (enum rejoin_policy)read_word(reading, object, "rejoin", &words_rejoin);
-    out->stale_data = (enum data_policy)read_word(reading, object, "stale-data", &words_policy);
-    out->lost_data = (enum data_policy)read_word(reading, object, "lost-data", &words_policy);
-    out->unreadable_data = (enum data_policy)read_word(reading, object, "unreadable-data", &words_policy);
+    out->rejoin = (enum rejoin_policy)read_enum(reading, object, "rejoin", &names_rejoin);
+    out->stale_data = (enum data_policy)read_enum(reading, object, "stale-data", &names_policy);
+    out->lost_data = (enum data_policy)read_enum(reading, object, "lost-data", &names_policy);
+    out->unreadable_data = (enum data_policy)read_enum(reading, object, "unreadable-data", &names_policy);
     out->has_set_record = read_bool(reading, object, "has-set-record");
 }
 
@@ -313,7 +313,7 @@ static void read_reaches(struct reading *reading, const json_t *array, enum reac
         bad(reading, "ways", "an object whose lists are within the length limit");
         return;
     }
-    json_array_foreach(array, i, value) out[i] = (enum reach)read_word_value(reading, value, "ways", &words_reach);
+    json_array_foreach(array, i, value) out[i] = (enum reach)read_enum_value(reading, value, "ways", &names_reach);
 }
 
 static void read_holder(struct reading *reading, const json_t *object, struct url_holder *out)
@@ -326,7 +326,7 @@ static void read_holder(struct reading *reading, const json_t *object, struct ur
     read_text(reading, object, "address", out->address, sizeof out->address);
 }
 
-static void read_ways(struct reading *reading, const json_t *object, struct way_facts *out)
+static void read_reachability(struct reading *reading, const json_t *object, struct way_facts *out)
 {
     const json_t *ours = json_object_get(object, "ours"),
                  *members = read_list(reading, object, "members", MEMBERS_MAX, "members"), *value;
@@ -365,7 +365,7 @@ static void read_restore(struct reading *reading, const json_t *root, struct joi
     out->others_may_run = read_bool(reading, root, "others-may-run");
     out->settings.restores = json_object_get(root, "restore") != NULL;
     if (out->settings.restores)
-        out->restore = (enum restore_state)read_word(reading, root, "restore", &words_restore);
+        out->restore = (enum restore_state)read_enum(reading, root, "restore", &names_restore);
 }
 
 static void read_root(struct reading *reading, json_t *root, struct facts_storage *storage, struct join_facts *out)
@@ -373,17 +373,17 @@ static void read_root(struct reading *reading, json_t *root, struct facts_storag
     const json_t *view = read_object(reading, root, "view");
     json_t *record = read_object(reading, root, "record");
 
-    out->etcd_lives_here = (enum tri)read_word(reading, root, "etcd-lives", &words_tri);
+    out->etcd_lives_here = (enum tri)read_enum(reading, root, "etcd-lives", &names_tri);
     out->has_plan = read_bool(reading, root, "has-plan");
     out->pod_turned_removed = read_bool(reading, root, "pod-was-removed");
-    out->data_place = (enum data_place)read_word(reading, root, "data-place", &words_place);
-    out->wal.state = (enum wal_state)read_word(reading, root, "wal", &words_wal);
+    out->data_place = (enum data_place)read_enum(reading, root, "data-place", &names_place);
+    out->wal.state = (enum wal_state)read_enum(reading, root, "wal", &names_wal);
     out->wal.cluster.value = read_hex(reading, root, "wal-cluster");
     out->wal.member.value = read_hex(reading, root, "wal-member");
-    out->our_gauge = (enum gauge_verdict)read_word(reading, root, "our-gauge", &words_gauge);
+    out->our_gauge = (enum gauge_verdict)read_enum(reading, root, "our-gauge", &names_gauge);
     out->our_id_is_heard = read_bool(reading, root, "our-id-heard");
     out->record_unread_ms = read_number(reading, root, "record-unread-ms", 0);
-    out->remains_hold_keys = (enum tri)read_word(reading, root, "remains-hold-keys", &words_tri);
+    out->remains_hold_keys = (enum tri)read_enum(reading, root, "remains-hold-keys", &names_tri);
     out->looked_for_ms = read_number(reading, root, "looked-for-ms", 0);
     out->since_our_removal_ms = read_number(reading, root, "since-our-removal-ms", -1);
     out->learners_refused = (size_t)read_number(reading, root, "learners-refused", 0);
@@ -395,9 +395,9 @@ static void read_root(struct reading *reading, json_t *root, struct facts_storag
     out->founding.elder = read_number(reading, root, "elder-volume", 0);
     read_text(reading, root, "rival", out->founding.rival, sizeof out->founding.rival);
     if (json_object_get(root, "learner-gauge") != NULL) /* absent in older files */
-        out->learner_gauge = (enum gauge_verdict)read_word(reading, root, "learner-gauge", &words_gauge);
+        out->learner_gauge = (enum gauge_verdict)read_enum(reading, root, "learner-gauge", &names_gauge);
     if (json_object_get(root, "etcd-starts") != NULL)
-        out->etcd_starts = (enum tri)read_word(reading, root, "etcd-starts", &words_tri);
+        out->etcd_starts = (enum tri)read_enum(reading, root, "etcd-starts", &names_tri);
     out->sync_is_asked = json_object_get(root, "voters-in-sync") != NULL;
     out->voters_in_sync = (size_t)json_integer_value(json_object_get(root, "voters-in-sync"));
     out->etcd_is_tried = read_bool(reading, root, "etcd-tried");
@@ -407,18 +407,18 @@ static void read_root(struct reading *reading, json_t *root, struct facts_storag
     out->quota_bytes = read_number(reading, root, "quota-bytes", 0);
     read_permits(reading, root, "file-permits", PERMIT_FROM_FILE, &out->file_permits);
     read_text(reading, root, "etcd-version", out->etcd_version, sizeof out->etcd_version);
-    out->log = (enum log_language)read_word(reading, root, "log", &words_log);
-    out->has_v2_keys = (enum tri)read_word(reading, root, "v2-keys", &words_tri);
+    out->log = (enum log_language)read_enum(reading, root, "log", &names_log);
+    out->has_v2_keys = (enum tri)read_enum(reading, root, "v2-keys", &names_tri);
     read_text(reading, root, "downgrade-to", out->downgrade_to, sizeof out->downgrade_to);
     out->has_api = read_bool(reading, root, "has-api");
     out->set_was_ready = read_bool(reading, root, "set-was-ready");
-    out->is_called = (enum tri)read_word(reading, root, "called", &words_tri); /* absent in older files */
+    out->is_called = (enum tri)read_enum(reading, root, "called", &names_tri); /* absent in older files */
     out->has_own_list = read_bool(reading, root, "has-own-list");
     out->here.count = read_ids(reading, root, "here", MEMBERS_MAX, out->here.ids);
     out->has_wal_dir = read_bool(reading, root, "has-wal-dir");
     out->wal.is_denied = read_bool(reading, root, "data-denied");
     read_database(reading, read_object(reading, root, "database"), &out->database);
-    read_ways(reading, read_object(reading, root, "ways"), &out->ways);
+    read_reachability(reading, read_object(reading, root, "ways"), &out->ways);
     read_set(reading, read_object(reading, root, "set"), &out->set);
     if (read_bool(reading, root, "set-missing"))
         out->set.answer = API_NOT_FOUND;

@@ -6,9 +6,9 @@
 #include "usher/join/facts_json.h"
 #include "usher/util/foreign_text.h"
 
-static json_t *word(const struct word_table *table, int value)
+static json_t *enum_name(const struct name_table *table, int value)
 {
-    return json_string(value >= 0 && (size_t)value < table->count ? table->words[value] : table->words[0]);
+    return json_string(value >= 0 && (size_t)value < table->count ? table->names[value] : table->names[0]);
 }
 
 static json_t *hex(uint64_t id)
@@ -50,9 +50,10 @@ static json_t *member(const struct member *member)
 static json_t *endpoint(const struct endpoint_view *endpoint)
 {
     return json_pack("{s:s, s:b, s:o, s:o, s:o, s:o, s:o, s:b, s:I, s:o, s:o}", "address", endpoint->address,
-                     "remembered", (int)endpoint->is_remembered, "state", word(&words_endpoint, (int)endpoint->state),
-                     "reach", word(&words_reach, (int)endpoint->reach), "cluster", hex(endpoint->cluster.value),
-                     "member", hex(endpoint->member.value), "leader", hex(endpoint->leader.value), "learner",
+                     "remembered", (int)endpoint->is_remembered, "state",
+                     enum_name(&names_endpoint, (int)endpoint->state), "reach",
+                     enum_name(&names_reach, (int)endpoint->reach), "cluster", hex(endpoint->cluster.value), "member",
+                     hex(endpoint->member.value), "leader", hex(endpoint->leader.value), "learner",
                      (int)endpoint->is_learner, "db-size-bytes", (json_int_t)endpoint->db_size_bytes, "version",
                      foreign_text(endpoint->version), "problem", foreign_text(endpoint->problem));
 }
@@ -65,7 +66,7 @@ static json_t *view_json(const struct cluster_view *view, bool has_list)
         json_array_append_new(members, member(&view->list.members[i]));
     for (size_t i = 0; i < view->endpoint_count; i++)
         json_array_append_new(endpoints, endpoint(&view->endpoints[i]));
-    return json_pack("{s:o, s:o, s:o, s:i, s:s, s:o, s:o}", "live", word(&words_live, (int)view->live), "cluster",
+    return json_pack("{s:o, s:o, s:o, s:i, s:s, s:o, s:o}", "live", enum_name(&names_live, (int)view->live), "cluster",
                      hex(view->cluster.value), "list-from", hex(view->list_from.value), "access", (int)view->access,
                      "version", view->version, "members", members, "endpoints", endpoints);
 }
@@ -88,7 +89,7 @@ static json_t *record_json(const struct set_record *record)
     for (size_t i = 0; i < record->replaced_count; i++)
         json_array_append_new(replaced, hex(record->replaced[i].value));
     return json_pack("{s:o, s:s, s:s, s:o, s:o, s:o, s:o, s:b, s:b, s:o, s:o, s:I, s:o}", "state",
-                     word(&words_record, (int)record->state), "claim-slot", record->claim.slot, "claim-nonce",
+                     enum_name(&names_record, (int)record->state), "claim-slot", record->claim.slot, "claim-nonce",
                      record->claim.nonce, "cluster", hex(record->cluster.value), "slots", slots, "forgotten", forgotten,
                      "permits", permits(&record->permits), "moved-away", (int)record->has_moved_away, "others",
                      (int)record->has_others, "left", left, "empty", empty, "endpoints",
@@ -99,20 +100,20 @@ static json_t *settings_json(const struct join_settings *settings)
 {
     return json_pack(
         "{s:s, s:s, s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:b}", "slot", settings->slot_name, "name", settings->name,
-        "peer-urls", urls(&settings->peer_urls), "bootstrap", word(&words_bootstrap, (int)settings->bootstrap),
+        "peer-urls", urls(&settings->peer_urls), "bootstrap", enum_name(&names_bootstrap, (int)settings->bootstrap),
         "bootstrap-once-name", settings->bootstrap_once_name, "expected-cluster", hex(settings->expected_cluster.value),
-        "rejoin", word(&words_rejoin, (int)settings->rejoin), "stale-data",
-        word(&words_policy, (int)settings->stale_data), "lost-data", word(&words_policy, (int)settings->lost_data),
-        "unreadable-data", word(&words_policy, (int)settings->unreadable_data), "has-set-record",
-        (int)settings->has_set_record);
+        "rejoin", enum_name(&names_rejoin, (int)settings->rejoin), "stale-data",
+        enum_name(&names_policy, (int)settings->stale_data), "lost-data",
+        enum_name(&names_policy, (int)settings->lost_data), "unreadable-data",
+        enum_name(&names_policy, (int)settings->unreadable_data), "has-set-record", (int)settings->has_set_record);
 }
 
 static json_t *volume_json(const struct volume_facts *volume)
 {
     return json_pack("{s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:s, s:b, s:b}", "readable",
-                     word(&words_tri, (int)volume->is_readable), "another-slots",
-                     word(&words_tri, (int)volume->is_another_slots), "owner-slot", volume->owner_slot, "left-cluster",
-                     hex(volume->left.cluster.value), "left-member", hex(volume->left.member.value),
+                     enum_name(&names_tri, (int)volume->is_readable), "another-slots",
+                     enum_name(&names_tri, (int)volume->is_another_slots), "owner-slot", volume->owner_slot,
+                     "left-cluster", hex(volume->left.cluster.value), "left-member", hex(volume->left.member.value),
                      "join-record-cluster", hex(volume->join_record.cluster.value), "join-record-member",
                      hex(volume->join_record.member.value), "cluster", hex(volume->cluster.value), "nonce",
                      volume->nonce, "nonce-used", (int)volume->nonce_was_used, "trace", (int)volume->has_trace);
@@ -123,7 +124,7 @@ static json_t *reaches(const enum reach *ways, size_t count)
     json_t *array = json_array();
 
     for (size_t i = 0; i < count; i++)
-        json_array_append_new(array, word(&words_reach, (int)ways[i]));
+        json_array_append_new(array, enum_name(&names_reach, (int)ways[i]));
     return array;
 }
 
@@ -133,7 +134,7 @@ static json_t *holder_json(const struct url_holder *holder)
                      holder->address);
 }
 
-static json_t *ways_json(const struct join_facts *facts)
+static json_t *reachability_json(const struct join_facts *facts)
 {
     json_t *members = json_array(), *ways;
 
@@ -172,11 +173,11 @@ bool facts_json_write(const struct join_facts *facts, struct bounded_text *out_t
 {
     json_t *root =
         json_pack("{s:i, s:o, s:b, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:s, s:I, s:I, s:I, s:I, s:o}", "version", 1,
-                  "etcd-lives", word(&words_tri, (int)facts->etcd_lives_here), "has-plan", (int)facts->has_plan,
+                  "etcd-lives", enum_name(&names_tri, (int)facts->etcd_lives_here), "has-plan", (int)facts->has_plan,
                   "pod-was-removed", (int)facts->pod_turned_removed, "data-place",
-                  word(&words_place, (int)facts->data_place), "wal", word(&words_wal, (int)facts->wal.state),
+                  enum_name(&names_place, (int)facts->data_place), "wal", enum_name(&names_wal, (int)facts->wal.state),
                   "wal-cluster", hex(facts->wal.cluster.value), "wal-member", hex(facts->wal.member.value), "volume",
-                  volume_json(&facts->volume), "our-gauge", word(&words_gauge, (int)facts->our_gauge),
+                  volume_json(&facts->volume), "our-gauge", enum_name(&names_gauge, (int)facts->our_gauge),
                   "removal-keeps-quorum", "yes" /* for older readers, which expect this key */, "looked-for-ms",
                   (json_int_t)facts->looked_for_ms, "since-our-removal-ms", (json_int_t)facts->since_our_removal_ms,
                   "learners-refused", (json_int_t)facts->learners_refused, "free-bytes", (json_int_t)facts->free_bytes,
@@ -188,11 +189,11 @@ bool facts_json_write(const struct join_facts *facts, struct bounded_text *out_t
         return usher_error_set(err, "cannot encode the facts: out of memory, or a name is not valid UTF-8");
     json_object_set_new(root, "file-permits", permits(&facts->file_permits));
     json_object_set_new(root, "etcd-version", foreign_text(facts->etcd_version));
-    json_object_set_new(root, "log", word(&words_log, (int)facts->log));
-    json_object_set_new(root, "v2-keys", word(&words_tri, (int)facts->has_v2_keys));
+    json_object_set_new(root, "log", enum_name(&names_log, (int)facts->log));
+    json_object_set_new(root, "v2-keys", enum_name(&names_tri, (int)facts->has_v2_keys));
     json_object_set_new(root, "downgrade-to", foreign_text(facts->downgrade_to));
     json_object_set_new(root, "record-unread-ms", json_integer(facts->record_unread_ms));
-    json_object_set_new(root, "remains-hold-keys", word(&words_tri, (int)facts->remains_hold_keys));
+    json_object_set_new(root, "remains-hold-keys", enum_name(&names_tri, (int)facts->remains_hold_keys));
     json_object_set_new(root, "has-api", json_boolean(facts->has_api));
     json_object_set_new(root, "set-was-ready", json_boolean(facts->set_was_ready));
     json_object_set_new(root, "our-id-heard", json_boolean(facts->our_id_is_heard));
@@ -205,27 +206,27 @@ bool facts_json_write(const struct join_facts *facts, struct bounded_text *out_t
     if (facts->founding.has_elder)
         json_object_set_new(root, "elder-volume", json_integer(facts->founding.elder));
     json_object_set_new(root, "rival", json_string(facts->founding.rival));
-    json_object_set_new(root, "learner-gauge", word(&words_gauge, (int)facts->learner_gauge));
+    json_object_set_new(root, "learner-gauge", enum_name(&names_gauge, (int)facts->learner_gauge));
     json_object_set_new(root, "ushers-silent", json_boolean(facts->founding.silent[0] != '\0'));
     json_object_set_new(root, "silent-usher", json_string(facts->founding.silent));
     if (facts->settings.restores) /* absent means no restore, as in older files */
-        json_object_set_new(root, "restore", word(&words_restore, (int)facts->restore));
+        json_object_set_new(root, "restore", enum_name(&names_restore, (int)facts->restore));
     json_object_set_new(root, "plan-restores", json_boolean(facts->plan_restores));
     json_object_set_new(root, "others-may-run", json_boolean(facts->others_may_run));
     json_object_set_new(root, "quota-bytes", json_integer(facts->quota_bytes));
     json_object_set_new(root, "has-wal-dir", json_boolean(facts->has_wal_dir));
     json_object_set_new(root, "etcd-tried", json_boolean(facts->etcd_is_tried));
-    json_object_set_new(root, "etcd-starts", word(&words_tri, (int)facts->etcd_starts));
+    json_object_set_new(root, "etcd-starts", enum_name(&names_tri, (int)facts->etcd_starts));
     if (facts->sync_is_asked)
         json_object_set_new(root, "voters-in-sync", json_integer((json_int_t)facts->voters_in_sync));
     json_object_set_new(root, "data-denied", json_boolean(facts->wal.is_denied));
-    json_object_set_new(root, "called", word(&words_tri, (int)facts->is_called));
+    json_object_set_new(root, "called", enum_name(&names_tri, (int)facts->is_called));
     json_object_set_new(root, "has-own-list", json_boolean(facts->has_own_list));
     json_object_set_new(root, "here", ids(facts->here.ids, facts->here.count));
     if (facts->database.member_count > 0)
         json_object_set_new(root, "database", database_json(&facts->database));
     if (facts->ways.is_asked)
-        json_object_set_new(root, "ways", ways_json(facts));
+        json_object_set_new(root, "ways", reachability_json(facts));
     if (facts->view != NULL)
         json_object_set_new(root, "view",
                             view_json(facts->view, facts->view->live == LIVE_REACHABLE || facts->has_own_list));

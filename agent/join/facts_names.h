@@ -4,27 +4,27 @@
 
 #include <stddef.h>
 
-struct word_table {
+struct name_table {
     size_t count;
-    const char *const *words;
+    const char *const *names;
 };
 
-#define USHER_WORDS(name, ...)                                                                                         \
+#define USHER_NAMES(name, ...)                                                                                         \
     static const char *const name##_list[] = {__VA_ARGS__};                                                            \
-    static const struct word_table name = {sizeof name##_list / sizeof name##_list[0], name##_list}
+    static const struct name_table name = {sizeof name##_list / sizeof name##_list[0], name##_list}
 
-USHER_WORDS(words_tri, "unknown", "no", "yes");
-USHER_WORDS(words_place, "unknown", "good", "missing", "not-mounted", "wal-elsewhere", "wal-is-mount");
-USHER_WORDS(words_wal, "unknown", "none", "ids", "remains", "torn", "unreadable");
-USHER_WORDS(words_log, "unknown", "for-all", "up-to-3.6", "up-to-3.5");
-USHER_WORDS(words_live, "unknown", "unreachable", "no-quorum", "reachable");
-USHER_WORDS(words_endpoint, "unknown", "unreachable", "no-quorum", "learner", "serving", "refuses");
-USHER_WORDS(words_reach, "unknown", "no-name", "refused", "silent", "accepts");
-USHER_WORDS(words_gauge, "unknown", "connected", "down");
-USHER_WORDS(words_record, "unknown", "not-configured", "unreadable", "empty", "claimed", "cluster");
-USHER_WORDS(words_bootstrap, "unknown", "never", "record", "once");
-USHER_WORDS(words_restore, "unknown", "comes", "failed", "too-new", "ready");
-USHER_WORDS(words_policy, "unknown", "refuse", "act");
-USHER_WORDS(words_rejoin, "unknown", "at-start", "always", "never");
+USHER_NAMES(names_tri, "unknown", "no", "yes");
+USHER_NAMES(names_place, "unknown", "good", "missing", "not-mounted", "wal-elsewhere", "wal-is-mount");
+USHER_NAMES(names_wal, "unknown", "none", "ids", "remains", "torn", "unreadable");
+USHER_NAMES(names_log, "unknown", "for-all", "up-to-3.6", "up-to-3.5");
+USHER_NAMES(names_live, "unknown", "unreachable", "no-quorum", "reachable");
+USHER_NAMES(names_endpoint, "unknown", "unreachable", "no-quorum", "learner", "serving", "refuses");
+USHER_NAMES(names_reach, "unknown", "no-name", "refused", "silent", "accepts");
+USHER_NAMES(names_gauge, "unknown", "connected", "down");
+USHER_NAMES(names_record, "unknown", "not-configured", "unreadable", "empty", "claimed", "cluster");
+USHER_NAMES(names_bootstrap, "unknown", "never", "record", "once");
+USHER_NAMES(names_restore, "unknown", "comes", "failed", "too-new", "ready");
+USHER_NAMES(names_policy, "unknown", "refuse", "act");
+USHER_NAMES(names_rejoin, "unknown", "at-start", "always", "never");
 
 #endif

@@ -13,7 +13,7 @@
 #include "usher/util/log.h"
 #include "usher/util/text_parts.h"
 
-enum { WAIT_LINE_EVERY_MS = 10 * 1000, TAKE_BACK_MS = 3000 };
+enum { WAIT_LINE_EVERY_MS = 10 * 1000, UNDO_ADD_MS = 3000 };
 
 static void write_message(struct usher *usher, const struct join_decision *decision)
 {
@@ -55,14 +55,14 @@ static void save_facts(struct usher *usher, const struct join_decision *decision
  * J3 and J14 observe for 10 s, and J13 at another address for minutes. The timer starts at the first of consecutive
  * such decisions.
  */
-static void keep_looking_clock(struct usher *usher, const struct join_decision *decision)
+static void update_observation_timer(struct usher *usher, const struct join_decision *decision)
 {
-    bool is_looking = decision->reason == REASON_COPY_CONNECTED_WAIT || decision->reason == REASON_LOST_UNPROVEN_WAIT ||
-                      decision->reason == REASON_COPY_CONNECTED || decision->reason == REASON_LOST_UNPROVEN ||
-                      decision->reason == REASON_LOST_ELSEWHERE_WAIT || decision->reason == REASON_NOBODY_CALLS ||
-                      decision->reason == REASON_ETCD_IS_TRIED;
+    bool is_observing = decision->reason == REASON_COPY_CONNECTED_WAIT ||
+                        decision->reason == REASON_LOST_UNPROVEN_WAIT || decision->reason == REASON_COPY_CONNECTED ||
+                        decision->reason == REASON_LOST_UNPROVEN || decision->reason == REASON_LOST_ELSEWHERE_WAIT ||
+                        decision->reason == REASON_NOBODY_CALLS || decision->reason == REASON_ETCD_IS_TRIED;
 
-    if (!is_looking)
+    if (!is_observing)
         usher->looking_since_ms = -1;
     else if (usher->looking_since_ms < 0)
         usher->looking_since_ms = usher->world->now_ms(usher->world->self);
@@ -72,7 +72,7 @@ static void keep_looking_clock(struct usher *usher, const struct join_decision *
  * The cluster exists, but nothing outside the volumes records that, so the flag that bootstrapped it could bootstrap
  * another.
  */
-static void warn_of_founder(const struct join_settings *settings)
+static void warn_of_bootstrap_once(const struct join_settings *settings)
 {
     if (settings->bootstrap == BOOTSTRAP_ONCE && !settings->has_set_record)
         log_warn("--bootstrap=once:%s is still set" TEXT_NEXT
@@ -85,31 +85,31 @@ static void warn_of_founder(const struct join_settings *settings)
  * Logs each decision once: until etcd's container exists, a sidecar makes the same decision twice a second. A refusal
  * is repeated once if it can name a permit only later.
  */
-static void say_decision(struct usher *usher, const struct join_decision *decision)
+static void log_decision(struct usher *usher, const struct join_decision *decision)
 {
     enum log_level level = decision->action == JOIN_REFUSE ? LOG_LEVEL_ERROR : LOG_LEVEL_INFO;
     bool has_permit = decision->would_help.kind != PERMIT_UNKNOWN;
 
-    if (usher->last_said == decision->reason && (usher->last_said_had_permit || !has_permit))
+    if (usher->last_logged == decision->reason && (usher->last_logged_had_permit || !has_permit))
         return;
-    usher->last_said = decision->reason;
-    usher->last_said_had_permit = has_permit;
+    usher->last_logged = decision->reason;
+    usher->last_logged_had_permit = has_permit;
     /* `init` exits after a refusal, and then only its log can tell `kubectl usher approve` the question. */
     log_with_fields(level, reason_name(decision->reason), question_fields(usher->settings, decision), "%s: %s",
                     join_action_name(decision->action), usher->message);
     if (decision->action == JOIN_REFUSE)
         usher_event(usher, true, "JoinRefused", usher->message);
     if (decision->action == JOIN_START)
-        warn_of_founder(&usher->settings->join);
+        warn_of_bootstrap_once(&usher->settings->join);
 }
 
 /* Logs a new wait immediately, and a continuing one every 10 s with its duration. */
-static void say_wait(struct usher *usher, enum reason reason, const char *text)
+static void log_wait(struct usher *usher, enum reason reason, const char *text)
 {
     int64_t now_ms = usher->world->now_ms(usher->world->self);
 
     usher->counters.waits++;
-    usher->last_said = REASON_UNKNOWN;
+    usher->last_logged = REASON_UNKNOWN;
     if (usher->waiting_for != reason) {
         usher->waiting_for = reason;
         usher->waiting_since_ms = now_ms;
@@ -122,30 +122,30 @@ static void say_wait(struct usher *usher, enum reason reason, const char *text)
 }
 
 /* Reports a failed call as the current wait, which is also the message for a timeout. */
-static void say_unsettled(struct usher *usher, enum reason reason, const struct usher_error *err)
+static void log_failed_call(struct usher *usher, enum reason reason, const struct usher_error *err)
 {
-    enum reason last_said = usher->last_said;
+    enum reason last_logged = usher->last_logged;
 
     text_parts_fit(err->text, usher->message, sizeof usher->message);
-    say_wait(usher, reason, usher->message);
-    usher->last_said = last_said; /* do not log the same decision again */
+    log_wait(usher, reason, usher->message);
+    usher->last_logged = last_logged; /* do not log the same decision again */
 }
 
 static bool settle_call(struct usher *usher, enum apply_result result, const struct join_decision *decision,
                         const struct usher_error *err)
 {
     if (result == APPLY_AMBIGUOUS)
-        say_unsettled(usher, REASON_CALL_AMBIGUOUS, err);
+        log_failed_call(usher, REASON_CALL_AMBIGUOUS, err);
     else if (result == APPLY_REFUSED && decision->action == JOIN_ADD && usher->learners_refused > 0)
-        say_unsettled(usher, REASON_LEARNER_BEFORE_US, err); /* the reason of the next decisions too */
+        log_failed_call(usher, REASON_LEARNER_BEFORE_US, err); /* the reason of the next decisions too */
     else if (result == APPLY_REFUSED && decision->action == JOIN_ADD && usher->is_unhealthy)
-        say_unsettled(usher, REASON_VOTER_AWAY, err);
+        log_failed_call(usher, REASON_VOTER_AWAY, err);
     else if (result != APPLY_DONE)
-        say_unsettled(usher, decision->reason, err);
+        log_failed_call(usher, decision->reason, err);
     return result != APPLY_FAILED;
 }
 
-bool join_turn(struct usher *usher, struct join_turn *out_turn, struct usher_error *err)
+bool join_turn(struct usher *usher, struct join_turn *out_iteration, struct usher_error *err)
 {
     struct join_turn turn = {0};
     enum apply_result result;
@@ -153,7 +153,7 @@ bool join_turn(struct usher *usher, struct join_turn *out_turn, struct usher_err
 
     observe_join(usher);
     turn.decision = join_decide(&usher->facts);
-    keep_looking_clock(usher, &turn.decision);
+    update_observation_timer(usher, &turn.decision);
     write_message(usher, &turn.decision);
     question_publish(usher, &turn.decision, usher->message);
     is_step = join_action_mutates(turn.decision.action) && turn.decision.action != JOIN_FOUND;
@@ -162,9 +162,9 @@ bool join_turn(struct usher *usher, struct join_turn *out_turn, struct usher_err
     is_wait = turn.decision.action == JOIN_WAIT;
     usher->is_held = is_wait || turn.decision.action == JOIN_REFUSE || turn.decision.action == JOIN_HOLD_REMOVED;
     if (!is_wait)
-        say_decision(usher, &turn.decision);
+        log_decision(usher, &turn.decision);
     else
-        say_wait(usher, turn.decision.reason, usher->message);
+        log_wait(usher, turn.decision.reason, usher->message);
     result = apply_join(usher, &turn.decision, &turn.again_in_ms, err);
     if (is_step && result != APPLY_DONE)
         save_facts(usher, &turn.decision); /* after a successful step, the next decision saves its own */
@@ -179,7 +179,7 @@ bool join_turn(struct usher *usher, struct join_turn *out_turn, struct usher_err
                                  turn.decision.action == JOIN_HOLD_REMOVED);
     if (is_wait)
         turn.again_in_ms = turn.decision.again_in_ms;
-    *out_turn = turn;
+    *out_iteration = turn;
     return true;
 }
 
@@ -187,7 +187,7 @@ static enum usher_exit stopped(struct usher *usher, struct usher_error *err)
 {
     struct usher_error problem = {0};
 
-    if (!apply_take_back(usher, deadline_in_ms(TAKE_BACK_MS), &problem))
+    if (!apply_take_back(usher, deadline_in_ms(UNDO_ADD_MS), &problem))
         log_warn("cannot remove the member that this start added: %s", problem.text);
     usher_error_set(err, "the agent was told to stop before etcd could start" TEXT_SEEN
                          "this start left no entry in the member list, unless a warning above says so");

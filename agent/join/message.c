@@ -172,7 +172,7 @@ struct voter_names {
  * For a cluster without quorum: advises a scale-up if the missing voters, taken from one member's local list, are on
  * the volumes of scaled-down pods. Returns false if they are not, or that is unknown.
  */
-static bool add_missing_seats(struct bounded_text *text, const struct join_facts *facts)
+static bool add_scale_for_missing_voters(struct bounded_text *text, const struct join_facts *facts)
 {
     const struct url_list *ours = &facts->settings.peer_urls;
     const struct seat_book book = {.record = facts->record,
@@ -204,7 +204,7 @@ static bool add_missing_seats(struct bounded_text *text, const struct join_facts
 }
 
 /* The same by the set record: the pods that may have the data were scaled down. */
-static bool add_recorded_seats(struct bounded_text *text, const struct join_facts *facts)
+static bool add_scale_for_recorded_slots(struct bounded_text *text, const struct join_facts *facts)
 {
     int64_t start, replicas;
 
@@ -217,9 +217,9 @@ static bool add_recorded_seats(struct bounded_text *text, const struct join_fact
 /*
  * Names the members that must start while the recorded cluster is unavailable. Returns false if the record names none.
  */
-static bool add_who_has_to_come(struct bounded_text *text, const struct join_facts *facts)
+static bool add_members_to_start(struct bounded_text *text, const struct join_facts *facts)
 {
-    if (add_recorded_seats(text, facts))
+    if (add_scale_for_recorded_slots(text, facts))
         return true;
     if (!add_awaited_slots(text, facts, "start these members first: ", false))
         return false;
@@ -269,13 +269,13 @@ static void add_remedy(struct bounded_text *text, const struct join_facts *facts
         bounded_text_add_c(text, "`");
         return;
     }
-    if (reason == REASON_NO_QUORUM_WAIT && add_missing_seats(text, facts))
+    if (reason == REASON_NO_QUORUM_WAIT && add_scale_for_missing_voters(text, facts))
         return;
-    if (reason == REASON_NO_QUORUM_WAIT && !facts->has_own_list && add_recorded_seats(text, facts))
+    if (reason == REASON_NO_QUORUM_WAIT && !facts->has_own_list && add_scale_for_recorded_slots(text, facts))
         return; /* only learners respond, and they serve no member list */
     if (reason == REASON_CLAIMED_BY_OTHER && add_claimant(text, facts))
         return;
-    if (waits_for_cluster(reason) && (add_who_has_to_come(text, facts) || decision->would_help.kind != PERMIT_UNKNOWN))
+    if (waits_for_cluster(reason) && (add_members_to_start(text, facts) || decision->would_help.kind != PERMIT_UNKNOWN))
         return; /* if a permit would help, no member is left to start */
     if (strcmp(reason_remedy(reason), "nothing") != 0)
         bounded_text_add_c(text,
@@ -283,7 +283,8 @@ static void add_remedy(struct bounded_text *text, const struct join_facts *facts
 }
 
 /* With ordered pod management, the pods that this one waits for may be waiting for it. */
-static void add_order(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision)
+static void add_pod_order_note(struct bounded_text *text, const struct join_facts *facts,
+                               const struct join_decision *decision)
 {
     bool waits_for_voters = waits_for_cluster(decision->reason) || decision->reason == REASON_NO_QUORUM_WAIT;
 
@@ -297,15 +298,15 @@ static void add_order(struct bounded_text *text, const struct join_facts *facts,
 static void add_what_to_do(struct bounded_text *text, const struct join_facts *facts,
                            const struct join_decision *decision, const struct message_details *details)
 {
-    bool is_kept_out =
+    bool is_access_denied =
         decision->action != JOIN_HOLD_REMOVED && facts->view != NULL && facts->view->access != REASON_UNKNOWN;
 
-    if (is_kept_out)
+    if (is_access_denied)
         bounded_text_printf(text, "%s%s", reason_remedy(facts->view->access),
                             decision->action == JOIN_REFUSE ? ". Also: " : "");
-    if (!is_kept_out || decision->action == JOIN_REFUSE) { /* a wait needs no further advice */
+    if (!is_access_denied || decision->action == JOIN_REFUSE) { /* a wait needs no further advice */
         add_remedy(text, facts, decision, details);
-        add_order(text, facts, decision);
+        add_pod_order_note(text, facts, decision);
     }
     if (!facts->file_permits.has_bad_entry && (facts->record == NULL || !facts->record->permits.has_bad_entry))
         return;
@@ -317,13 +318,13 @@ static void add_what_to_do(struct bounded_text *text, const struct join_facts *f
 static void add_next(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
                      const struct message_details *details)
 {
-    bool needs_person =
+    bool needs_operator =
         decision->action == JOIN_REFUSE || decision->action == JOIN_WAIT || decision->action == JOIN_HOLD_REMOVED;
 
-    if (needs_person)
+    if (needs_operator)
         add_what_to_do(text, facts, decision, details);
     add_idle_permit(text, facts, decision);
-    if (needs_person)
+    if (needs_operator)
         add_permit(text, facts, decision, details);
     if (text->length_bytes > 0) /* it follows a colon */
         text->data[0] = (char)tolower((unsigned char)text->data[0]);
@@ -332,18 +333,18 @@ static void add_next(struct bounded_text *text, const struct join_facts *facts, 
 void message_for_join(const struct join_facts *facts, const struct join_decision *decision,
                       const struct message_details *details, char *out_text, size_t out_bytes)
 {
-    struct bounded_text seen, next, whole;
+    struct bounded_text seen, next, message;
 
     bounded_text_init(&seen, 8192);
     bounded_text_init(&next, 4096);
-    bounded_text_init(&whole, 16384);
+    bounded_text_init(&message, 16384);
     message_add_seen(&seen, facts, decision, details);
     add_next(&next, facts, decision, details);
-    bounded_text_printf(&whole, "%s" TEXT_SEEN "%s", reason_sentence(decision->reason), bounded_text_c(&seen));
+    bounded_text_printf(&message, "%s" TEXT_SEEN "%s", reason_sentence(decision->reason), bounded_text_c(&seen));
     if (next.length_bytes > 0)
-        bounded_text_printf(&whole, TEXT_NEXT "%s", bounded_text_c(&next));
-    text_parts_fit(bounded_text_c(&whole), out_text, out_bytes);
+        bounded_text_printf(&message, TEXT_NEXT "%s", bounded_text_c(&next));
+    text_parts_fit(bounded_text_c(&message), out_text, out_bytes);
     bounded_text_done(&seen);
     bounded_text_done(&next);
-    bounded_text_done(&whole);
+    bounded_text_done(&message);
 }

@@ -13,7 +13,7 @@ void message_add_hex(struct bounded_text *text, const char *before, uint64_t id)
     bounded_text_printf(text, "%s%s", before, hex);
 }
 
-static const char *live_word(const struct cluster_view *view)
+static const char *live_text(const struct cluster_view *view)
 {
     switch (view->live) {
     case LIVE_UNREACHABLE:
@@ -31,7 +31,7 @@ static const char *live_word(const struct cluster_view *view)
     return "the cluster has not been checked yet";
 }
 
-static const char *endpoint_word(enum endpoint_state state)
+static const char *endpoint_state_text(enum endpoint_state state)
 {
     switch (state) {
     case ENDPOINT_UNREACHABLE:
@@ -54,7 +54,8 @@ void message_add_endpoints(struct bounded_text *text, const struct cluster_view 
 {
     for (size_t i = 0; i < view->endpoint_count && i < 8; i++) {
         const struct endpoint_view *endpoint = &view->endpoints[i];
-        bounded_text_printf(text, "%s%s: %s", i == 0 ? "" : "; ", endpoint->address, endpoint_word(endpoint->state));
+        bounded_text_printf(text, "%s%s: %s", i == 0 ? "" : "; ", endpoint->address,
+                            endpoint_state_text(endpoint->state));
         message_add_hex(text, ", member ", endpoint->member.value);
         message_add_hex(text, " of cluster ", endpoint->cluster.value);
         if (endpoint->version[0] != '\0')
@@ -115,7 +116,7 @@ static void add_seen_record(struct bounded_text *text, const struct join_facts *
         bounded_text_add_c(text, "; the set record is empty");
 }
 
-static void add_gauge(struct bounded_text *text, enum reason reason, enum gauge_verdict gauge)
+static void add_connectivity(struct bounded_text *text, enum reason reason, enum gauge_verdict gauge)
 {
     if (reason != REASON_LOST_UNPROVEN && reason != REASON_LOST_UNPROVEN_WAIT)
         return;
@@ -128,8 +129,8 @@ static void add_gauge(struct bounded_text *text, enum reason reason, enum gauge_
 }
 
 /* Names the address of the copy that prevents the start, so that the operator can find it. */
-static void add_living_copy(struct bounded_text *text, const struct join_facts *facts,
-                            const struct join_decision *decision)
+static void add_running_copy(struct bounded_text *text, const struct join_facts *facts,
+                             const struct join_decision *decision)
 {
     const struct endpoint_view *copy = NULL;
     const struct member *listed = NULL;
@@ -166,7 +167,7 @@ static void add_newer_version(struct bounded_text *text, const struct join_facts
 }
 
 /* Names the bootstrap member, and why it is chosen. Both names are shown, because they are case-sensitive. */
-static void add_founder(struct bounded_text *text, const struct join_facts *facts)
+static void add_bootstrap_member(struct bounded_text *text, const struct join_facts *facts)
 {
     if (facts->founding.founder[0] != '\0')
         bounded_text_printf(text, "; %s comes before this member in --endpoints", facts->founding.founder);
@@ -181,9 +182,9 @@ static void add_founder(struct bounded_text *text, const struct join_facts *fact
 void message_add_seen(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
                       const struct message_details *details)
 {
-    bool names_whom = details->whom != NULL && details->whom[0] != '\0';
+    bool has_wait_details = details->whom != NULL && details->whom[0] != '\0';
 
-    if (names_whom)
+    if (has_wait_details)
         bounded_text_add_c(text, details->whom);
     add_seen_disk(text, facts, details);
     add_seen_record(text, facts, details);
@@ -198,18 +199,18 @@ void message_add_seen(struct bounded_text *text, const struct join_facts *facts,
             facts->set.name, (long long)facts->founding.elder);
     if (facts->founding.rival[0] != '\0')
         bounded_text_printf(text, "; the agent at %s would also bootstrap a cluster", facts->founding.rival);
-    add_living_copy(text, facts, decision);
+    add_running_copy(text, facts, decision);
     if (facts->etcd_lives_here == TRI_UNKNOWN)
         bounded_text_add_c(text,
                            "; cannot determine whether etcd is running at --local-endpoint (does its name resolve?)");
     if (facts->view != NULL) {
-        bounded_text_printf(text, "; %s%s", live_word(facts->view), facts->view->endpoint_count > 0 ? " [" : "");
+        bounded_text_printf(text, "; %s%s", live_text(facts->view), facts->view->endpoint_count > 0 ? " [" : "");
         message_add_endpoints(text, facts->view);
         bounded_text_add_c(text, facts->view->endpoint_count > 0 ? "]" : "");
     }
-    if (!names_whom)
+    if (!has_wait_details)
         message_add_hex(text, "; affected member: ", decision->target.value);
-    add_gauge(text, decision->reason, facts->our_gauge);
+    add_connectivity(text, decision->reason, facts->our_gauge);
     if (decision->reason == REASON_VERSION_TOO_NEW || decision->reason == REASON_VERSION_NEEDS_PATCH ||
         decision->reason == REASON_VERSION_TOO_OLD)
         bounded_text_printf(text, "; this pod runs etcd %.32s", facts->etcd_version);
@@ -217,7 +218,7 @@ void message_add_seen(struct bounded_text *text, const struct join_facts *facts,
         bounded_text_printf(text, ", which requires all members to run 3.%u or later",
                             version_parse(facts->etcd_version).minor - 1);
     if (decision->reason == REASON_NOT_THE_ONE)
-        add_founder(text, facts);
+        add_bootstrap_member(text, facts);
     add_newer_version(text, facts, decision);
     if (decision->reason == REASON_ADD_VOTER) /* an even number tolerates no more failures than one voter fewer */
         bounded_text_printf(text, "; %zu of the voters may fail after this change",

@@ -9,7 +9,7 @@
 #include "usher/join/observe.h"
 
 /* Queries the agents at all endpoints whose host is up, in parallel. The other entries stay UNKNOWN. */
-static void ask_neighbours(const struct usher *usher, struct neighbour out_neighbours[ENDPOINTS_MAX])
+static void query_other_agents(const struct usher *usher, struct neighbour out_neighbours[ENDPOINTS_MAX])
 {
     const struct world *world = usher->world;
     const struct cluster_view *view = &usher->view;
@@ -35,7 +35,7 @@ static void ask_neighbours(const struct usher *usher, struct neighbour out_neigh
 static bool is_url(const char *endpoint) { return strncmp(endpoint, "http", 4) == 0; }
 
 /* Returns the index of our own URL in --endpoints, under any spelling; the number of endpoints if it is not there. */
-static size_t find_our_place(const struct usher *usher)
+static size_t find_our_position(const struct usher *usher)
 {
     const struct settings *settings = usher->settings;
     const struct url_list *ours = &settings->client_urls;
@@ -61,7 +61,7 @@ static size_t find_our_place(const struct usher *usher)
 }
 
 /* Includes a bootstrap from a snapshot, which is downloaded only once everything else is known. */
-static bool would_found(const struct join_facts *facts)
+static bool would_bootstrap(const struct join_facts *facts)
 {
     struct join_decision decision = join_decide(facts);
 
@@ -73,9 +73,9 @@ static bool would_found(const struct join_facts *facts)
 static size_t find_before_us(const struct usher *usher, const char *out_before_us[ENDPOINT_TEXTS_MAX])
 {
     const struct settings *settings = usher->settings;
-    size_t our_place = find_our_place(usher), count = 0;
+    size_t our_position = find_our_position(usher), count = 0;
 
-    for (size_t i = 0; our_place < settings->endpoint_count && i < our_place; i++)
+    for (size_t i = 0; our_position < settings->endpoint_count && i < our_position; i++)
         if (is_url(settings->endpoints[i])) /* a name for several members has no order */
             out_before_us[count++] = settings->endpoints[i];
     return count;
@@ -85,7 +85,7 @@ static size_t find_before_us(const struct usher *usher, const char *out_before_u
  * An older volume may hold a cluster that neither the record nor a ready pod shows any more. Only pods whose sidecar
  * does the work of init can report that while they wait; the other pods are configured like ours.
  */
-static void hear_elders(struct usher *usher, const struct neighbour *neighbours_or_null)
+static void check_older_volumes(struct usher *usher, const struct neighbour *neighbours_or_null)
 {
     const struct world *world = usher->world;
     struct join_facts *facts = &usher->facts;
@@ -105,7 +105,7 @@ static void hear_elders(struct usher *usher, const struct neighbour *neighbours_
  * other agents have responded, so any of them that shares this record is already in it. Returns NULL if this agent did
  * not register; a record that it cannot write allows no bootstrap.
  */
-static const struct record_readers *sign_record(struct usher *usher, struct record_readers *out)
+static const struct record_readers *register_as_reader(struct usher *usher, struct record_readers *out)
 {
     const struct record_store *store = &usher->record_store;
 
@@ -125,7 +125,7 @@ static const struct record_readers *sign_record(struct usher *usher, struct reco
 }
 
 /* Separate from its caller because it needs 100 KB of stack, which a start without a bootstrap must not touch. */
-static void hear_neighbours(struct usher *usher, bool is_unclear, const char *const *before_us, size_t count)
+static void evaluate_other_agents(struct usher *usher, bool is_unclear, const char *const *before_us, size_t count)
 {
     struct join_facts *facts = &usher->facts;
     struct neighbour neighbours[ENDPOINTS_MAX] = {{0}};
@@ -133,12 +133,12 @@ static void hear_neighbours(struct usher *usher, bool is_unclear, const char *co
     bool has_neighbours = usher->world->neighbours != NULL;
 
     if (has_neighbours)
-        ask_neighbours(usher, neighbours);
+        query_other_agents(usher, neighbours);
     if (is_unclear)
         founding_believe_the_empty(&usher->view, neighbours);
     facts->founding =
-        founding_hear(facts, has_neighbours ? neighbours : NULL, sign_record(usher, &readers), before_us, count);
-    hear_elders(usher, has_neighbours ? neighbours : NULL);
+        founding_hear(facts, has_neighbours ? neighbours : NULL, register_as_reader(usher, &readers), before_us, count);
+    check_older_volumes(usher, has_neighbours ? neighbours : NULL);
     usher->stands_first =
         facts->founding.founder[0] == '\0' ? TRI_YES : TRI_NO; /* an agent with another name does not count */
 }
@@ -151,12 +151,13 @@ void observe_founding(struct usher *usher)
     const char *before_us[ENDPOINT_TEXTS_MAX];
     size_t count;
 
-    if (!is_unclear && (facts->wal.state != WAL_NONE || usher->view.live != LIVE_UNREACHABLE) && !would_found(facts))
+    if (!is_unclear && (facts->wal.state != WAL_NONE || usher->view.live != LIVE_UNREACHABLE) &&
+        !would_bootstrap(facts))
         return;
     count = find_before_us(usher, before_us);
     usher->stands_first = count == 0 ? TRI_YES : TRI_NO; /* also during a wait: another bootstrap candidate needs it */
-    if (is_unclear || would_found(facts))
-        hear_neighbours(usher, is_unclear, before_us, count);
+    if (is_unclear || would_bootstrap(facts))
+        evaluate_other_agents(usher, is_unclear, before_us, count);
     else
-        (void)sign_record(usher, &(struct record_readers){0});
+        (void)register_as_reader(usher, &(struct record_readers){0});
 }

@@ -5,7 +5,7 @@
  */
 #include "usher/join/observe.h"
 
-enum { HEARD_MS = 1000, HEARD_EVERY_MS = 50, HEARD_TWICE = 2 };
+enum { TRAFFIC_MS = 1000, TRAFFIC_EVERY_MS = 50, INCREASES_MIN = 2 };
 
 /* Returns the address of the leader if it has just responded with its own ID, else NULL. */
 static const char *leader_address(const struct usher *usher, const struct quorum_health *health)
@@ -25,7 +25,7 @@ static const char *leader_address(const struct usher *usher, const struct quorum
     return leader != NULL && health->is_healthy[leader - view->list.members] ? usher_address_of(usher, id) : NULL;
 }
 
-static struct gauge_reading read_about(const struct usher *usher, const char *address, struct member_id id)
+static struct gauge_reading read_peer_metric(const struct usher *usher, const char *address, struct member_id id)
 {
     const struct world *world = usher->world;
     struct gauge_reading reading = {0};
@@ -38,21 +38,21 @@ static struct gauge_reading read_about(const struct usher *usher, const char *ad
  * The connection gauge can leak, so the received bytes must also grow twice: once may be the last traffic of an etcd
  * that has just exited. A dead member's gauge is down, which costs only one read.
  */
-static bool is_heard(const struct usher *usher, const char *address, struct member_id id)
+static bool has_peer_traffic(const struct usher *usher, const char *address, struct member_id id)
 {
     const struct world *world = usher->world;
-    struct gauge_reading next = read_about(usher, address, id);
-    struct deadline until = deadline_in_ms(HEARD_MS);
-    unsigned heard = 0;
+    struct gauge_reading next = read_peer_metric(usher, address, id);
+    struct deadline until = deadline_in_ms(TRAFFIC_MS);
+    unsigned increases = 0;
 
-    while (next.was_read && next.shows_connected && next.has_received_bytes && heard < HEARD_TWICE &&
+    while (next.was_read && next.shows_connected && next.has_received_bytes && increases < INCREASES_MIN &&
            deadline_left_ms(until) > 0) {
         uint64_t received_bytes = next.received_bytes;
-        (void)world->wait(world->self, deadline_in_ms(HEARD_EVERY_MS));
-        next = read_about(usher, address, id);
-        heard += next.was_read && next.received_bytes > received_bytes ? 1 : 0;
+        (void)world->wait(world->self, deadline_in_ms(TRAFFIC_EVERY_MS));
+        next = read_peer_metric(usher, address, id);
+        increases += next.was_read && next.received_bytes > received_bytes ? 1 : 0;
     }
-    return heard >= HEARD_TWICE;
+    return increases >= INCREASES_MIN;
 }
 
 void observe_heard(const struct usher *usher, struct quorum_health *health)
@@ -62,5 +62,5 @@ void observe_heard(const struct usher *usher, struct quorum_health *health)
 
     for (size_t i = 0; address != NULL && i < list->count; i++)
         if (!health->is_healthy[i] && !list->members[i].is_learner && member_is_started(&list->members[i]))
-            health->is_healthy[i] = is_heard(usher, address, list->members[i].id);
+            health->is_healthy[i] = has_peer_traffic(usher, address, list->members[i].id);
 }

@@ -4,19 +4,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { WAYS_MAX = MEMBER_URLS_MAX + 64 }; /* Our URLs, and two for each of 32 members. Any further URLs stay unknown. */
+enum {
+    PROBES_MAX = MEMBER_URLS_MAX + 64
+}; /* Our URLs, and two for each of 32 members. Any further URLs stay unknown. */
 
-struct questions {
+struct probes {
     size_t count;
-    const char *urls[WAYS_MAX];
-    enum reach *answers[WAYS_MAX];
+    const char *urls[PROBES_MAX];
+    enum reach *answers[PROBES_MAX];
 };
 
-static void add_urls(struct questions *questions, const struct url_list *urls, enum reach *answers)
+static void add_urls(struct probes *probes, const struct url_list *urls, enum reach *answers)
 {
-    for (size_t i = 0; i < urls->count && questions->count < WAYS_MAX; i++) {
-        questions->urls[questions->count] = urls->url[i];
-        questions->answers[questions->count++] = &answers[i];
+    for (size_t i = 0; i < urls->count && probes->count < PROBES_MAX; i++) {
+        probes->urls[probes->count] = urls->url[i];
+        probes->answers[probes->count++] = &answers[i];
     }
 }
 
@@ -25,15 +27,15 @@ void observe_reach(struct usher *usher, struct deadline deadline)
 {
     struct way_facts *ways = &usher->facts.ways;
     const struct member_list *list = &usher->view.list;
-    enum reach reached[WAYS_MAX] = {REACH_UNKNOWN};
-    struct questions questions = {0};
+    enum reach reached[PROBES_MAX] = {REACH_UNKNOWN};
+    struct probes probes = {0};
 
-    add_urls(&questions, &usher->settings->join.peer_urls, ways->ours);
+    add_urls(&probes, &usher->settings->join.peer_urls, ways->ours);
     for (size_t i = 0; i < list->count; i++)
-        add_urls(&questions, &list->members[i].peer_urls, ways->members[i]);
-    usher->world->reach(usher->world->self, questions.urls, questions.count, deadline, reached);
-    for (size_t i = 0; i < questions.count; i++)
-        *questions.answers[i] = reached[i];
+        add_urls(&probes, &list->members[i].peer_urls, ways->members[i]);
+    usher->world->reach(usher->world->self, probes.urls, probes.count, deadline, reached);
+    for (size_t i = 0; i < probes.count; i++)
+        *probes.answers[i] = reached[i];
     ways->is_asked = true;
 }
 
@@ -41,8 +43,8 @@ void observe_reach(struct usher *usher, struct deadline deadline)
  * Resolves our peer URLs, then those of the list, in the order that url_holder.h expects. The caller frees the result;
  * NULL if it is unavailable.
  */
-static struct url_place *find_places(const struct usher *usher, const struct member_list *list,
-                                     struct deadline deadline)
+static struct url_place *resolve_peer_urls(const struct usher *usher, const struct member_list *list,
+                                           struct deadline deadline)
 {
     const struct url_list *ours = &usher->settings->join.peer_urls;
     const struct world *world = usher->world;
@@ -63,7 +65,7 @@ static struct url_place *find_places(const struct usher *usher, const struct mem
 
 struct url_holder observe_url_holder(const struct usher *usher, struct member_id except, struct deadline deadline)
 {
-    struct url_place *places = find_places(usher, &usher->view.list, deadline);
+    struct url_place *places = resolve_peer_urls(usher, &usher->view.list, deadline);
     struct url_holder holder = {0};
 
     if (places != NULL)
@@ -90,7 +92,7 @@ bool observe_leads_here(const struct usher *usher, const struct url_list *urls, 
 }
 
 /* The local etcd is not running, so a listener at our URL is another member, whose entry is not ours. */
-static bool somebody_listens_here(const struct usher *usher)
+static bool peer_port_has_listener(const struct usher *usher)
 {
     const struct url_list *ours = &usher->settings->join.peer_urls;
     enum reach reached[MEMBER_URLS_MAX] = {REACH_UNKNOWN};
@@ -118,16 +120,16 @@ void observe_here(struct usher *usher)
     const struct member *entry = facts->wal.state == WAL_IDS ? member_list_find(list, facts->wal.member) : NULL;
     bool has_list = usher->view.live == LIVE_REACHABLE || facts->has_own_list;
     bool may_be_here = entry != NULL || (facts->wal.state == WAL_NONE && !usher->settings->in_kubernetes);
-    bool is_to_the_letter =
+    bool is_exact_match =
         entry != NULL ? url_list_overlaps(&entry->peer_urls, ours) : member_list_find_by_peer_url(list, ours) != NULL;
     struct url_place *places = NULL;
 
     usher->facts.here = (struct members_here){0};
-    if (has_list && may_be_here && !is_to_the_letter)
-        places = find_places(usher, list, deadline_earlier(usher->start_by, deadline_in_ms(WAYS_MS)));
+    if (has_list && may_be_here && !is_exact_match)
+        places = resolve_peer_urls(usher, list, deadline_earlier(usher->start_by, deadline_in_ms(WAYS_MS)));
     if (places != NULL)
         usher->facts.here = url_find_here(ours, list, places);
-    if (usher->facts.here.count > 0 && entry == NULL && somebody_listens_here(usher))
+    if (usher->facts.here.count > 0 && entry == NULL && peer_port_has_listener(usher))
         usher->facts.here.count = 0;
     free(places);
 }
@@ -136,7 +138,7 @@ void observe_here(struct usher *usher)
  * The local etcd is not running, so an etcd at our URL that knows the cluster's members is one of them, however the URL
  * leads there.
  */
-static void ask_who_answers(struct usher *usher, struct deadline deadline)
+static void identify_listener(struct usher *usher, struct deadline deadline)
 {
     const struct url_list *ours = &usher->settings->join.peer_urls;
     const struct world *world = usher->world;
@@ -155,7 +157,7 @@ static void ask_who_answers(struct usher *usher, struct deadline deadline)
  * A single voter keeps dialing the second one at its listed URL. The check is skipped if we added the member ourselves,
  * because clients are waiting then.
  */
-static void observe_calls(struct usher *usher, const struct join_decision *decision)
+static void observe_peer_dials(struct usher *usher, const struct join_decision *decision)
 {
     const struct url_list *ours = &usher->settings->join.peer_urls;
     const struct world *world = usher->world;
@@ -173,7 +175,7 @@ void observe_ways(struct usher *usher)
 
     if (decision.action == JOIN_START_JOINING)
         facts->ways.holder = observe_url_holder(usher, decision.target, deadline_in_ms(WAYS_MS));
-    observe_calls(usher, &decision);
+    observe_peer_dials(usher, &decision);
     if (usher->world->reach == NULL || decision.action != JOIN_ADD) {
         usher->ways_asked_since_ms = -1;
         return;
@@ -188,5 +190,5 @@ void observe_ways(struct usher *usher)
     if (usher->world->places == NULL || join_decide(facts).action != JOIN_ADD)
         return;
     facts->ways.holder = observe_url_holder(usher, (struct member_id){0}, deadline_in_ms(WAYS_MS));
-    ask_who_answers(usher, deadline_in_ms(WAYS_MS));
+    identify_listener(usher, deadline_in_ms(WAYS_MS));
 }

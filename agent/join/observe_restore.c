@@ -170,14 +170,15 @@ void observe_restored_cluster(struct usher *usher)
 /* The launcher's last error is reported, and decides nothing. */
 static void describe_snapshot(struct usher *usher)
 {
-    char words[LAST_WORDS_BYTES];
+    char last_error[LAST_WORDS_BYTES];
 
     restore_describe_objection(&usher->facts, usher->restore_words, sizeof usher->restore_words);
     if (usher->restore_words[0] != '\0')
         return;
-    last_words_of_etcd(usher->settings, words);
-    if (words[0] != '\0')
-        snprintf(usher->restore_words, sizeof usher->restore_words, "the last restore attempt failed: %.600s", words);
+    last_words_of_etcd(usher->settings, last_error);
+    if (last_error[0] != '\0')
+        snprintf(usher->restore_words, sizeof usher->restore_words, "the last restore attempt failed: %.600s",
+                 last_error);
 }
 
 static void observe_staged(struct usher *usher)

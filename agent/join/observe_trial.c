@@ -15,37 +15,37 @@
 
 enum {
     FILE_BYTES = 8192,
-    LAUNCHER_COMES_MS = 10 * 1000, /* if only --with-init suggests that there is a launcher */
+    LAUNCHER_EXPECTED_MS = 10 * 1000, /* if only --with-init suggests that there is a launcher */
     WAIT_MS = 1000,
     STEP_MS = 20
 };
 
 static bool read_verdict(struct usher *usher)
 {
-    char path[PATH_BYTES + 32], *words;
+    char path[PATH_BYTES + 32], *log_line_text;
     struct bounded_text text;
-    char line[FILE_BYTES + 1], said[LAST_WORDS_BYTES];
-    bool is_there;
+    char line[FILE_BYTES + 1], last_error[LAST_WORDS_BYTES];
+    bool exists;
 
     snprintf(path, sizeof path, "%s/" ETCD_TRIAL_FILE, usher->settings->plan_dir);
     bounded_text_init(&text, FILE_BYTES);
-    is_there = text_file_read(path, FILE_BYTES, &text, NULL) == TEXT_FILE_READ;
-    snprintf(line, sizeof line, "%s", is_there ? bounded_text_c(&text) : "");
+    exists = text_file_read(path, FILE_BYTES, &text, NULL) == TEXT_FILE_READ;
+    snprintf(line, sizeof line, "%s", exists ? bounded_text_c(&text) : "");
     bounded_text_done(&text);
-    words = line + strcspn(line, "\n");
-    if (*words == '\n')
-        *words++ = '\0';
+    log_line_text = line + strcspn(line, "\n");
+    if (*log_line_text == '\n')
+        *log_line_text++ = '\0';
     usher->facts.etcd_starts = strcmp(line, ETCD_TRIAL_WORKS) == 0   ? TRI_YES
                                : strcmp(line, ETCD_TRIAL_FAILS) == 0 ? TRI_NO
                                                                      : TRI_UNKNOWN;
     if (usher->facts.etcd_starts == TRI_NO) {
-        last_words_read_line(words, said);
-        snprintf(usher->etcd_words, sizeof usher->etcd_words, "%.600s%s", said,
+        last_words_read_line(log_line_text, last_error);
+        snprintf(usher->etcd_words, sizeof usher->etcd_words, "%.600s%s", last_error,
                  usher->settings->with_init
                      ? ""
                      : " (in the test start by `etcd-usher-exec ask-version`, which the systemd unit runs)");
     }
-    return is_there;
+    return exists;
 }
 
 static void forget_verdict(const struct usher *usher)
@@ -80,9 +80,9 @@ static void judge_own_variables(struct usher *usher)
 }
 
 /* A native sidecar starts before etcd's container, which the kubelet starts once any plan exists. */
-static bool launcher_comes(const struct usher *usher, int64_t waited_ms)
+static bool launcher_is_expected(const struct usher *usher, int64_t waited_ms)
 {
-    return usher->settings->with_init && (usher->has_launcher || waited_ms < LAUNCHER_COMES_MS);
+    return usher->settings->with_init && (usher->has_launcher || waited_ms < LAUNCHER_EXPECTED_MS);
 }
 
 /*
@@ -120,7 +120,7 @@ void observe_trial(struct usher *usher)
         return;
     if (!was_asked)
         usher->trial_since_ms = now_ms;
-    facts->etcd_is_tried = launcher_comes(usher, now_ms - usher->trial_since_ms);
+    facts->etcd_is_tried = launcher_is_expected(usher, now_ms - usher->trial_since_ms);
     if (facts->etcd_is_tried && was_asked)
         wait_for_verdict(usher);
 }

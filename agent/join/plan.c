@@ -231,7 +231,7 @@ static bool is_same_directory(const char *a, const char *b)
  * True if the existing plan belongs to another member whose etcd is running. We would overwrite its plan, and its
  * `leave` would remove our member.
  */
-static bool is_anothers(const struct settings *settings, char out_data_dir[PATH_BYTES])
+static bool belongs_to_other_member(const struct settings *settings, char out_data_dir[PATH_BYTES])
 {
     static const char key[] = "\ndata-dir=";
     char path[PATH_BYTES + 32];
@@ -254,7 +254,7 @@ bool plan_dir_prepare(const struct settings *settings, struct usher_error *err)
     char other[PATH_BYTES];
 
     if ((mkdir(settings->plan_dir, 0755) == 0 || errno == EEXIST) && access(settings->plan_dir, W_OK | X_OK) == 0) {
-        if (!is_anothers(settings, other))
+        if (!belongs_to_other_member(settings, other))
             return true;
         usher_error_set(
             err, "--plan-dir=%s is in use by the member with the data directory %s: give each member its own directory",

@@ -19,11 +19,11 @@ static const char *path_of(const struct settings *settings, char out[QUESTION_PA
 static bool offered_permit(const struct join_decision *decision, char out[PERMIT_TEXT_BYTES])
 {
     const struct permit *permit = &decision->would_help;
-    bool needs_person =
+    bool needs_operator =
         decision->action == JOIN_REFUSE || decision->action == JOIN_WAIT || decision->action == JOIN_HOLD_REMOVED;
     char hex[ID_TEXT_BYTES];
 
-    if (!needs_person || permit->kind == PERMIT_UNKNOWN || (permit->id == 0 && permit->name[0] == '\0'))
+    if (!needs_operator || permit->kind == PERMIT_UNKNOWN || (permit->id == 0 && permit->name[0] == '\0'))
         return false;
     id_to_hex(permit->id, hex);
     snprintf(out, PERMIT_TEXT_BYTES, "%s=%s", permit_word(permit->kind), permit->id != 0 ? hex : permit->name);

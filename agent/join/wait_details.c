@@ -154,7 +154,7 @@ void whom_describe(const struct usher *usher, const struct join_decision *decisi
  * A member's client URL may be unreachable from here. If there is no leader to ask for its peer traffic, check the
  * connections of the member that refused us, so that we never advise removing a running member.
  */
-static bool lives_elsewhere(const struct usher *usher, const char *address, struct member_id id)
+static bool is_connected_to_voter(const struct usher *usher, const char *address, struct member_id id)
 {
     const struct world *world = usher->world;
     struct gauge_reading reading = {0};
@@ -179,13 +179,13 @@ static void add_removal(const char *hex, const char *endpoint_or_null, struct bo
 }
 
 /* Appends the unresponsive voters, and both remedies. Returns false if there are none. */
-static bool add_silent_voters(const struct usher *usher, const char *address, struct bounded_text *text)
+static bool add_unresponsive_voters(const struct usher *usher, const char *address, struct bounded_text *text)
 {
     const struct member_list *list = &usher->view.list;
     struct quorum_health health;
     struct bounded_text next;
     char hex[ID_TEXT_BYTES], member[MEMBER_TEXT_BYTES];
-    bool is_silent[MEMBERS_MAX] = {false}, reaches_all_living = true;
+    bool is_unresponsive[MEMBERS_MAX] = {false}, reaches_all_running = true;
     size_t count = 0;
 
     bounded_text_init(&next, 4096);
@@ -193,11 +193,11 @@ static bool add_silent_voters(const struct usher *usher, const char *address, st
     for (size_t i = 0; i < list->count; i++) {
         if (list->members[i].is_learner || health.is_healthy[i])
             continue;
-        is_silent[i] = !lives_elsewhere(usher, address, list->members[i].id);
-        reaches_all_living &= is_silent[i];
+        is_unresponsive[i] = !is_connected_to_voter(usher, address, list->members[i].id);
+        reaches_all_running &= is_unresponsive[i];
     }
     for (size_t i = 0; i < list->count; i++) {
-        if (!is_silent[i])
+        if (!is_unresponsive[i])
             continue;
         id_to_hex(list->members[i].id.value, hex);
         bounded_text_printf(text, "%s%s %s", count > 0 ? "; " : "", member_text(usher, &list->members[i], member),
@@ -205,7 +205,7 @@ static bool add_silent_voters(const struct usher *usher, const char *address, st
         bounded_text_add_c(&next, count++ > 0 ? ", or "
                                               : TEXT_NEXT
                                       "bring the member back or, if it is permanently gone, remove it: ");
-        add_removal(hex, reaches_all_living ? NULL : address, &next);
+        add_removal(hex, reaches_all_running ? NULL : address, &next);
     }
     bounded_text_add_c(text, bounded_text_c(&next));
     bounded_text_done(&next);
@@ -216,7 +216,7 @@ static bool add_silent_voters(const struct usher *usher, const char *address, st
  * All voters respond, but the one that refused us has no connection to some of them: one side does not trust the
  * other's certificates.
  */
-static bool add_unreached_voters(const struct usher *usher, const char *address, struct bounded_text *text)
+static bool add_disconnected_voters(const struct usher *usher, const char *address, struct bounded_text *text)
 {
     const struct world *world = usher->world;
     const struct member_list *list = &usher->view.list;
@@ -249,7 +249,7 @@ void whom_describe_away(const struct usher *usher, const char *address, char *ou
     struct bounded_text text;
 
     bounded_text_init(&text, 4096);
-    if (!add_silent_voters(usher, address, &text) && !add_unreached_voters(usher, address, &text))
+    if (!add_unresponsive_voters(usher, address, &text) && !add_disconnected_voters(usher, address, &text))
         bounded_text_add_c(&text, "all voters respond; etcd accepts the change once they have been connected for 5 s");
     text_parts_fit(bounded_text_c(&text), out, out_bytes);
     bounded_text_done(&text);

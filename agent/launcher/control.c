@@ -30,20 +30,20 @@ static int connect_to_sidecar(void)
 }
 
 /* Handles one response line. Returns the exit code, or -2 to keep reading. */
-static int take_line(const char *line)
+static int handle_line(const char *line)
 {
     if (strncmp(line, CONTROL_PROGRESS, strlen(CONTROL_PROGRESS)) == 0) {
-        say(line + strlen(CONTROL_PROGRESS), END);
+        print_message(line + strlen(CONTROL_PROGRESS), END);
         return -2;
     }
     if (strncmp(line, CONTROL_DONE, strlen(CONTROL_DONE)) != 0)
         return -2;
     line += strlen(CONTROL_DONE);
-    say(line + strcspn(line, " "), END);
+    print_message(line + strcspn(line, " "), END);
     return line[0] >= '0' && line[0] <= '9' ? line[0] - '0' : 1;
 }
 
-static int read_answers(int fd, long long until_ms)
+static int read_responses(int fd, long long until_ms)
 {
     char buffer[CONTROL_LEAVE_ANSWER_BYTES * 2];
     size_t length = 0;
@@ -67,7 +67,7 @@ static int read_answers(int fd, long long until_ms)
         while ((newline = strchr(buffer, '\n')) != NULL) {
             int code;
             *newline = '\0';
-            code = take_line(buffer);
+            code = handle_line(buffer);
             if (code != -2)
                 return code;
             length -= (size_t)(newline + 1 - buffer);
@@ -87,7 +87,7 @@ int control_leave(long limit_ms)
     if (fd < 0)
         return -1;
     if (write(fd, line, sizeof line - 1) == (ssize_t)(sizeof line - 1))
-        code = read_answers(fd, now_ms() + limit_ms);
+        code = read_responses(fd, now_ms() + limit_ms);
     close(fd);
     return code;
 }

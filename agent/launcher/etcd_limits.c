@@ -39,18 +39,18 @@ static bool has_tool(const char *program, const char *name)
     return false;
 }
 
-void tell_etcd_limits(char **argv)
+void report_etcd_limits(char **argv)
 {
     const char *program = program_of(argv), *quota;
 
     if (program != NULL)
-        (void)leave_in_plan_directory(ETCD_TOOL_FILE, has_tool(program, "etcdutl")   ? "etcdutl"
+        (void)write_in_plan_directory(ETCD_TOOL_FILE, has_tool(program, "etcdutl")   ? "etcdutl"
                                                       : has_tool(program, "etcdctl") ? "etcdctl"
                                                                                      : "none");
     if (!is_etcd(argv[0]) ||
         /* a script or a config file may set another quota */
-        etcd_says(argv, "config-file", "ETCD_CONFIG_FILE") != NULL)
+        etcd_setting_value(argv, "config-file", "ETCD_CONFIG_FILE") != NULL)
         return;
-    quota = etcd_says(argv, etcd_flag_name(FLAG_QUOTA), "ETCD_QUOTA_BACKEND_BYTES");
-    (void)leave_in_plan_directory(ETCD_QUOTA_FILE, quota != NULL ? quota : "0");
+    quota = etcd_setting_value(argv, etcd_flag_name(FLAG_QUOTA), "ETCD_QUOTA_BACKEND_BYTES");
+    (void)write_in_plan_directory(ETCD_QUOTA_FILE, quota != NULL ? quota : "0");
 }

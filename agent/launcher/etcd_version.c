@@ -12,7 +12,7 @@
 #include "usher/core/cluster/etcd_releases.h"
 #include "usher/core/cluster/version.h"
 
-enum { ASK_LIMIT_MS = 5000, ANSWER_BYTES = 256, VERSION_TEXT_BYTES = 32 };
+enum { QUERY_LIMIT_MS = 5000, ANSWER_BYTES = 256, VERSION_TEXT_BYTES = 32 };
 
 bool is_etcd(const char *program)
 {
@@ -20,7 +20,7 @@ bool is_etcd(const char *program)
     return strcmp(slash == NULL ? program : slash + 1, "etcd") == 0;
 }
 
-static _Noreturn void become_asked(const char *program, int out)
+static _Noreturn void exec_version_query(const char *program, int out)
 {
     char *const argv[] = {(char *)(unsigned long)program, (char *)(unsigned long)"--version", NULL};
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
@@ -33,7 +33,7 @@ static _Noreturn void become_asked(const char *program, int out)
 /* Reads the start of the output, until EOF or the deadline. Returns false on a timeout. */
 static bool read_answer(int from, char answer[ANSWER_BYTES])
 {
-    long long until_ms = now_ms() + ASK_LIMIT_MS;
+    long long until_ms = now_ms() + QUERY_LIMIT_MS;
     size_t length = 0;
 
     while (length < ANSWER_BYTES - 1 && now_ms() < until_ms) {
@@ -52,64 +52,64 @@ static bool read_answer(int from, char answer[ANSWER_BYTES])
 
 static bool has_timed_out;
 
-static struct etcd_version ask(const char *program)
+static struct etcd_version query_version(const char *program)
 {
-    char answer[ANSWER_BYTES], *said;
-    int ends[2];
+    char answer[ANSWER_BYTES], *line;
+    int pipe_fds[2];
     pid_t child, ended;
 
-    if (pipe2(ends, O_CLOEXEC) != 0)
+    if (pipe2(pipe_fds, O_CLOEXEC) != 0)
         return (struct etcd_version){0};
     child = fork();
     if (child == 0)
-        become_asked(program, ends[1]);
-    close(ends[1]);
+        exec_version_query(program, pipe_fds[1]);
+    close(pipe_fds[1]);
     if (child > 0) {
-        has_timed_out = !read_answer(ends[0], answer);
+        has_timed_out = !read_answer(pipe_fds[0], answer);
         kill(child, SIGKILL); /* our own child, and its output has been read */
         do
             ended = waitpid(child, NULL, 0);
         while (ended < 0 && errno == EINTR);
     }
-    close(ends[0]);
-    said = child > 0 ? strstr(answer, "etcd Version: ") : NULL;
-    if (said == NULL)
+    close(pipe_fds[0]);
+    line = child > 0 ? strstr(answer, "etcd Version: ") : NULL;
+    if (line == NULL)
         return (struct etcd_version){0};
-    said[strcspn(said, "\r\n")] = '\0';
-    return version_parse(said);
+    line[strcspn(line, "\r\n")] = '\0';
+    return version_parse(line);
 }
 
 /*
  * Saves the version for the agent, which checks it before adding a member. Best effort: the check below does not depend
  * on it.
  */
-static bool leave_word(struct etcd_version version)
+static bool save_version(struct etcd_version version)
 {
     char text[VERSION_TEXT_BYTES];
 
     version_text(version, text, sizeof text);
-    return text[0] != '\0' && leave_in_plan_directory("etcd-version", text);
+    return text[0] != '\0' && write_in_plan_directory("etcd-version", text);
 }
 
 /* Queried once: the container's binary does not change. */
 static struct etcd_version version;
-static bool was_asked, was_left;
+static bool was_queried, was_saved;
 
 static struct etcd_version our_version(const char *program)
 {
-    if (!was_asked && program != NULL &&
+    if (!was_queried && program != NULL &&
         is_etcd(program)) { /* a script that does not know --version would start etcd */
-        version = ask(program);
-        was_left = leave_word(version);
+        version = query_version(program);
+        was_saved = save_version(version);
     }
-    was_asked = true;
+    was_queried = true;
     return version;
 }
 
-bool tell_etcd_version(const char *program)
+bool report_etcd_version(const char *program)
 {
     (void)our_version(program);
-    return was_left;
+    return was_saved;
 }
 
 bool version_query_timed_out(const char *program) { return !version_is_known(our_version(program)) && has_timed_out; }
@@ -150,7 +150,8 @@ static bool is_first_start(const struct launch_plan *plan)
 
 static char message[768];
 
-static const char *object(const char *program, const char *between, struct etcd_version other, const char *advice)
+static const char *describe_conflict(const char *program, const char *between, struct etcd_version other,
+                                     const char *advice)
 {
     char text[VERSION_TEXT_BYTES];
 
@@ -165,7 +166,7 @@ static const char *object(const char *program, const char *between, struct etcd_
     return message;
 }
 
-const char *object_to_version(const struct launch_plan *plan, const char *program)
+const char *check_etcd_version(const struct launch_plan *plan, const char *program)
 {
     const char *comma = strchr(plan->etcd_versions, ',');
     struct version_range members = {0};
@@ -173,8 +174,8 @@ const char *object_to_version(const struct launch_plan *plan, const char *progra
 
     if (plan->restore_version[0] != '\0' && version_is_known(our_version(program)) &&
         our_version(program).minor < version_parse(plan->restore_version).minor)
-        return object(program, ", but the snapshot is from etcd ", version_parse(plan->restore_version),
-                      ". Next: use that etcd version or a later one");
+        return describe_conflict(program, ", but the snapshot is from etcd ", version_parse(plan->restore_version),
+                                 ". Next: use that etcd version or a later one");
     if (plan->etcd_versions[0] == '\0')
         return NULL;
     version_range_add(&members, version_parse(plan->etcd_versions));
@@ -184,5 +185,5 @@ const char *object_to_version(const struct launch_plan *plan, const char *progra
                                     : version_judge_start(our_version(program), &members);
     if (conflict == VERSION_CONFLICT_NONE)
         return NULL;
-    return object(program, ", but a member of the cluster runs ", members.lowest, advice_for(conflict));
+    return describe_conflict(program, ", but a member of the cluster runs ", members.lowest, advice_for(conflict));
 }

@@ -9,7 +9,7 @@
 #include "launcher.h"
 #include "usher/core/join/trial_protocol.h"
 
-enum { RANK_NONE = 0, RANK_PLAIN, RANK_WARNING, RANK_ERROR, RANK_END, SECRET_BYTES_MIN = 4, FINISH_MS = 2000 };
+enum { RANK_NONE = 0, RANK_PLAIN, RANK_WARNING, RANK_ERROR, RANK_FATAL, SECRET_BYTES_MIN = 4, FINISH_MS = 2000 };
 
 static bool has_one_of(const char *line, const char *const marks[], size_t count)
 {
@@ -22,12 +22,13 @@ static bool has_one_of(const char *line, const char *const marks[], size_t count
 /* Recognizes etcd's three log formats (json, console, capnslog), and Go's panics and fatal errors. */
 static int rank_of(const char *line)
 {
-    static const char *const ends[] = {"\"level\":\"fatal\"", "\"level\":\"panic\"", "\tfatal\t", "\tpanic\t", " C | "};
+    static const char *const fatals[] = {"\"level\":\"fatal\"", "\"level\":\"panic\"", "\tfatal\t", "\tpanic\t",
+                                         " C | "};
     static const char *const errors[] = {"\"level\":\"error\"", "\terror\t", " E | "};
 
-    if (has_one_of(line, ends, sizeof ends / sizeof ends[0]) || strncmp(line, "panic: ", 7) == 0 ||
+    if (has_one_of(line, fatals, sizeof fatals / sizeof fatals[0]) || strncmp(line, "panic: ", 7) == 0 ||
         strncmp(line, "fatal error: ", 13) == 0)
-        return RANK_END;
+        return RANK_FATAL;
     if (has_one_of(line, errors, sizeof errors / sizeof errors[0]))
         return RANK_ERROR;
     if (strstr(line, "\"level\":\"warn\"") != NULL && strstr(line, ",\"error\":") != NULL) /* conflicting flags */
@@ -36,30 +37,30 @@ static int rank_of(const char *line)
                                                                                                      : RANK_PLAIN;
 }
 
-static void take_line(struct last_words *words)
+static void take_line(struct exit_log *capture)
 {
     char *trace;
     int rank;
 
-    words->line[words->length] = '\0';
-    words->length = 0;
-    rank = rank_of(words->line);
-    if (rank < words->rank || rank == RANK_NONE || (rank == RANK_PLAIN && words->rank == RANK_PLAIN))
+    capture->line[capture->length] = '\0';
+    capture->length = 0;
+    rank = rank_of(capture->line);
+    if (rank < capture->rank || rank == RANK_NONE || (rank == RANK_PLAIN && capture->rank == RANK_PLAIN))
         return;
-    trace = strstr(words->line, ",\"stacktrace\":");
+    trace = strstr(capture->line, ",\"stacktrace\":");
     if (trace != NULL)
         memcpy(trace, "}", 2);
-    words->rank = rank;
-    memcpy(words->kept, words->line, sizeof words->kept);
+    capture->rank = rank;
+    memcpy(capture->kept, capture->line, sizeof capture->kept);
 }
 
-void last_words_take(struct last_words *words, const char *text, size_t length)
+void exit_log_feed(struct exit_log *capture, const char *text, size_t length)
 {
     for (size_t i = 0; i < length; i++) {
         if (text[i] == '\n')
-            take_line(words);
-        else if (words->length < sizeof words->line - 1) /* long lines are truncated */
-            words->line[words->length++] = text[i];
+            take_line(capture);
+        else if (capture->length < sizeof capture->line - 1) /* long lines are truncated */
+            capture->line[capture->length++] = text[i];
     }
 }
 
@@ -75,19 +76,19 @@ static bool is_secret(const char *variable, size_t name_length)
     return has_one_of(name, marks, sizeof marks / sizeof marks[0]);
 }
 
-const char *last_words_told(struct last_words *words)
+const char *exit_log_redacted(struct exit_log *capture)
 {
-    if (words->length > 0)
-        take_line(words);
+    if (capture->length > 0)
+        take_line(capture);
     for (char **variable = environ; *variable != NULL; variable++) {
         size_t name_length = strcspn(*variable, "=");
         const char *value = *variable + name_length + ((*variable)[name_length] == '=' ? 1 : 0);
         if (strlen(value) < SECRET_BYTES_MIN || !is_secret(*variable, name_length))
             continue;
-        for (char *at = strstr(words->kept, value); at != NULL; at = strstr(at, value))
+        for (char *at = strstr(capture->kept, value); at != NULL; at = strstr(at, value))
             memset(at, '*', strlen(value));
     }
-    return words->kept;
+    return capture->kept;
 }
 
 static void write_all(const char *text, ssize_t length)
@@ -102,9 +103,9 @@ static void write_all(const char *text, ssize_t length)
 }
 
 /* Runs until all writers have closed the pipe: a signal to all processes of a unit must not end this one first. */
-static _Noreturn void listen_to(int from)
+static _Noreturn void forward_and_capture(int from)
 {
-    static struct last_words words;
+    static struct exit_log capture;
     char text[4096];
     ssize_t count;
 
@@ -113,9 +114,9 @@ static _Noreturn void listen_to(int from)
     while ((count = read(from, text, sizeof text)) > 0 || (count < 0 && errno == EINTR))
         if (count > 0) {
             write_all(text, count);
-            last_words_take(&words, text, (size_t)count);
+            exit_log_feed(&capture, text, (size_t)count);
         }
-    (void)leave_in_plan_directory("etcd-end", last_words_told(&words));
+    (void)write_in_plan_directory("etcd-end", exit_log_redacted(&capture));
     _exit(EXIT_DONE);
 }
 
@@ -127,29 +128,29 @@ static bool is_started_again(void)
     char path[4096];
     bool is_again = path_in_plan_directory(ETCD_STARTS_FILE, path) && access(path, F_OK) == 0;
 
-    (void)leave_in_plan_directory(ETCD_STARTS_FILE, "");
+    (void)write_in_plan_directory(ETCD_STARTS_FILE, "");
     return is_again;
 }
 
-bool last_words_listen(void)
+bool exit_log_start_capture(void)
 {
-    int ends[2];
+    int pipe_fds[2];
 
-    if (!is_started_again() || pipe(ends) != 0)
+    if (!is_started_again() || pipe(pipe_fds) != 0)
         return false;
     listener = fork();
     if (listener == 0) {
-        close(ends[1]);
-        listen_to(ends[0]);
+        close(pipe_fds[1]);
+        forward_and_capture(pipe_fds[0]);
     }
     if (listener > 0)
-        (void)dup2(ends[1], STDERR_FILENO);
-    close(ends[0]);
-    close(ends[1]);
+        (void)dup2(pipe_fds[1], STDERR_FILENO);
+    close(pipe_fds[0]);
+    close(pipe_fds[1]);
     return listener > 0;
 }
 
-void last_words_finish(void)
+void exit_log_finish(void)
 {
     long long until_ms = now_ms() + FINISH_MS;
 

@@ -15,7 +15,7 @@
 
 enum {
     LAUNCH_FILE_BYTES = 64 * 1024,
-    WORDS_BYTES = 4096,
+    LOG_LINE_BYTES = 4096,
     EXIT_DONE = 0,
     EXIT_FAILED = 1,
     EXIT_USAGE = 2,
@@ -30,7 +30,7 @@ struct launch_plan {
         *restore_version;
 };
 
-enum plan_reading { PLAN_READING_UNKNOWN = 0, PLAN_READING_ABSENT, PLAN_READING_NOT_WHOLE, PLAN_READING_WHOLE };
+enum plan_reading { PLAN_READING_UNKNOWN = 0, PLAN_READING_ABSENT, PLAN_READING_INCOMPLETE, PLAN_READING_COMPLETE };
 
 const char *plan_directory(void); /* USHER_PLAN_DIR, else /run/etcd-usher */
 enum plan_reading plan_file_read(struct launch_plan *out);
@@ -38,7 +38,7 @@ enum plan_reading plan_file_read(struct launch_plan *out);
 bool plan_is_held_again(void);
 bool path_in_plan_directory(const char *name, char out[4096]);
 /* Atomically writes a small file in the plan directory, for the agent to read. */
-bool leave_in_plan_directory(const char *name, const char *text);
+bool write_in_plan_directory(const char *name, const char *text);
 void plan_clear(struct launch_plan *plan); /* sets every value to "" */
 
 /*
@@ -47,18 +47,18 @@ void plan_clear(struct launch_plan *plan); /* sets every value to "" */
  */
 bool rewrite_for_plan(const struct launch_plan *plan, char **argv);
 /*
- * The two steps of that. words_of() returns etcd's own arguments: argv itself, or the words of its `sh -c '...'`
+ * The two steps of that. etcd_args_of() returns etcd's own arguments: argv itself, or the words of its `sh -c '...'`
  * script. On a refusal, it prints the reason and returns NULL.
  */
-char **words_of(char **argv);
-bool rewrite_words(const struct launch_plan *plan, char **words);
+char **etcd_args_of(char **argv);
+bool rewrite_args(const struct launch_plan *plan, char **args);
 /* Returns the value that etcd will use for a setting: the last flag, else the variable, else NULL. */
-const char *etcd_says(char **argv, const char *flag, const char *variable);
+const char *etcd_setting_value(char **argv, const char *flag, const char *variable);
 struct etcd_setting {
     const char *flag, *variable, *value;
 };
 /* Replaces the flag's value if it is in `args`, else sets the variable. Returns false if out of memory. */
-bool replace_setting(char **words, const struct etcd_setting *setting);
+bool replace_setting(char **args, const struct etcd_setting *setting);
 /* Concatenates three strings. The result lives until the process exits; NULL if out of memory. */
 char *join3(const char *a, const char *b, const char *c);
 
@@ -72,16 +72,16 @@ bool is_etcd(const char *program);
  * Runs the program with --version, once and for at most 5 s, and saves the version in the plan directory. Returns false
  * if it was not saved.
  */
-bool tell_etcd_version(const char *program);
+bool report_etcd_version(const char *program);
 /* Returns why this etcd version is incompatible with the plan's members or snapshot; NULL if it is not. */
-const char *object_to_version(const struct launch_plan *plan, const char *program);
+const char *check_etcd_version(const struct launch_plan *plan, const char *program);
 /* True if the version is unknown only because `etcd --version` was too slow, so that another start may find it. */
 bool version_query_timed_out(const char *program);
 /* True if the restore tool of this etcd version supports --bump-revision. */
 bool can_bump_revision(const char *program);
 
 /* Saves etcd's quota and the image's restore tool in the plan directory, as far as `argv` shows them. Best effort. */
-void tell_etcd_limits(char **argv);
+void report_etcd_limits(char **argv);
 
 /* Binds ETCD_STOP_SOCKET, which etcd inherits. Best effort: without it, etcd is stopped by its liveness probe or by
  * hand. */
@@ -101,45 +101,45 @@ bool restart_socket_take(void);
 bool restore_snapshot(const struct launch_plan *plan, const char *program, const volatile sig_atomic_t *stop_signal,
                       bool *out_is_final);
 /* Removes a directory recursively, without following symbolic links. */
-void remove_folder(const char *path);
+void remove_tree(const char *path);
 
 /*
  * Captures why etcd exited: its last error line, or else the first line that is not in a log format. Nothing else is
  * kept, because warnings name variables with their values.
  */
-struct last_words {
-    char line[WORDS_BYTES], kept[WORDS_BYTES];
+struct exit_log {
+    char line[LOG_LINE_BYTES], kept[LOG_LINE_BYTES];
     size_t length;
     int rank;
 };
-void last_words_take(struct last_words *words, const char *text, size_t length);
+void exit_log_feed(struct exit_log *capture, const char *text, size_t length);
 /* Returns the captured line, with the values of secret environment variables masked. */
-const char *last_words_told(struct last_words *words);
+const char *exit_log_redacted(struct exit_log *capture);
 /*
  * Call this before starting etcd. If the previous etcd never served, it forks a process that forwards etcd's standard
  * error and saves its last error in the plan directory, and returns true.
  */
-bool last_words_listen(void);
-void last_words_finish(void); /* after etcd has exited: waits until the error is saved */
+bool exit_log_start_capture(void);
+void exit_log_finish(void); /* after etcd has exited: waits until the error is saved */
 
 /*
  * Starts etcd briefly as a single member, in a temporary directory on the data volume, and saves the result in the plan
  * directory (trial_protocol.h, ETCD_TRIAL_FILE). Returns false if the launcher itself refuses etcd's flags or
  * variables, which cannot change while it runs.
  */
-bool try_etcd(const struct launch_plan *plan, char **argv, const volatile sig_atomic_t *stop_signal);
+bool run_trial(const struct launch_plan *plan, char **argv, const volatile sig_atomic_t *stop_signal);
 /*
  * On a machine the launcher does not wait for a plan before `init` runs. So if there is no data yet, this runs the
  * trial immediately, with the settings from the environment.
  */
-void try_etcd_before_init(char **argv);
-#define TRIAL_FOLDER ".usher-trial"
+void run_trial_before_init(char **argv);
+#define TRIAL_DIRECTORY ".usher-trial"
 enum trial_setup {
     TRIAL_NOT_POSSIBLE = 0, /* a limit of the launcher, which says nothing about etcd */
     TRIAL_READY,
     TRIAL_CANNOT_START, /* a listen address cannot be bound; the reason was printed */
 };
-enum trial_setup rewrite_for_trial(const struct launch_plan *plan, char **words, const char *folder);
+enum trial_setup rewrite_for_trial(const struct launch_plan *plan, char **args, const char *directory);
 /* Replaces all ETCD_* variables with those from which the agent will render the config file. False if it has not
  * published them. */
 bool load_config_variables(void);
@@ -161,11 +161,11 @@ int supervise(char **argv, bool leaves_first);
 void announce_stop_hook(void);
 
 /*
- * say() prints one line on standard error: "etcd-usher-exec: " and its arguments, up to END. On a terminal, ". Seen: "
- * and ". Next: " start new lines.
+ * print_message() prints one line on standard error: "etcd-usher-exec: " and its arguments, up to END. On a terminal,
+ * ". Seen: " and ". Next: " start new lines.
  */
 #define END ((const char *)0)
-void say(const char *first, ...) __attribute__((sentinel));
+void print_message(const char *first, ...) __attribute__((sentinel));
 
 long long now_ms(void);
 /*

@@ -16,7 +16,7 @@
 #include "launcher.h"
 #include "usher/core/join/trial_protocol.h"
 
-enum { POLL_MS = 50, SAY_AGAIN_MS = 10 * 1000, TRY_AGAIN_MS = 5 * 1000 };
+enum { POLL_MS = 50, LOG_AGAIN_MS = 10 * 1000, TRY_AGAIN_MS = 5 * 1000 };
 
 static struct launch_plan plan; /* static because it is too large for a small stack */
 
@@ -49,7 +49,8 @@ static const char help[] =
 
 static int usage(void)
 {
-    say("usage: etcd-usher-exec [--leave-first] -- etcd FLAGS... | etcd-usher-exec leave | etcd-usher-exec ask-version "
+    print_message(
+        "usage: etcd-usher-exec [--leave-first] -- etcd FLAGS... | etcd-usher-exec leave | etcd-usher-exec ask-version "
         "ETCD",
         END);
     return EXIT_USAGE;
@@ -66,7 +67,7 @@ static void catch_signals(bool catches)
     sigaction(SIGINT, &action, NULL);
 }
 
-static void say_waiting(const char *reason, const char *message, long long waited_ms)
+static void print_waiting(const char *reason, const char *message, long long waited_ms)
 {
     char seconds[24], *at = seconds + sizeof seconds - 1;
     long long value = waited_ms / 1000;
@@ -75,7 +76,7 @@ static void say_waiting(const char *reason, const char *message, long long waite
     do
         *--at = (char)('0' + value % 10);
     while ((value /= 10) > 0);
-    say("etcd start on hold for ", at, " s: ", reason, ": ", message, END);
+    print_message("etcd start on hold for ", at, " s: ", reason, ": ", message, END);
 }
 
 /* A plan with state `new` must not bootstrap a second time if the data is lost. The marker holds the plan's token. */
@@ -101,7 +102,10 @@ static bool mark_launched(const char *token)
     return symlink(token, path) == 0;
 }
 
-static bool founds(void) { return strcmp(plan.initial_cluster_state, "new") == 0 || plan.restore_from[0] != '\0'; }
+static bool plan_bootstraps(void)
+{
+    return strcmp(plan.initial_cluster_state, "new") == 0 || plan.restore_from[0] != '\0';
+}
 
 /* True if the plan lets etcd start. Otherwise *out_reason and *out_message say why not. */
 static bool may_start(enum plan_reading reading, const char *program, const char **out_reason, const char **out_message)
@@ -110,32 +114,32 @@ static bool may_start(enum plan_reading reading, const char *program, const char
 
     *out_reason = "no-plan";
     *out_message = "waiting for the agent to write the start plan";
-    if (reading != PLAN_READING_WHOLE)
+    if (reading != PLAN_READING_COMPLETE)
         return false;
     *out_reason = plan.reason;
     *out_message = plan.message;
     if (strcmp(plan.state, "start") != 0)
         return false;
-    if (founds() && was_launched(plan.token)) {
+    if (plan_bootstraps() && was_launched(plan.token)) {
         *out_reason = "founded-before";
         *out_message = "this start plan has already bootstrapped a cluster; waiting for a new plan";
         return false;
     }
-    objection = object_to_version(&plan, program);
+    objection = check_etcd_version(&plan, program);
     *out_reason = "version-refused";
     *out_message = objection;
     return objection == NULL;
 }
 
 /* Runs the trial start if the agent asks for it before adding this member. Returns false if etcd can never start. */
-static bool try_when_asked(enum plan_reading reading, char **argv)
+static bool run_trial_if_requested(enum plan_reading reading, char **argv)
 {
     static long long again_at_ms;
 
-    if (reading != PLAN_READING_WHOLE || now_ms() < again_at_ms ||
+    if (reading != PLAN_READING_COMPLETE || now_ms() < again_at_ms ||
         (strcmp(plan.reason, PLAN_ASKS_FOR_TRIAL) != 0 && strcmp(plan.reason, PLAN_TRIAL_FAILED) != 0))
         return true;
-    if (!try_etcd(&plan, argv, &stop_signal) && stop_signal == 0)
+    if (!run_trial(&plan, argv, &stop_signal) && stop_signal == 0)
         return rewrite_for_plan(&plan, argv); /* prints the reason */
     again_at_ms = now_ms() + TRY_AGAIN_MS;
     return true;
@@ -145,7 +149,7 @@ static bool try_when_asked(enum plan_reading reading, char **argv)
 static bool wait_for_plan(char **argv)
 {
     const char *program = program_of(argv);
-    long long began_ms = now_ms(), said_ms = -SAY_AGAIN_MS;
+    long long began_ms = now_ms(), logged_ms = -LOG_AGAIN_MS;
     char last[64] = "-";
 
     for (;;) {
@@ -153,15 +157,15 @@ static bool wait_for_plan(char **argv)
         const char *reason, *message;
         if (may_start(reading, program, &reason, &message))
             return true;
-        (void)tell_etcd_version(program);
-        if (strncmp(last, reason, sizeof last - 1) != 0 || now_ms() - said_ms >= SAY_AGAIN_MS) {
+        (void)report_etcd_version(program);
+        if (strncmp(last, reason, sizeof last - 1) != 0 || now_ms() - logged_ms >= LOG_AGAIN_MS) {
             size_t length = strlen(reason) < sizeof last ? strlen(reason) : sizeof last - 1;
             memcpy(last, reason, length);
             last[length] = '\0';
-            said_ms = now_ms();
-            say_waiting(reason, message, said_ms - began_ms);
+            logged_ms = now_ms();
+            print_waiting(reason, message, logged_ms - began_ms);
         }
-        if (!try_when_asked(reading, argv))
+        if (!run_trial_if_requested(reading, argv))
             return false;
         if (stop_signal != 0)
             return false;
@@ -173,28 +177,28 @@ static bool wait_for_plan(char **argv)
 
 static int launch(char **argv, bool leaves_first)
 {
-    bool is_listened_to, is_final = false;
+    bool is_captured, is_final = false;
 
     catch_signals(true);
-    tell_etcd_limits(argv);
+    report_etcd_limits(argv);
     if (!wait_for_plan(argv))
         return stop_signal != 0 ? 128 + stop_signal : EXIT_REFUSED;
     if (!rewrite_for_plan(&plan, argv))
         return EXIT_REFUSED;
-    is_listened_to = last_words_listen();
+    is_captured = exit_log_start_capture();
     if (plan.restore_from[0] != '\0' && !restore_snapshot(&plan, program_of(argv), &stop_signal, &is_final)) {
-        last_words_finish();
+        exit_log_finish();
         return stop_signal != 0 ? 128 + stop_signal : is_final ? EXIT_REFUSED : EXIT_FAILED;
     }
-    if (founds() && !mark_launched(plan.token)) {
-        say("cannot write the marker file `launched` in the plan directory", END);
+    if (plan_bootstraps() && !mark_launched(plan.token)) {
+        print_message("cannot write the marker file `launched` in the plan directory", END);
         return EXIT_FAILED;
     }
     /* The agent writes a hold and then looks for the stop socket; we open the socket and then look for a hold. One of
      * us sees the other. */
     stop_socket_open();
     if (plan_is_held_again()) {
-        say("the start plan changed while etcd was about to start: exiting, to be restarted", END);
+        print_message("the start plan changed while etcd was about to start: exiting, to be restarted", END);
         return EXIT_FAILED;
     }
     catch_signals(false);
@@ -202,11 +206,11 @@ static int launch(char **argv, bool leaves_first)
         return 128 + stop_signal;
     /* When PID 1 exits, so does the container. It has to outlive etcd for the preStop hook, and to collect the last log
      * lines. */
-    if (leaves_first || (getpid() == 1 && (is_listened_to || getenv("KUBERNETES_SERVICE_HOST") != NULL)))
+    if (leaves_first || (getpid() == 1 && (is_captured || getenv("KUBERNETES_SERVICE_HOST") != NULL)))
         return supervise(argv, leaves_first);
     stop_socket_arm();
     execvp(argv[0], argv);
-    say("cannot start ", argv[0], END);
+    print_message("cannot start ", argv[0], END);
     return 127;
 }
 
@@ -220,23 +224,25 @@ int main(int argc, char *argv[])
         announce_stop_hook();
         code = control_leave(leave_limit_ms());
         if (code < 0)
-            say("the sidecar did not respond to the leave request; check the member list to see whether the member was "
+            print_message(
+                "the sidecar did not respond to the leave request; check the member list to see whether the member was "
                 "removed",
                 END);
         return code < 0 ? EXIT_FAILED : code;
     }
     if (argc >= 3 && strcmp(argv[1], "ask-version") == 0) {
-        try_etcd_before_init(argv + 2);
-        if (tell_etcd_version(argv[2]))
+        run_trial_before_init(argv + 2);
+        if (report_etcd_version(argv[2]))
             return EXIT_DONE;
-        say(argv[2],
+        print_message(
+            argv[2],
             " did not report its version, or the plan directory is not writable; set --etcd-version for the agent "
             "instead",
             END);
         return EXIT_FAILED;
     }
     if (argc == 2 && (strcmp(argv[1], "version") == 0 || strcmp(argv[1], "--version") == 0)) {
-        say("0.1.0", END);
+        print_message("0.1.0", END);
         return EXIT_DONE;
     }
     if (argc == 2 && (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0 || strcmp(argv[1], "help") == 0))

@@ -23,7 +23,7 @@ static const char *find_mark(const char *text)
     return text;
 }
 
-void say(const char *first, ...)
+void print_message(const char *first, ...)
 {
     struct iovec parts[PARTS_MAX];
     bool is_terminal = isatty(STDERR_FILENO) == 1;

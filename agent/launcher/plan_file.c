@@ -26,7 +26,7 @@ bool path_in_plan_directory(const char *name, char out[4096])
     return true;
 }
 
-bool leave_in_plan_directory(const char *name, const char *text)
+bool write_in_plan_directory(const char *name, const char *text)
 {
     char path[4096], temporary[4096];
     bool is_written;
@@ -49,8 +49,8 @@ static void take_line(struct launch_plan *plan, const char *key, const char *val
 {
     const struct {
         const char *key;
-        const char **place;
-    } places[] = {
+        const char **target;
+    } fields[] = {
         {"state", &plan->state},
         {"reason", &plan->reason},
         {"message", &plan->message},
@@ -71,9 +71,9 @@ static void take_line(struct launch_plan *plan, const char *key, const char *val
         {"format", out_format},
     };
 
-    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++)
-        if (strcmp(places[i].key, key) == 0)
-            *places[i].place = value;
+    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++)
+        if (strcmp(fields[i].key, key) == 0)
+            *fields[i].target = value;
     if (strcmp(key, "end") == 0 && strcmp(value, "1") == 0)
         *out_has_end = true;
 }
@@ -128,12 +128,12 @@ enum plan_reading plan_file_read(struct launch_plan *out)
     }
     close(fd);
     out->text[length] = '\0';
-    return parse(out) ? PLAN_READING_WHOLE : PLAN_READING_NOT_WHOLE;
+    return parse(out) ? PLAN_READING_COMPLETE : PLAN_READING_INCOMPLETE;
 }
 
 bool plan_is_held_again(void)
 {
     static struct launch_plan latest; /* separate, because argv points into the first plan */
 
-    return plan_file_read(&latest) == PLAN_READING_WHOLE && strcmp(latest.state, "start") != 0;
+    return plan_file_read(&latest) == PLAN_READING_COMPLETE && strcmp(latest.state, "start") != 0;
 }

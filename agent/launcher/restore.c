@@ -19,48 +19,49 @@
 
 enum { STEP_MS = 20, NO_TOOL = 127 };
 
-struct places {
-    const char *folder, *wal_folder, *done, *member;
+struct paths {
+    const char *directory, *wal_directory, *done, *member;
     bool has_wal_dir; /* outside member/ */
 };
 
-static bool is_there(const char *path) { return access(path, F_OK) == 0; }
+static bool exists(const char *path) { return access(path, F_OK) == 0; }
 
-static bool find_places(const struct launch_plan *plan, struct places *out)
+static bool find_paths(const struct launch_plan *plan, struct paths *out)
 {
     size_t length = strlen(plan->data_dir);
 
-    out->folder = join3(plan->data_dir, "/" RESTORE_FOLDER, "");
+    out->directory = join3(plan->data_dir, "/" RESTORE_FOLDER, "");
     out->done = join3(plan->data_dir, "/" RESTORE_DONE, "");
     out->member = join3(plan->data_dir, "/member", "");
-    if (out->folder == NULL || out->done == NULL || out->member == NULL)
+    if (out->directory == NULL || out->done == NULL || out->member == NULL)
         return false;
     out->has_wal_dir = plan->wal_dir[0] != '\0' && strncmp(plan->wal_dir, out->member, length + 7) != 0;
-    out->wal_folder = out->has_wal_dir           ? join3(plan->wal_dir, RESTORE_FOLDER, "")
-                      : plan->wal_dir[0] != '\0' ? join3(out->folder, plan->wal_dir + length, "")
-                                                 : join3(out->folder, "/member/wal", "");
-    return out->wal_folder != NULL;
+    out->wal_directory = out->has_wal_dir           ? join3(plan->wal_dir, RESTORE_FOLDER, "")
+                         : plan->wal_dir[0] != '\0' ? join3(out->directory, plan->wal_dir + length, "")
+                                                    : join3(out->directory, "/member/wal", "");
+    return out->wal_directory != NULL;
 }
 
 /* An older tool lacks --bump-revision, and the etcdctl next to a newer etcd may be that of 3.4. */
-static void keep_revisions(char **flag)
+static void drop_revision_bump(char **flag)
 {
     *flag = NULL;
-    say("the restore does not raise the revision: restart clients that watch keys, such as Kubernetes controllers",
+    print_message(
+        "the restore does not raise the revision: restart clients that watch keys, such as Kubernetes controllers",
         END);
 }
 
-static _Noreturn void become_tool(const struct launch_plan *plan, const char *program, const struct places *places)
+static _Noreturn void exec_tool(const struct launch_plan *plan, const char *program, const struct paths *paths)
 {
     const char *slash = strrchr(program, '/');
     bool bumps = strcmp(plan->restore_bump, "0") != 0;
-    char *folder = join3(program, "", "");
+    char *directory = join3(program, "", "");
     char *argv[] = {"etcdutl",
                     "snapshot",
                     "restore",
                     join3(plan->restore_from, "", ""),
-                    join3("--data-dir=", places->folder, ""),
-                    join3("--wal-dir=", places->wal_folder, ""),
+                    join3("--data-dir=", paths->directory, ""),
+                    join3("--wal-dir=", paths->wal_directory, ""),
                     join3("--name=", plan->name, ""),
                     join3("--initial-cluster=", plan->initial_cluster, ""),
                     join3("--initial-cluster-token=", plan->token, ""),
@@ -72,63 +73,63 @@ static _Noreturn void become_tool(const struct launch_plan *plan, const char *pr
     if (bumps && can_bump_revision(program))
         argv[10] = join3("--bump-revision=", plan->restore_bump, "");
     else if (bumps)
-        keep_revisions(&argv[10]);
-    folder[slash == NULL ? 0 : slash + 1 - program] = '\0';
+        drop_revision_bump(&argv[10]);
+    directory[slash == NULL ? 0 : slash + 1 - program] = '\0';
     signal(SIGTERM, SIG_DFL);
     signal(SIGINT, SIG_DFL);
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    execvp(join3(folder, argv[0], ""), argv);
+    execvp(join3(directory, argv[0], ""), argv);
     setenv("ETCDCTL_API", "3", 1); /* etcd 3.4 */
     if (argv[10] != NULL)
-        keep_revisions(&argv[10]);
-    execvp(join3(folder, "etcdctl", ""), argv);
+        drop_revision_bump(&argv[10]);
+    execvp(join3(directory, "etcdctl", ""), argv);
     _exit(NO_TOOL);
 }
 
 /* Runs the restore tool. After a failure a retry may help, unless *out_is_final is set. */
-static bool make_data(const struct launch_plan *plan, const char *program, const struct places *places,
-                      const volatile sig_atomic_t *stop_signal, bool *out_is_final)
+static bool run_restore_tool(const struct launch_plan *plan, const char *program, const struct paths *paths,
+                             const volatile sig_atomic_t *stop_signal, bool *out_is_final)
 {
     int status = 0;
     pid_t child;
 
-    remove_folder(places->folder);
-    if (places->has_wal_dir)
-        remove_folder(places->wal_folder);
+    remove_tree(paths->directory);
+    if (paths->has_wal_dir)
+        remove_tree(paths->wal_directory);
     child = fork();
     if (child == 0)
-        become_tool(plan, program, places);
+        exec_tool(plan, program, paths);
     while (child > 0 && waitpid(child, &status, WNOHANG) == 0) {
         if (*stop_signal != 0)
             kill(child, SIGKILL);
         poll(NULL, 0, STEP_MS);
     }
-    if (child > 0 && status == 0 && is_there(places->folder)) {
+    if (child > 0 && status == 0 && exists(paths->directory)) {
         sync();
-        return rename(places->folder, places->done) == 0;
+        return rename(paths->directory, paths->done) == 0;
     }
     if (child > 0)
         errno = 0;
     /* etcdctl 3.6 cannot restore: it prints its help and exits with 0. */
     *out_is_final = child > 0 && (status == 0 || (WIFEXITED(status) && WEXITSTATUS(status) == NO_TOOL));
     if (*out_is_final)
-        say("refused: cannot restore the snapshot, because there is no etcdutl next to ", program,
-            ". Next: use an etcd image that includes etcdutl (up to 3.4: etcdctl)", END);
+        print_message("refused: cannot restore the snapshot, because there is no etcdutl next to ", program,
+                      ". Next: use an etcd image that includes etcdutl (up to 3.4: etcdctl)", END);
     return false;
 }
 
 /* Replaces empty directories only. */
-static bool move_into_place(const struct launch_plan *plan, const struct places *places)
+static bool move_into_place(const struct launch_plan *plan, const struct paths *paths)
 {
     static const char *const empty[] = {"/snap", "/wal", ""};
 
-    if (places->has_wal_dir && is_there(places->wal_folder) && rename(places->wal_folder, plan->wal_dir) != 0)
+    if (paths->has_wal_dir && exists(paths->wal_directory) && rename(paths->wal_directory, plan->wal_dir) != 0)
         return false;
     for (size_t i = 0; i < sizeof empty / sizeof empty[0]; i++)
-        (void)rmdir(join3(places->member, empty[i], ""));
-    if (rename(join3(places->done, "/member", ""), places->member) != 0)
+        (void)rmdir(join3(paths->member, empty[i], ""));
+    if (rename(join3(paths->done, "/member", ""), paths->member) != 0)
         return false;
-    (void)rmdir(places->done);
+    (void)rmdir(paths->done);
     sync();
     return true;
 }
@@ -136,17 +137,18 @@ static bool move_into_place(const struct launch_plan *plan, const struct places 
 bool restore_snapshot(const struct launch_plan *plan, const char *program, const volatile sig_atomic_t *stop_signal,
                       bool *out_is_final)
 {
-    struct places places;
+    struct paths paths;
     bool is_done;
     int lock;
 
-    if (program == NULL || !find_places(plan, &places))
+    if (program == NULL || !find_paths(plan, &paths))
         return false;
-    if (is_there(join3(places.member, "/snap/db", "")))
+    if (exists(join3(paths.member, "/snap/db", "")))
         return true;
     if (strcmp(plan->restore_bump, "0") != 0 &&
         version_query_timed_out(program)) { /* revisions cannot be raised afterwards */
-        say("`etcd --version` timed out, and the restore needs the version to raise the revision: exiting, to be "
+        print_message(
+            "`etcd --version` timed out, and the restore needs the version to raise the revision: exiting, to be "
             "restarted",
             END);
         return false;
@@ -154,11 +156,11 @@ bool restore_snapshot(const struct launch_plan *plan, const char *program, const
     lock = open(plan->restore_from,
                 O_RDONLY | O_CLOEXEC); /* The lock tells the agent that the volume is no longer empty. */
     is_done = lock >= 0 && flock(lock, LOCK_EX) == 0 &&
-              (is_there(places.done) || make_data(plan, program, &places, stop_signal, out_is_final)) &&
-              move_into_place(plan, &places);
+              (exists(paths.done) || run_restore_tool(plan, program, &paths, stop_signal, out_is_final)) &&
+              move_into_place(plan, &paths);
     if (!is_done && !*out_is_final) /* errno is 0 where the tool failed: it has printed its own error */
-        say("the snapshot was not restored, and no empty cluster is bootstrapped: ",
-            errno != 0 ? strerror(errno) : "etcd's restore tool failed", END);
+        print_message("the snapshot was not restored, and no empty cluster is bootstrapped: ",
+                      errno != 0 ? strerror(errno) : "etcd's restore tool failed", END);
     if (lock >= 0)
         close(lock);
     return is_done;

@@ -16,27 +16,27 @@
  */
 static bool is_flag(char **argv, size_t at, const char *flag, const char **out_value, size_t *out_span)
 {
-    const char *word = argv[at];
+    const char *arg = argv[at];
     size_t length = strlen(flag);
 
-    if (word[0] != '-')
+    if (arg[0] != '-')
         return false;
-    word += word[1] == '-' ? 2 : 1;
-    if (strncmp(word, flag, length) != 0)
+    arg += arg[1] == '-' ? 2 : 1;
+    if (strncmp(arg, flag, length) != 0)
         return false;
-    if (word[length] == '=') {
-        *out_value = word + length + 1;
+    if (arg[length] == '=') {
+        *out_value = arg + length + 1;
         *out_span = 1;
         return true;
     }
-    if (word[length] != '\0' || argv[at + 1] == NULL)
+    if (arg[length] != '\0' || argv[at + 1] == NULL)
         return false;
     *out_value = argv[at + 1];
     *out_span = 2;
     return true;
 }
 
-const char *etcd_says(char **argv, const char *flag, const char *variable)
+const char *etcd_setting_value(char **argv, const char *flag, const char *variable)
 {
     const char *found = NULL, *value;
     size_t span;
@@ -54,7 +54,7 @@ const char *etcd_says(char **argv, const char *flag, const char *variable)
 static _Alignas(16) char arena[4 * LAUNCH_FILE_BYTES];
 static size_t arena_used;
 
-static void *take(size_t bytes)
+static void *arena_alloc(size_t bytes)
 {
     void *out = arena + arena_used;
 
@@ -68,7 +68,7 @@ static void *take(size_t bytes)
 char *join3(const char *a, const char *b, const char *c)
 {
     const char *const parts[] = {a, b, c};
-    char *out = take(strlen(a) + strlen(b) + strlen(c) + 1), *at = out;
+    char *out = arena_alloc(strlen(a) + strlen(b) + strlen(c) + 1), *at = out;
 
     if (out == NULL)
         return NULL;
@@ -81,33 +81,33 @@ char *join3(const char *a, const char *b, const char *c)
     return out;
 }
 
-bool replace_setting(char **argv, const struct etcd_setting *one)
+bool replace_setting(char **args, const struct etcd_setting *setting)
 {
     bool is_in_argv = false;
     const char *value;
     size_t span;
 
-    for (size_t i = 1; argv[i] != NULL; i++) {
-        if (!is_flag(argv, i, one->flag, &value, &span))
+    for (size_t i = 1; args[i] != NULL; i++) {
+        if (!is_flag(args, i, setting->flag, &value, &span))
             continue;
         is_in_argv = true;
         if (span == 1)
-            argv[i] = join3("--", one->flag, "=");
-        if (argv[i] != NULL && span == 1)
-            argv[i] = join3(argv[i], one->value, "");
+            args[i] = join3("--", setting->flag, "=");
+        if (args[i] != NULL && span == 1)
+            args[i] = join3(args[i], setting->value, "");
         else if (span == 2)
-            argv[i + 1] = join3(one->value, "", "");
-        if (argv[i] == NULL || (span == 2 && argv[i + 1] == NULL))
+            args[i + 1] = join3(setting->value, "", "");
+        if (args[i] == NULL || (span == 2 && args[i + 1] == NULL))
             return false;
     }
-    return (is_in_argv ? unsetenv(one->variable) : setenv(one->variable, one->value, 1)) == 0;
+    return (is_in_argv ? unsetenv(setting->variable) : setenv(setting->variable, setting->value, 1)) == 0;
 }
 
 /* Compares URL lists, ignoring order and trailing slashes. */
 static bool same_urls(const char *a, const char *b)
 {
-    for (int turn = 0; turn < 2; turn++) {
-        const char *rest = turn == 0 ? a : b, *other = turn == 0 ? b : a;
+    for (int pass = 0; pass < 2; pass++) {
+        const char *rest = pass == 0 ? a : b, *other = pass == 0 ? b : a;
         while (*rest != '\0') {
             size_t length = strcspn(rest, ",");
             size_t bare = length > 0 && rest[length - 1] == '/' ? length - 1 : length;
@@ -142,15 +142,16 @@ static bool same_text(const char *a, const char *b) { return strcmp(a, b) == 0; 
 static bool compare(char **argv, const char *flag, const char *variable, const char *planned,
                     bool (*same)(const char *, const char *))
 {
-    const char *said = etcd_says(argv, flag, variable);
+    const char *actual = etcd_setting_value(argv, flag, variable);
 
-    if (said == NULL) /* etcd's default would differ from the plan */
+    if (actual == NULL) /* etcd's default would differ from the plan */
         return planned[0] == '\0' || setenv(variable, planned, 1) == 0;
-    if (planned[0] != '\0' ? same(said, planned) : strcmp(flag, "advertise-client-urls") == 0)
+    if (planned[0] != '\0' ? same(actual, planned) : strcmp(flag, "advertise-client-urls") == 0)
         return true;
-    say("refused: etcd's --", flag, " does not match the start plan. Seen: etcd has \"", said,
-        "\", and the plan has \"", planned,
-        "\". Next: give etcd and the agent the same value; otherwise the plan describes a different member", END);
+    print_message("refused: etcd's --", flag, " does not match the start plan. Seen: etcd has \"", actual,
+                  "\", and the plan has \"", planned,
+                  "\". Next: give etcd and the agent the same value; otherwise the plan describes a different member",
+                  END);
     return false;
 }
 
@@ -159,21 +160,22 @@ static bool compare(char **argv, const char *flag, const char *variable, const c
  * members reject writes. A NULL `actual` means that the quota is not set. That is 2 GiB if `is_complete` says that we
  * see all of etcd's settings; a script may add more.
  */
-static bool fits_quota(const struct launch_plan *plan, const char *said, bool is_all)
+static bool fits_quota(const struct launch_plan *plan, const char *actual, bool is_complete)
 {
-    struct etcd_flags flags = {.is_whole = is_all};
+    struct etcd_flags flags = {.is_whole = is_complete};
     long long database_bytes = read_digits(plan->database_bytes, NULL);
     int64_t quota_bytes;
 
-    if (said != NULL)
-        etcd_flags_take(&flags, "--quota-backend-bytes", said);
+    if (actual != NULL)
+        etcd_flags_take(&flags, "--quota-backend-bytes", actual);
     quota_bytes = etcd_flags_quota(&flags);
     if (database_bytes <= 0 || quota_bytes == 0 || quota_bytes > database_bytes)
         return true;
-    say("refused: etcd's quota is below the database size, which would stop all writes (NOSPACE). Seen: the database "
+    print_message(
+        "refused: etcd's quota is below the database size, which would stop all writes (NOSPACE). Seen: the database "
         "is ",
         plan->database_bytes, " bytes, and --quota-backend-bytes is ",
-        said != NULL && strcmp(said, "0") != 0 ? said : "not set (2 GiB)",
+        actual != NULL && strcmp(actual, "0") != 0 ? actual : "not set (2 GiB)",
         ". Next: start this etcd with the same quota as the other members", END);
     return false;
 }
@@ -185,7 +187,8 @@ static bool refuse_misleading(const char *setting, const char *where)
 
     memcpy(name, setting, strnlen(setting, sizeof name - 1));
     name[strcspn(name, "=")] = '\0';
-    say("refused: ", name,
+    print_message(
+        "refused: ", name,
         " would bootstrap or discover a cluster outside the start plan, or start no member. Next: remove it from "
         "etcd's ",
         where, END);
@@ -194,7 +197,7 @@ static bool refuse_misleading(const char *setting, const char *where)
 
 static bool refuse_forbidden(char **argv)
 {
-    const char *config = etcd_says(argv, "config-file", "ETCD_CONFIG_FILE");
+    const char *config = etcd_setting_value(argv, "config-file", "ETCD_CONFIG_FILE");
 
     for (size_t i = 1; argv[i] != NULL; i++)
         if (etcd_flag_misleads(argv[i], argv[i + 1]))
@@ -203,8 +206,8 @@ static bool refuse_forbidden(char **argv)
         if (etcd_variable_misleads(*variable))
             return refuse_misleading(*variable, "environment");
     if (config != NULL && !etcd_config_is_planned(config, plan_directory())) {
-        say("refused: with --config-file, etcd ignores all flags and environment variables. Seen: ", config,
-            ". Next: use ", plan_directory(), "/" ETCD_CONFIG_NAME " (init --render-config), or flags", END);
+        print_message("refused: with --config-file, etcd ignores all flags and environment variables. Seen: ", config,
+                      ". Next: use ", plan_directory(), "/" ETCD_CONFIG_NAME " (init --render-config), or flags", END);
         return false;
     }
     return true;
@@ -230,17 +233,18 @@ static size_t script_index(char **argv)
 }
 
 /* Splits a script of literal words into an argv. If it has any shell syntax, prints a refusal and returns NULL. */
-static char **literal_words(const char *script)
+static char **split_literal_script(const char *script)
 {
     size_t count = 0, length = strlen(script);
     char *copy = join3(script, "", ""), *at = copy;
-    char **words = take((length / 2 + 2) * sizeof *words);
+    char **args = arena_alloc((length / 2 + 2) * sizeof *args);
 
-    if (copy == NULL || words == NULL)
+    if (copy == NULL || args == NULL)
         return NULL;
-    memset(words, 0, (length / 2 + 2) * sizeof *words);
+    memset(args, 0, (length / 2 + 2) * sizeof *args);
     if (strpbrk(script, "$`\"'\\*?[]{}()<>|&;~#!") != NULL) {
-        say("refused: a shell script with quotes, variables or other shell syntax cannot be rewritten safely. Seen: ",
+        print_message(
+            "refused: a shell script with quotes, variables or other shell syntax cannot be rewritten safely. Seen: ",
             script, " . Next: call etcd without a shell: etcd-usher-exec -- etcd FLAGS...", END);
         return NULL;
     }
@@ -248,14 +252,14 @@ static char **literal_words(const char *script)
         at += strspn(at, " \t\n");
         if (*at == '\0')
             break;
-        words[count++] = at;
+        args[count++] = at;
         at += strcspn(at, " \t\n");
         if (*at != '\0')
             *at++ = '\0';
     }
-    if (count > 0 && strcmp(words[0], "exec") == 0)
-        words++;
-    return words;
+    if (count > 0 && strcmp(args[0], "exec") == 0)
+        args++;
+    return args;
 }
 
 const char *program_of(char **argv)
@@ -277,16 +281,16 @@ const char *program_of(char **argv)
     return program;
 }
 
-static char *join_words(char **words)
+static char *join_args(char **args)
 {
     char *script = join3("exec", "", "");
 
-    for (size_t i = 0; words[i] != NULL && script != NULL; i++)
-        script = join3(script, " ", words[i]);
+    for (size_t i = 0; args[i] != NULL && script != NULL; i++)
+        script = join3(script, " ", args[i]);
     return script;
 }
 
-bool rewrite_words(const struct launch_plan *plan, char **argv)
+bool rewrite_args(const struct launch_plan *plan, char **args)
 {
     const struct etcd_setting all[] = {
         {"initial-cluster", "ETCD_INITIAL_CLUSTER", plan->initial_cluster},
@@ -294,42 +298,43 @@ bool rewrite_words(const struct launch_plan *plan, char **argv)
         {"initial-cluster-token", "ETCD_INITIAL_CLUSTER_TOKEN", plan->token},
     };
 
-    if (!refuse_forbidden(argv))
+    if (!refuse_forbidden(args))
         return false;
-    if (etcd_says(argv, "config-file", "ETCD_CONFIG_FILE") != NULL) /* our own etcd.json has all settings */
+    if (etcd_setting_value(args, "config-file", "ETCD_CONFIG_FILE") != NULL) /* our own etcd.json has all settings */
         return plan->quota_bytes[0] == '\0' || fits_quota(plan, plan->quota_bytes, true);
-    if (!compare(argv, "name", "ETCD_NAME", plan->name, same_text) ||
-        !compare(argv, "data-dir", "ETCD_DATA_DIR", plan->data_dir, same_path) ||
-        !compare(argv, "wal-dir", "ETCD_WAL_DIR", plan->wal_dir, same_path) ||
-        !compare(argv, "initial-advertise-peer-urls", "ETCD_INITIAL_ADVERTISE_PEER_URLS", plan->peer_urls, same_urls) ||
-        !compare(argv, "advertise-client-urls", "ETCD_ADVERTISE_CLIENT_URLS", plan->client_urls, same_urls) ||
-        !fits_quota(plan, etcd_says(argv, etcd_flag_name(FLAG_QUOTA), "ETCD_QUOTA_BACKEND_BYTES"), is_etcd(argv[0])))
+    if (!compare(args, "name", "ETCD_NAME", plan->name, same_text) ||
+        !compare(args, "data-dir", "ETCD_DATA_DIR", plan->data_dir, same_path) ||
+        !compare(args, "wal-dir", "ETCD_WAL_DIR", plan->wal_dir, same_path) ||
+        !compare(args, "initial-advertise-peer-urls", "ETCD_INITIAL_ADVERTISE_PEER_URLS", plan->peer_urls, same_urls) ||
+        !compare(args, "advertise-client-urls", "ETCD_ADVERTISE_CLIENT_URLS", plan->client_urls, same_urls) ||
+        !fits_quota(plan, etcd_setting_value(args, etcd_flag_name(FLAG_QUOTA), "ETCD_QUOTA_BACKEND_BYTES"),
+                    is_etcd(args[0])))
         return false;
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
-        if (!replace_setting(argv, &all[i])) {
-            say("out of memory", END);
+        if (!replace_setting(args, &all[i])) {
+            print_message("out of memory", END);
             return false;
         }
     return true;
 }
 
-char **words_of(char **argv)
+char **etcd_args_of(char **argv)
 {
     size_t script = script_index(argv);
-    char **words = script == 0 ? argv : literal_words(argv[script]);
+    char **args = script == 0 ? argv : split_literal_script(argv[script]);
 
-    return words != NULL && words[0] != NULL ? words : NULL;
+    return args != NULL && args[0] != NULL ? args : NULL;
 }
 
 bool rewrite_for_plan(const struct launch_plan *plan, char **argv)
 {
     size_t script = script_index(argv);
-    char **words = words_of(argv);
+    char **args = etcd_args_of(argv);
 
-    if (words == NULL || !rewrite_words(plan, words))
+    if (args == NULL || !rewrite_args(plan, args))
         return false;
     if (script == 0)
         return true;
-    argv[script] = join_words(words);
+    argv[script] = join_args(args);
     return argv[script] != NULL;
 }

@@ -57,7 +57,7 @@ static bool can_bind(const struct listeners *listeners, const char *url, const c
     if (!read_address(host, &address, &address_length)) {
         if (strchr(host, '%') != NULL) /* an IPv6 address with a zone is not checked */
             return true;
-        say("expected IP in URL for binding (", url, ") of --", flag, END);
+        print_message("expected IP in URL for binding (", url, ") of --", flag, END);
         return false;
     }
     fd = socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -70,7 +70,7 @@ static bool can_bind(const struct listeners *listeners, const char *url, const c
     close(fd);
     if (problem == 0)
         return true;
-    say("cannot listen on ", url, " of --", flag, ": ", strerror(problem), END);
+    print_message("cannot listen on ", url, " of --", flag, ": ", strerror(problem), END);
     return false;
 }
 
@@ -111,12 +111,12 @@ static enum trial_setup move_url(struct listeners *listeners, char *url, const c
 }
 
 /* etcd exits if a setting is given both as a flag and as a variable. The trial has to fail in the same way. */
-static bool override(char **words, const struct etcd_setting *setting)
+static bool override(char **args, const struct etcd_setting *setting)
 {
     const char *variable = getenv(setting->variable);
     bool was_set = variable != NULL && variable[0] != '\0';
 
-    return setting->value != NULL && replace_setting(words, setting) &&
+    return setting->value != NULL && replace_setting(args, setting) &&
            (!was_set || setenv(setting->variable, setting->value, 1) == 0);
 }
 
@@ -132,9 +132,9 @@ static char *trim(char *text)
 
 /* `setting->value` is etcd's default, or "" if it has none. The default ports are not checked: `ask-version` may not
  * have been given the flags. */
-static enum trial_setup move_listeners(struct listeners *listeners, char **words, const struct etcd_setting *setting)
+static enum trial_setup move_listeners(struct listeners *listeners, char **args, const struct etcd_setting *setting)
 {
-    const char *urls = etcd_says(words, setting->flag, setting->variable), *moved = "";
+    const char *urls = etcd_setting_value(args, setting->flag, setting->variable), *moved = "";
     char *rest;
 
     if (urls == NULL && setting->value[0] != '\0') {
@@ -153,20 +153,20 @@ static enum trial_setup move_listeners(struct listeners *listeners, char **words
             moved = join3(moved, url, rest != NULL ? "," : "");
         }
     }
-    return override(words, &(struct etcd_setting){setting->flag, setting->variable, moved}) ? TRIAL_READY
-                                                                                            : TRIAL_NOT_POSSIBLE;
+    return override(args, &(struct etcd_setting){setting->flag, setting->variable, moved}) ? TRIAL_READY
+                                                                                           : TRIAL_NOT_POSSIBLE;
 }
 
 /* Its value is not parsed: a check that is too lenient cannot refuse a working etcd. */
-static bool mentions_reuse_port(char **words)
+static bool mentions_reuse_port(char **args)
 {
-    for (size_t i = 1; words[i] != NULL; i++)
-        if (strstr(words[i], "-socket-reuse-port") != NULL)
+    for (size_t i = 1; args[i] != NULL; i++)
+        if (strstr(args[i], "-socket-reuse-port") != NULL)
             return true;
     return getenv("ETCD_SOCKET_REUSE_PORT") != NULL;
 }
 
-enum trial_setup rewrite_for_trial(const struct launch_plan *plan, char **words, const char *folder)
+enum trial_setup rewrite_for_trial(const struct launch_plan *plan, char **args, const char *directory)
 {
     static const char nowhere[] = "http://127.0.0.1:1"; /* appears only in its own member list, and is never dialed */
     static const struct etcd_setting listen_flags[] = {
@@ -175,25 +175,25 @@ enum trial_setup rewrite_for_trial(const struct launch_plan *plan, char **words,
         {"listen-client-http-urls", "ETCD_LISTEN_CLIENT_HTTP_URLS", ""},
         {"listen-metrics-urls", "ETCD_LISTEN_METRICS_URLS", ""},
     };
-    bool tells_clients = etcd_says(words, "advertise-client-urls", "ETCD_ADVERTISE_CLIENT_URLS") != NULL ||
-                         etcd_says(words, "listen-client-urls", "ETCD_LISTEN_CLIENT_URLS") == NULL;
+    bool advertises_clients = etcd_setting_value(args, "advertise-client-urls", "ETCD_ADVERTISE_CLIENT_URLS") != NULL ||
+                              etcd_setting_value(args, "listen-client-urls", "ETCD_LISTEN_CLIENT_URLS") == NULL;
     const struct etcd_setting all[] = {
-        {"data-dir", "ETCD_DATA_DIR", folder},
+        {"data-dir", "ETCD_DATA_DIR", directory},
         {"initial-advertise-peer-urls", "ETCD_INITIAL_ADVERTISE_PEER_URLS", nowhere},
         {"initial-cluster", "ETCD_INITIAL_CLUSTER", join3(plan->name, "=", nowhere)},
         {"initial-cluster-state", "ETCD_INITIAL_CLUSTER_STATE", "new"},
         {"initial-cluster-token", "ETCD_INITIAL_CLUSTER_TOKEN", "etcd-usher-trial"},
-        {"wal-dir", "ETCD_WAL_DIR", plan->wal_dir[0] != '\0' ? join3(plan->wal_dir, TRIAL_FOLDER, "") : ""},
-        {"advertise-client-urls", "ETCD_ADVERTISE_CLIENT_URLS", tells_clients ? nowhere : ""},
+        {"wal-dir", "ETCD_WAL_DIR", plan->wal_dir[0] != '\0' ? join3(plan->wal_dir, TRIAL_DIRECTORY, "") : ""},
+        {"advertise-client-urls", "ETCD_ADVERTISE_CLIENT_URLS", advertises_clients ? nowhere : ""},
     };
-    struct listeners listeners = {.reuses_ports = mentions_reuse_port(words)};
+    struct listeners listeners = {.reuses_ports = mentions_reuse_port(args)};
     enum trial_setup setup = TRIAL_READY;
 
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
-        if (all[i].value == NULL || (all[i].value[0] != '\0' && !override(words, &all[i])))
+        if (all[i].value == NULL || (all[i].value[0] != '\0' && !override(args, &all[i])))
             return TRIAL_NOT_POSSIBLE;
     for (size_t i = 0; i < sizeof listen_flags / sizeof listen_flags[0] && setup == TRIAL_READY; i++)
-        setup = move_listeners(&listeners, words, &listen_flags[i]);
+        setup = move_listeners(&listeners, args, &listen_flags[i]);
     return setup;
 }
 

@@ -14,7 +14,7 @@ enum { STOP_SIGNAL_WAIT_S = 30 };
 /* Created by the preStop hook, in the plan directory. */
 static const char hook_file[] = "stop-hook-ran";
 
-void announce_stop_hook(void) { (void)leave_in_plan_directory(hook_file, ""); }
+void announce_stop_hook(void) { (void)write_in_plan_directory(hook_file, ""); }
 
 /* True if the hook has run since the last call. */
 static bool take_stop_hook(void)
@@ -46,11 +46,11 @@ static pid_t start_child(char **argv, const sigset_t *old_mask)
         sigprocmask(SIG_SETMASK, old_mask, NULL);
         stop_socket_arm();
         execvp(argv[0], argv);
-        say("cannot start ", argv[0], END);
+        print_message("cannot start ", argv[0], END);
         _exit(127);
     }
     if (child < 0)
-        say("cannot fork", END);
+        print_message("cannot fork", END);
     return child;
 }
 
@@ -67,7 +67,7 @@ static int exit_code_of(int status)
  * Reaps children, and returns etcd's exit status, or -1 if it still runs. Sends etcd SIGTERM once the leave request has
  * finished.
  */
-static int reap(pid_t child, pid_t *asker)
+static int reap(pid_t child, pid_t *leave_child)
 {
     int status, result = -1;
     pid_t ended;
@@ -75,8 +75,8 @@ static int reap(pid_t child, pid_t *asker)
     while ((ended = waitpid(-1, &status, WNOHANG)) > 0) {
         if (ended == child)
             result = exit_code_of(status);
-        if (ended == *asker) {
-            *asker = -1;
+        if (ended == *leave_child) {
+            *leave_child = -1;
             if (result < 0)
                 kill(child, SIGTERM);
         }
@@ -87,24 +87,24 @@ static int reap(pid_t child, pid_t *asker)
 /* The leave request runs in its own child, so that etcd's exit and further signals are still handled meanwhile. */
 static pid_t start_leave(void)
 {
-    pid_t asker = fork();
+    pid_t leave_child = fork();
 
-    if (asker == 0)
+    if (leave_child == 0)
         _exit(control_leave(leave_limit_ms()) < 0 ? 1 : 0);
-    return asker;
+    return leave_child;
 }
 
 struct supervisor {
     char **argv;
     sigset_t old_mask;
-    pid_t child, asker;
+    pid_t child, leave_child;
     bool is_stopping, restarts;
 };
 
 /* Returns the exit status for main, or -1 if etcd still runs, or runs again. */
 static int take_exits(struct supervisor *self)
 {
-    int result = reap(self->child, &self->asker);
+    int result = reap(self->child, &self->leave_child);
     bool has_hook_run;
 
     if (result < 0)
@@ -115,9 +115,9 @@ static int take_exits(struct supervisor *self)
         self->child = start_child(self->argv, &self->old_mask);
         return self->child < 0 ? EXIT_FAILED : -1;
     }
-    if (self->asker > 0)
-        kill(self->asker, SIGKILL);
-    last_words_finish();
+    if (self->leave_child > 0)
+        kill(self->leave_child, SIGKILL);
+    exit_log_finish();
     if (has_hook_run && !self->is_stopping)
         await_stop_signal();
     return result;
@@ -127,7 +127,7 @@ static void begin_restart(struct supervisor *self)
 {
     if (!restart_socket_take() || self->is_stopping)
         return;
-    say("restarting etcd at the request of the sidecar", END);
+    print_message("restarting etcd at the request of the sidecar", END);
     self->restarts = true;
     kill(self->child, SIGTERM);
 }
@@ -156,11 +156,11 @@ int supervise(char **argv, bool leaves_first)
                 return result;
         } else if (signal_number == SIGIO) {
             begin_restart(&self);
-        } else if (signal_number == SIGTERM && self.asker == 0 && leaves_first) {
-            self.asker = start_leave();
-            if (self.asker < 0)
+        } else if (signal_number == SIGTERM && self.leave_child == 0 && leaves_first) {
+            self.leave_child = start_leave();
+            if (self.leave_child < 0)
                 kill(self.child, SIGTERM);
-        } else if (signal_number > 0 && (signal_number != SIGTERM || self.asker < 0 || !leaves_first)) {
+        } else if (signal_number > 0 && (signal_number != SIGTERM || self.leave_child < 0 || !leaves_first)) {
             kill(self.child, signal_number);
         } else if (signal_number < 0 && errno != EINTR) {
             return EXIT_FAILED;

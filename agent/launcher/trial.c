@@ -27,7 +27,7 @@ enum {
     LIMIT_MS = 15 * 1000,
     SETTLE_MS = 200, /* an unreadable server certificate makes etcd exit right after it reports readiness */
     STEP_MS = 20,
-    FOLDERS_MAX = 16,
+    OPEN_DIRECTORIES_MAX = 16,
     CANNOT_TRY = 99
 };
 
@@ -38,7 +38,7 @@ static int remove_entry(const char *path, const struct stat *entry, int kind, st
     return 0;
 }
 
-void remove_folder(const char *path) { (void)nftw(path, remove_entry, FOLDERS_MAX, FTW_DEPTH | FTW_PHYS); }
+void remove_tree(const char *path) { (void)nftw(path, remove_entry, OPEN_DIRECTORIES_MAX, FTW_DEPTH | FTW_PHYS); }
 
 /* Opens an abstract socket for the readiness notification that etcd sends to systemd. */
 static int open_notify(char out_name[16])
@@ -64,46 +64,46 @@ static int open_notify(char out_name[16])
 /* With a config file etcd ignores its flags and variables. The file does not exist before the member is added, so the
  * trial uses the variables that it will be rendered from. Before `init` there is no plan, and those are our own, since
  * both run in one unit. */
-static bool use_config_variables(const struct launch_plan *plan, char **words)
+static bool use_config_variables(const struct launch_plan *plan, char **args)
 {
-    words[1] = NULL;
+    args[1] = NULL;
     return (plan->state[0] == '\0' || load_config_variables()) && unsetenv("ETCD_CONFIG_FILE") == 0;
 }
 
-static _Noreturn void become_tried(const struct launch_plan *plan, char **argv, const char *folder, const char *notify,
-                                   int out)
+static _Noreturn void exec_trial(const struct launch_plan *plan, char **argv, const char *directory, const char *notify,
+                                 int out)
 {
     enum trial_setup setup;
     const char *config;
-    char **words;
+    char **args;
 
     signal(SIGTERM, SIG_DFL);
     signal(SIGINT, SIG_DFL);
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || dup2(out, STDERR_FILENO) < 0 || dup2(out, STDOUT_FILENO) < 0 ||
         setenv("NOTIFY_SOCKET", notify, 1) != 0)
         _exit(CANNOT_TRY);
-    words = words_of(argv);
-    config = words != NULL ? etcd_says(words, "config-file", "ETCD_CONFIG_FILE") : NULL;
+    args = etcd_args_of(argv);
+    config = args != NULL ? etcd_setting_value(args, "config-file", "ETCD_CONFIG_FILE") : NULL;
     if (config != NULL && etcd_config_is_planned(config, plan_directory())) {
-        if (!use_config_variables(plan, words))
+        if (!use_config_variables(plan, args))
             _exit(CANNOT_TRY);
-        if (!rewrite_words(plan, words))
+        if (!rewrite_args(plan, args))
             _exit(EXIT_FAILED); /* not final: the agent's variables can change while we wait */
-    } else if (words == NULL || !rewrite_words(plan, words)) {
+    } else if (args == NULL || !rewrite_args(plan, args)) {
         _exit(EXIT_REFUSED);
     }
-    setup = rewrite_for_trial(plan, words, folder);
+    setup = rewrite_for_trial(plan, args, directory);
     if (setup != TRIAL_READY)
         _exit(setup == TRIAL_CANNOT_START ? EXIT_FAILED : CANNOT_TRY);
-    execvp(words[0], words);
-    say("cannot start ", words[0], ": ", strerror(errno), END);
+    execvp(args[0], args);
+    print_message("cannot start ", args[0], ": ", strerror(errno), END);
     _exit(EXIT_FAILED);
 }
 
 enum verdict { VERDICT_UNKNOWN = 0, VERDICT_WORKS, VERDICT_FAILS, VERDICT_REFUSED };
 
 /* The result is unknown if etcd was killed from outside, or the trial could not be set up. */
-static enum verdict judge_end(int status)
+static enum verdict judge_exit(int status)
 {
     int code = WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_DONE;
 
@@ -113,7 +113,7 @@ static enum verdict judge_end(int status)
 }
 
 /* Waits until etcd exits, is ready, or times out. */
-static enum verdict watch(pid_t child, int output, int notify, struct last_words *words,
+static enum verdict watch(pid_t child, int output, int notify, struct exit_log *capture,
                           const volatile sig_atomic_t *stop_signal)
 {
     long long until_ms = now_ms() + LIMIT_MS;
@@ -126,9 +126,9 @@ static enum verdict watch(pid_t child, int output, int notify, struct last_words
         ssize_t count;
         bool has_ended = waitpid(child, &status, WNOHANG) == child;
         while ((count = read(output, text, sizeof text)) > 0)
-            last_words_take(words, text, (size_t)count);
+            exit_log_feed(capture, text, (size_t)count);
         if (has_ended)
-            return judge_end(status);
+            return judge_exit(status);
         if (!is_up && recv(notify, text, sizeof text, 0) > 0) {
             is_up = true;
             until_ms = now_ms() + SETTLE_MS;
@@ -142,31 +142,31 @@ static enum verdict watch(pid_t child, int output, int notify, struct last_words
     return is_up ? VERDICT_WORKS : VERDICT_UNKNOWN;
 }
 
-static enum verdict run(const struct launch_plan *plan, char **argv, const char *folder, struct last_words *words,
+static enum verdict run(const struct launch_plan *plan, char **argv, const char *directory, struct exit_log *capture,
                         const volatile sig_atomic_t *stop_signal)
 {
     enum verdict verdict = VERDICT_UNKNOWN;
     char name[16];
-    int ends[2], notify = open_notify(name);
+    int pipe_fds[2], notify = open_notify(name);
     pid_t child;
 
-    if (notify < 0 || pipe2(ends, O_CLOEXEC) != 0) {
+    if (notify < 0 || pipe2(pipe_fds, O_CLOEXEC) != 0) {
         if (notify >= 0)
             close(notify);
         return verdict;
     }
     child = fork();
     if (child == 0)
-        become_tried(plan, argv, folder, name, ends[1]);
-    close(ends[1]);
-    if (child > 0 && fcntl(ends[0], F_SETFL, O_NONBLOCK) == 0)
-        verdict = watch(child, ends[0], notify, words, stop_signal);
-    close(ends[0]);
+        exec_trial(plan, argv, directory, name, pipe_fds[1]);
+    close(pipe_fds[1]);
+    if (child > 0 && fcntl(pipe_fds[0], F_SETFL, O_NONBLOCK) == 0)
+        verdict = watch(child, pipe_fds[0], notify, capture, stop_signal);
+    close(pipe_fds[0]);
     close(notify);
     return verdict;
 }
 
-enum { TEXT_BYTES = WORDS_BYTES + 32 }; /* longer than any path */
+enum { TEXT_BYTES = LOG_LINE_BYTES + 32 }; /* longer than any path */
 
 /* Returns false if the result is too long. */
 static bool join(char out[TEXT_BYTES], const char *text, const char *ending)
@@ -181,52 +181,52 @@ static bool join(char out[TEXT_BYTES], const char *text, const char *ending)
 }
 
 /* Also called before a trial, because a killed one leaves its directories behind. */
-static void remove_folders(const struct launch_plan *plan, const char *folder)
+static void remove_trial_directories(const struct launch_plan *plan, const char *directory)
 {
-    char wal_folder[TEXT_BYTES];
+    char wal_directory[TEXT_BYTES];
 
-    remove_folder(folder);
-    if (plan->wal_dir[0] != '\0' && join(wal_folder, plan->wal_dir, TRIAL_FOLDER))
-        remove_folder(wal_folder);
+    remove_tree(directory);
+    if (plan->wal_dir[0] != '\0' && join(wal_directory, plan->wal_dir, TRIAL_DIRECTORY))
+        remove_tree(wal_directory);
 }
 
-bool try_etcd(const struct launch_plan *plan, char **argv, const volatile sig_atomic_t *stop_signal)
+bool run_trial(const struct launch_plan *plan, char **argv, const volatile sig_atomic_t *stop_signal)
 {
     static const char *const texts[] = {ETCD_TRIAL_UNKNOWN "\n", ETCD_TRIAL_WORKS "\n", ETCD_TRIAL_FAILS "\n",
                                         ETCD_TRIAL_FAILS "\n"};
-    static struct last_words words;
+    static struct exit_log capture;
     const char *program = program_of(argv);
     int lock = open(plan->data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    char folder[TEXT_BYTES], told[TEXT_BYTES];
+    char directory[TEXT_BYTES], report[TEXT_BYTES];
     enum verdict verdict = VERDICT_UNKNOWN;
 
-    words = (struct last_words){0};
+    capture = (struct exit_log){0};
     /* The units of etcd and of its sidecar may both run a trial at the same time. */
     if (lock >= 0 && flock(lock, LOCK_EX) == 0 && program != NULL && is_etcd(program) &&
-        join(folder, plan->data_dir, "/" TRIAL_FOLDER)) {
-        remove_folders(plan, folder);
-        verdict = run(plan, argv, folder, &words, stop_signal);
-        remove_folders(plan, folder);
+        join(directory, plan->data_dir, "/" TRIAL_DIRECTORY)) {
+        remove_trial_directories(plan, directory);
+        verdict = run(plan, argv, directory, &capture, stop_signal);
+        remove_trial_directories(plan, directory);
     }
     if (lock >= 0)
         close(lock);
-    if (join(told, texts[verdict], verdict >= VERDICT_FAILS ? last_words_told(&words) : ""))
-        (void)leave_in_plan_directory(ETCD_TRIAL_FILE, told);
+    if (join(report, texts[verdict], verdict >= VERDICT_FAILS ? exit_log_redacted(&capture) : ""))
+        (void)write_in_plan_directory(ETCD_TRIAL_FILE, report);
     return verdict != VERDICT_REFUSED;
 }
 
 /* The value that `init` will use: its own variable, else etcd's. If neither is set, `init` may get it as a flag that we
  * cannot see; then etcd's flag is assumed to agree with it. */
-static const char *setting(char **argv, const char *ours, const struct etcd_setting *etcds)
+static const char *setting(char **argv, const char *ours, const struct etcd_setting *fallback)
 {
     const char *value = getenv(ours);
 
     if (value == NULL || value[0] == '\0')
-        value = etcd_says(argv, etcds->flag, etcds->variable);
-    return value != NULL && value[0] != '\0' ? value : etcds->value;
+        value = etcd_setting_value(argv, fallback->flag, fallback->variable);
+    return value != NULL && value[0] != '\0' ? value : fallback->value;
 }
 
-void try_etcd_before_init(char **argv)
+void run_trial_before_init(char **argv)
 {
     static struct launch_plan plan;
     static const volatile sig_atomic_t no_signal;
@@ -242,7 +242,7 @@ void try_etcd_before_init(char **argv)
     plan.client_urls = setting(argv, "USHER_CLIENT_URL",
                                &(struct etcd_setting){"advertise-client-urls", "ETCD_ADVERTISE_CLIENT_URLS", ""});
     if (plan.data_dir[0] != '\0' && join(path, plan.data_dir, "/member") && access(path, F_OK) != 0)
-        (void)try_etcd(&plan, argv, &no_signal);
+        (void)run_trial(&plan, argv, &no_signal);
     else if (path_in_plan_directory(ETCD_TRIAL_FILE, path))
         (void)unlink(path); /* the result applied to an empty volume */
 }

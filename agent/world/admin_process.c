@@ -7,12 +7,12 @@
 
 #define OWN_PROGRAM "/proc/self/exe"
 
-enum { SLACK_MS = 5000, WORD_BYTES = 64, WORDS_MAX = 8 };
+enum { SLACK_MS = 5000, ARG_BYTES = 64, ARGS_MAX = 8 };
 
-bool order_process_begin(struct order_process **process, const struct settings *settings, const char *const words[],
+bool admin_process_begin(struct admin_process **process, const struct settings *settings, const char *const args[],
                          struct deadline deadline, struct usher_error *err)
 {
-    char texts[WORDS_MAX][PATH_BYTES] = {"etcd-usher"}, *argv[WORDS_MAX + 2] = {texts[0]};
+    char texts[ARGS_MAX][PATH_BYTES] = {"etcd-usher"}, *argv[ARGS_MAX + 2] = {texts[0]};
     char **environment = settings_environment(settings, environ);
     size_t count = 1;
     bool is_started;
@@ -23,25 +23,25 @@ bool order_process_begin(struct order_process **process, const struct settings *
         free(environment);
         return usher_error_set(err, "out of memory");
     }
-    for (size_t i = 0; words[i] != NULL && count < WORDS_MAX - 1; i++, count++) {
-        snprintf(texts[count], sizeof texts[count], "%s", words[i]);
+    for (size_t i = 0; args[i] != NULL && count < ARGS_MAX - 1; i++, count++) {
+        snprintf(texts[count], sizeof texts[count], "%s", args[i]);
         argv[count] = texts[count];
     }
-    snprintf(texts[count], WORD_BYTES, "--timeout=%lldms", (long long)deadline_left_ms(deadline) + 1);
+    snprintf(texts[count], ARG_BYTES, "--timeout=%lldms", (long long)deadline_left_ms(deadline) + 1);
     argv[count] = texts[count];
-    (*process)->name = words[0];
+    (*process)->name = args[0];
     is_started = child_start(&(*process)->child, OWN_PROGRAM, argv, environment,
                              deadline_in_ms(deadline_left_ms(deadline) + SLACK_MS), err);
-    (*process)->was_begun = is_started;
+    (*process)->was_started = is_started;
     free(environment);
     return is_started;
 }
 
 /* Sets err to the child's last error line, or all lines of a usage error, without the command's prefix. */
-static void last_words(const struct order_process *process, struct usher_error *err)
+static void read_last_error(const struct admin_process *process, struct usher_error *err)
 {
     const char *from = process->child.errors;
-    char before[WORD_BYTES], text[CHILD_WORDS_BYTES];
+    char before[ARG_BYTES], text[CHILD_WORDS_BYTES];
 
     snprintf(before, sizeof before, "etcd-usher %s: ", process->name);
     for (const char *next = from; (next = strstr(next, before)) != NULL;)
@@ -57,24 +57,24 @@ static void last_words(const struct order_process *process, struct usher_error *
                                               : "the process exited without an error message");
 }
 
-enum tri order_process_ask(struct order_process *process, struct usher_error *err)
+enum tri admin_process_poll(struct admin_process *process, struct usher_error *err)
 {
-    if (process == NULL || !process->was_begun || !child_has_ended(&process->child))
+    if (process == NULL || !process->was_started || !child_has_ended(&process->child))
         return TRI_UNKNOWN;
-    process->was_begun = false;
+    process->was_started = false;
     if (child_did_well(&process->child))
         return TRI_YES;
-    last_words(process, err);
+    read_last_error(process, err);
     return TRI_NO;
 }
 
-void order_process_end(struct order_process *process)
+void admin_process_stop(struct admin_process *process)
 {
     if (process != NULL)
         child_tell_to_end(&process->child);
 }
 
-void order_process_free(struct order_process *process)
+void admin_process_free(struct admin_process *process)
 {
     if (process != NULL)
         child_done(&process->child);

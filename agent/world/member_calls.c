@@ -73,14 +73,14 @@ void world_update_peer_urls(void *self, const char *address, struct member_id id
     bounded_text_done(&body);
 }
 
-void world_nudge(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
+void world_propose_noop(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
 {
     struct real_world *real = self;
     etcd_client_call(&real->client, address, "/v3/maintenance/alarm", "{\"action\":\"GET\"}", REPLY_HEADER, deadline,
                      out);
 }
 
-void world_recount(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
+void world_refresh_free_pages(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
 {
     struct real_world *real = self;
     etcd_client_call(&real->client, address, "/v3/lease/grant", "{\"TTL\":\"1\"}", REPLY_HEADER, deadline, out);

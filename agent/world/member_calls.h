@@ -19,7 +19,7 @@ void world_move_leader(void *self, const char *address, struct member_id to, str
                        struct etcd_answer *out);
 void world_update_peer_urls(void *self, const char *address, struct member_id id, const struct url_list *peer_urls,
                             struct deadline deadline, struct etcd_answer *out);
-void world_nudge(void *self, const char *address, struct deadline deadline, struct etcd_answer *out);
-void world_recount(void *self, const char *address, struct deadline deadline, struct etcd_answer *out);
+void world_propose_noop(void *self, const char *address, struct deadline deadline, struct etcd_answer *out);
+void world_refresh_free_pages(void *self, const char *address, struct deadline deadline, struct etcd_answer *out);
 
 #endif

@@ -5,14 +5,14 @@
 #include "usher/record/taken_snapshot_json.h"
 #include "usher/util/log.h"
 
-bool snapshot_process_begin(struct order_process **process, const struct settings *settings, struct member_id from,
+bool snapshot_process_begin(struct admin_process **process, const struct settings *settings, struct member_id from,
                             struct deadline deadline, struct usher_error *err)
 {
     char member[ID_TEXT_BYTES];
-    const char *const words[] = {"snapshot", settings->snapshot_to, member, "--output=json", NULL};
+    const char *const args[] = {"snapshot", settings->snapshot_to, member, "--output=json", NULL};
 
     id_to_hex(from.value, member);
-    return order_process_begin(process, settings, words, deadline, err);
+    return admin_process_begin(process, settings, args, deadline, err);
 }
 
 static void log_warnings(const char *errors)
@@ -25,15 +25,15 @@ static void log_warnings(const char *errors)
     }
 }
 
-enum snapshot_progress snapshot_process_ask(struct order_process *process, struct taken_snapshot *out,
-                                            struct usher_error *err)
+enum snapshot_progress snapshot_process_poll(struct admin_process *process, struct taken_snapshot *out,
+                                             struct usher_error *err)
 {
     json_t *line;
     bool is_read;
 
-    if (process == NULL || !process->was_begun)
+    if (process == NULL || !process->was_started)
         return SNAPSHOT_PROGRESS_UNKNOWN;
-    switch (order_process_ask(process, err)) {
+    switch (admin_process_poll(process, err)) {
     case TRI_YES:
         break;
     case TRI_NO:

@@ -6,9 +6,9 @@
 #include "usher/io/world.h"
 
 /* These implement begin_snapshot and ask_snapshot of struct world. */
-USHER_MUST_CHECK bool snapshot_process_begin(struct order_process **process, const struct settings *settings,
+USHER_MUST_CHECK bool snapshot_process_begin(struct admin_process **process, const struct settings *settings,
                                              struct member_id from, struct deadline deadline, struct usher_error *err);
-enum snapshot_progress snapshot_process_ask(struct order_process *process_or_null, struct taken_snapshot *out,
-                                            struct usher_error *err);
+enum snapshot_progress snapshot_process_poll(struct admin_process *process_or_null, struct taken_snapshot *out,
+                                             struct usher_error *err);
 
 #endif

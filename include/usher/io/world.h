@@ -352,7 +352,7 @@ struct world {
      * progress. A failed download is retried after a delay. Never returns READY: check for the file instead. If NULL,
      * nothing is downloaded and no cluster is bootstrapped.
      */
-    enum restore_state (*fetch)(void *self, const char *path, char out_words[RESTORE_WORDS_BYTES]);
+    enum restore_state (*fetch)(void *self, const char *path, char out_text[RESTORE_WORDS_BYTES]);
 
     /*
      * Checks the integrity of the data by reading it as etcd would, while no etcd has it open (disk/data_health.h). If

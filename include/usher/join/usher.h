@@ -57,8 +57,8 @@ struct usher {
     int64_t waiting_since_ms, last_wait_line_ms;
     bool is_held;                   /* the last decision waits, refuses or holds etcd: nothing is urgent */
     enum reason facts_saved_for;    /* the decision that facts.json in the plan directory shows */
-    enum reason last_said;          /* the last decision that was logged; UNKNOWN after a wait */
-    bool last_said_had_permit;      /* that message named a permit that would help */
+    enum reason last_logged;        /* the last decision that was logged; UNKNOWN after a wait */
+    bool last_logged_had_permit;    /* that message named a permit that would help */
     int64_t record_unread_since_ms; /* -1 = the last read succeeded, or none was tried */
     int64_t looking_since_ms;       /* start of the state that J3 and J14 time; -1 = none */
     int64_t our_removal_at_ms;      /* our last REMOVE of our own entry; -1 = none */

@@ -8,7 +8,7 @@
 #include "usher/core/cluster/member_list.h"
 
 /* One member of the last list. An unresponsive member is assumed to run the version that it last reported. */
-struct told_version {
+struct reported_version {
     struct member_id member;
     char version[VERSION_BYTES]; /* "" = never reported */
     bool was_asked;              /* it has reported, or was queried directly, outside a poll */
@@ -22,7 +22,7 @@ struct version_watch {
     struct cluster_id cluster;
     char downgrade_to[VERSION_BYTES]; /* last reported downgrade target (3.6 and later); "" = none */
     size_t count;
-    struct told_version told[MEMBERS_MAX];
+    struct reported_version reported[MEMBERS_MAX];
 };
 
 #endif
