@@ -13,9 +13,9 @@
 
 enum client_state {
     CLIENT_FREE = 0,
-    CLIENT_ASKS,   /* its line is not whole yet */
-    CLIENT_WAITS,  /* for the verdict on leaving */
-    CLIENT_LEAVES, /* `done` is written; the rest of it goes out, then the end */
+    CLIENT_ASKS,   /* the request line is incomplete */
+    CLIENT_WAITS,  /* for the result of a leave request */
+    CLIENT_LEAVES, /* `done` is queued; close once it is sent */
 };
 
 struct client {
@@ -24,7 +24,7 @@ struct client {
     struct deadline deadline;
     size_t line_bytes;
     char line[CONTROL_REQUEST_BYTES];
-    uint64_t ticket, said; /* said = number of the last progress line that it got */
+    uint64_t ticket, said; /* said: number of the last progress line sent */
     struct bounded_text out;
     size_t sent_bytes;
 };
@@ -51,7 +51,7 @@ static void finish(struct client *client, enum usher_exit exit, const char *reas
     client->deadline = deadline_in_ms(CONTROL_REQUEST_MS);
 }
 
-/* False: it is gone, or memory was short. */
+/* Returns false if the client has disconnected, or if out of memory. */
 static bool flush(struct client *client)
 {
     while (client->sent_bytes < client->out.length_bytes) {
@@ -98,7 +98,7 @@ static void answer_line(struct control *control, struct client *client)
     client->ticket = leave_request_ask(control->parts.leave, is_order ? LEAVE_ASKED_ORDER : LEAVE_ASKED_HOOK);
 }
 
-/* False: the client is gone or talks too much. */
+/* Returns false if the client has disconnected, or its line is too long. */
 static bool take_line(struct control *control, struct client *client)
 {
     ssize_t got = recv(client->fd, client->line + client->line_bytes, sizeof client->line - client->line_bytes, 0);
@@ -133,8 +133,7 @@ static void tell_waiting(struct control *control, struct client *client)
                "the leave request timed out; check the member list to see whether the member was removed");
 }
 
-/* One that waits has nothing more to say: what it still sends is thrown away, so that the end of its stream can be seen
- * behind it. */
+/* Discards further input from a waiting client, so that EOF can be detected. */
 static bool is_gone(const struct client *client)
 {
     char bytes[CONTROL_REQUEST_BYTES];
@@ -215,7 +214,7 @@ int control_wait_ms(const struct control *control)
     return (int)wait_ms;
 }
 
-/* An etcd-usher that lives: whoever asks there to leave means that one's member. */
+/* Detects a running agent. Its socket must not be replaced: leave requests sent there are meant for its member. */
 static bool somebody_listens(const struct sockaddr_un *address)
 {
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -265,7 +264,7 @@ void control_free(struct control *control)
 {
     if (!control)
         return;
-    control_run(control); /* verdicts that are there go out */
+    control_run(control); /* send the results that are available */
     for (size_t i = 0; i < CONTROL_CLIENTS_MAX; i++) {
         struct client *client = &control->clients[i];
         if (client->state == CLIENT_FREE)

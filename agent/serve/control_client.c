@@ -79,13 +79,13 @@ static bool ask(struct asking *asking, const struct sockaddr_un *address, const 
     int length = snprintf(request, sizeof request, "%s\n", line);
     if (length < 0 || (size_t)length >= sizeof request)
         return usher_error_set(err, "the request is too long");
-    /* A fresh socket's buffer takes one short line whole. */
+    /* One short line always fits into the buffer of a new socket. */
     if (send(asking->fd, request, (size_t)length, MSG_NOSIGNAL) != length)
         return usher_error_errno(err, errno, "cannot send the request to the sidecar at %s", address->sun_path);
     return true;
 }
 
-/* "done <exit> <reason> <text>" after the word. */
+/* Parses what follows "done ": "<exit> <reason> <text>". */
 static bool read_done(char *rest, struct control_verdict *out_verdict, struct bounded_text *text_or_null,
                       struct usher_error *err)
 {
@@ -105,8 +105,7 @@ static bool read_done(char *rest, struct control_verdict *out_verdict, struct bo
     return true;
 }
 
-/* One whole line into asking->line, without its newline. Byte by byte: there are few of them, and nothing is read past
- * the line. */
+/* Reads one line, without its newline. Peeks first, so that nothing past the line is consumed. */
 static bool read_line(struct asking *asking, struct usher_error *err)
 {
     bounded_text_reset(&asking->line);

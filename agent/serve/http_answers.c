@@ -39,7 +39,7 @@ static struct MHD_Response *response_of(const char *body, size_t length_bytes, e
     return response;
 }
 
-/* Sends and forgets. NULL (no memory): the connection is closed, which a prober takes as a failure. */
+/* Queues and releases the response. If it is NULL (out of memory), the connection is closed, which fails a probe. */
 static enum MHD_Result send_once(struct MHD_Connection *connection, unsigned status, struct MHD_Response *response)
 {
     if (!response)
@@ -55,7 +55,7 @@ static enum MHD_Result send_text(struct MHD_Connection *connection, unsigned sta
     return send_once(connection, status, response_of(bounded_text_c(text), text->length_bytes, content));
 }
 
-/* -- the answers -- */
+/* -- responses -- */
 
 static bool has_argument(struct MHD_Connection *connection, const char *name)
 {
@@ -64,7 +64,7 @@ static bool has_argument(struct MHD_Connection *connection, const char *name)
 
 static enum MHD_Result answer_probe(struct http_server *server, struct MHD_Connection *connection, enum probe probe)
 {
-    /* The clock after the snapshot: a time in the snapshot must not lie in the future. */
+    /* Read the clock after the status, so that none of its timestamps is in the future. */
     uint32_t failed = probe_judge(&server->seen, probe, monotonic_ms());
     unsigned status = failed == 0 ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE;
     bool verbose = has_argument(connection, "verbose");
@@ -86,7 +86,7 @@ static enum MHD_Result answer_probe(struct http_server *server, struct MHD_Conne
     return MHD_queue_response(connection, status, kept->response);
 }
 
-/* How many, not who: anybody may ask here. */
+/* Exposes only the number of connections, not their addresses: this endpoint is unauthenticated. */
 static void read_clients(struct http_server *server)
 {
     net_clients_renew(&server->connected, "/proc/net", &server->seen.ports, monotonic_ms());
@@ -100,7 +100,8 @@ static enum MHD_Result answer_status(struct http_server *server, struct MHD_Conn
     struct usher_error err = {.exit = USHER_EXIT_FAILED};
     bounded_text_init(&text, ANSWER_MAX_BYTES);
     enum MHD_Result result = MHD_NO;
-    if (!has_argument(connection, "own")) /* another sidecar, in its round: this pod's own word is all that it wants */
+    /* ?own comes from another sidecar's round, which needs only this pod's data. */
+    if (!has_argument(connection, "own"))
         snapshot_board_look(server->parts.board);
     if (has_argument(connection, "reread"))
         snapshot_board_prompt(server->parts.board);
@@ -232,7 +233,7 @@ static enum MHD_Result answer_prestop(struct http_server *server, struct MHD_Con
                                    "too many requests to /prestop are already waiting; those are still being handled");
         place->ticket = leave_request_ask(server->parts.leave, LEAVE_ASKED_HTTP);
         place->since_ms = monotonic_ms();
-        place->has_answer = true; /* a ticket of 0 is a verdict that was there before */
+        place->has_answer = true; /* needed because the ticket can be 0 if a result already existed */
     }
     struct leave_verdict verdict;
     if (leave_request_verdict(server->parts.leave, place->ticket, &verdict)) {

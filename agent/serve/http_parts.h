@@ -1,5 +1,7 @@
-/* The HTTP server in two parts: http_server.c has its connections and their time, http_answers.c what each address
- * answers. Everything happens on the one thread that runs the server. */
+/*
+ * Internals of the HTTP server: http_server.c manages connections and timeouts, and http_answers.c handles the paths.
+ * Everything runs on the server thread.
+ */
 #ifndef AGENT_SERVE_HTTP_PARTS_H
 #define AGENT_SERVE_HTTP_PARTS_H
 
@@ -19,7 +21,7 @@ struct place { /* one connection */
     uint64_t ticket;
 };
 
-/* An answer that stays right while neither snapshot nor verdict change. */
+/* A cached response, valid until the status or the probe result changes. */
 struct kept_answer {
     struct MHD_Response *response;
     uint64_t version;
@@ -42,15 +44,15 @@ struct http_server {
     struct place places[HTTP_CONNECTIONS_MAX];
 };
 
-/* NULL = the library had no place for it. */
+/* Returns the connection's entry, or NULL if none was free. */
 struct place *http_place_of(struct MHD_Connection *connection);
 
 enum MHD_Result http_answer(struct http_server *server, struct MHD_Connection *connection, const char *url,
                             bool is_head);
-/* `allowed`: the methods, as the header Allow names them. */
+/* Responds with 405. `allowed` is the value of the Allow header. */
 enum MHD_Result http_answer_bad_method(struct http_server *server, struct MHD_Connection *connection,
                                        const char *allowed);
-/* What a probe gets while all is well, made once; the caller's. NULL: no memory. */
+/* Creates the reusable response for a successful probe. The caller owns it. Returns NULL if out of memory. */
 struct MHD_Response *http_ok_response(void);
 
 #endif

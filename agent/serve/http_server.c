@@ -28,7 +28,7 @@ void http_server_leave_news(struct http_server *server)
     }
 }
 
-/* -- what the library calls -- */
+/* -- libmicrohttpd callbacks -- */
 
 static enum MHD_Result on_request(void *self, struct MHD_Connection *connection, const char *url, const char *method,
                                   const char *http_version, const char *upload, size_t *upload_bytes,
@@ -41,13 +41,13 @@ static enum MHD_Result on_request(void *self, struct MHD_Connection *connection,
     bool is_head = strcmp(method, MHD_HTTP_METHOD_HEAD) == 0;
     if (!is_head && strcmp(method, MHD_HTTP_METHOD_GET) != 0)
         return http_answer_bad_method(server, connection, "GET, HEAD");
-    /* An answer at the first call would close the connection: with keep-alive a prober gets six times as many. */
+    /* Responding in the first call would close the connection. Keep-alive gives a prober six times the throughput. */
     if (!*request_state) {
         *request_state = &is_begun;
         return MHD_YES;
     }
     if (*upload_bytes != 0) {
-        *upload_bytes = 0; /* a body of GET: thrown away, within the time of the request */
+        *upload_bytes = 0; /* discard the body of a GET; the request timeout still applies */
         return MHD_YES;
     }
     return http_answer(server, connection, url, is_head);
@@ -63,7 +63,7 @@ static void on_completed(void *self, struct MHD_Connection *connection, void **r
     struct place *place = http_place_of(connection);
     if (!place)
         return;
-    if (place->waits) { /* gone while it waited */
+    if (place->waits) { /* the client disconnected while waiting */
         place->waits = false;
         server->waiting--;
     }
@@ -74,13 +74,13 @@ static void on_completed(void *self, struct MHD_Connection *connection, void **r
 
 static void cut(struct http_server *server, struct place *place)
 {
-    /* The library owns the socket: it is shut, not closed, and the library sees the end of it. */
+    /* The library owns the socket, so shut it down instead of closing it. The library then sees EOF. */
     place->is_cut = true;
     server->counters.cut_off++;
     (void)shutdown(place->fd, SHUT_RDWR);
 }
 
-/* Whoever has had his place for longest without an answer gives it up, so that the next one never waits for one. */
+/* Evicts the connection that has gone longest without a response, so that a new one never has to wait. */
 static void make_room(struct http_server *server)
 {
     struct place *oldest = NULL;
@@ -119,7 +119,7 @@ static void on_connection(void *self, struct MHD_Connection *connection, void **
     }
 }
 
-/* -- time -- */
+/* -- timeouts -- */
 
 static void sweep(struct http_server *server, int64_t now_ms)
 {
@@ -152,8 +152,10 @@ void http_server_run(struct http_server *server)
 {
     uint64_t before = server->counters.connections;
     (void)MHD_run(server->daemon);
-    /* A library that was short of places or descriptors listens again from its next run on, and nobody else would wake
-     * us for that. */
+    /*
+     * After running out of connections or descriptors, the library resumes listening only in its next run, and no event
+     * would trigger that run.
+     */
     if (server->counters.connections == 0 && before > 0)
         (void)MHD_run(server->daemon);
     if (server->counters.connections == 0)
@@ -165,7 +167,7 @@ void http_server_run(struct http_server *server)
     sweep(server, now_ms);
 }
 
-/* -- birth and end -- */
+/* -- creation and destruction -- */
 
 static void server_release(struct http_server *server)
 {

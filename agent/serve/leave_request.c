@@ -12,19 +12,19 @@ struct leave_request {
     pthread_mutex_t lock;
     struct wake *wake;
     int notice_fd;
-    /* -- under the lock -- */
+    /* -- protected by the lock -- */
     uint64_t last_ticket, seen_ticket, done_ticket; /* tickets count up; done <= seen <= last */
-    enum leave_asked unseen_how, seen_how; /* the strongest of the tickets not seen yet; of those seen and not done */
+    enum leave_asked unseen_how, seen_how; /* the strongest kind among unseen tickets; among those seen but not done */
     bool has_verdict;
     struct leave_verdict verdict;
     uint64_t progress_number;
-    bool has_progress; /* of the evaluation that runs */
+    bool has_progress; /* in the current evaluation */
     char progress[LEAVE_TEXT_BYTES];
 };
 
 static enum leave_asked stronger(enum leave_asked a, enum leave_asked b) { return a > b ? a : b; }
 
-/* One line: what people and the line protocol of the control socket expect. */
+/* Replaces control characters: messages and the control socket's protocol need a single line. */
 static void copy_line(char *out, size_t out_bytes, const char *text)
 {
     (void)snprintf(out, out_bytes, "%s", text ? text : "");
@@ -78,7 +78,7 @@ void leave_request_clear_notice(struct leave_request *request)
 {
     uint64_t count;
     if (read(request->notice_fd, &count, sizeof count) < 0)
-        return; /* nothing was there */
+        return; /* no notification was pending */
 }
 
 uint64_t leave_request_ask(struct leave_request *request, enum leave_asked how)

@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { BACKLOG = 1024 }; /* who finds it full tries again after a second: too late for a probe */
+enum { BACKLOG = 1024 }; /* if it is full, a client retries after a second: too late for a probe */
 
 static bool bad_address(const char *text, struct usher_error *err)
 {
@@ -60,7 +60,7 @@ bool listen_address_parse(const char *text, struct listen_address *out_address, 
     return true;
 }
 
-/* The socket, or -1 with errno. */
+/* Returns the socket, or -1 with errno set. */
 static int open_bound(int family, const struct sockaddr *where, socklen_t where_bytes)
 {
     int fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -101,7 +101,7 @@ static bool port_of(int fd, uint16_t *out_port)
     socklen_t where_bytes = sizeof where;
     if (getsockname(fd, (struct sockaddr *)&where, &where_bytes) != 0)
         return false;
-    /* The port lies at the same place in both. */
+    /* The port has the same offset in sockaddr_in and sockaddr_in6. */
     struct sockaddr_in as_ipv4;
     memcpy(&as_ipv4, &where, sizeof as_ipv4);
     *out_port = ntohs(as_ipv4.sin_port);
@@ -112,7 +112,7 @@ int listen_address_bind(const struct listen_address *address)
 {
     bool is_every = !address->host[0];
     int fd = is_every || address->is_ipv6 ? open_ipv6(address) : open_ipv4(address);
-    /* No IPv6 on this machine: anything but "the port is taken" is a reason to try IPv4 alone. */
+    /* The machine may lack IPv6: fall back to IPv4, unless the port is in use or not permitted. */
     if (fd < 0 && is_every && errno != EADDRINUSE && errno != EACCES)
         fd = open_ipv4(address);
     return fd;

@@ -7,7 +7,7 @@
 #include "usher/core/sidecar/quorum.h"
 #include "usher/serve/probe_verdict.h"
 
-/* Each family starts here, so that HELP and TYPE are never forgotten and never come twice. */
+/* Starts a metric family, so that each has exactly one HELP and one TYPE line. */
 static void family(struct bounded_text *text, const char *name, const char *type, const char *help)
 {
     (void)bounded_text_printf(text, "# HELP etcd_usher_%s %s\n# TYPE etcd_usher_%s %s\n", name, help, name, type);
@@ -25,13 +25,13 @@ static void counter(struct bounded_text *text, const char *name, const char *hel
     (void)bounded_text_printf(text, "etcd_usher_%s %" PRIu64 "\n", name, value);
 }
 
-/* One sample of a family with one label; the values are words of ours, nothing to escape. */
+/* Writes a sample with one label. The values are our own constants, and need no escaping. */
 static void labelled(struct bounded_text *text, const char *name, const char *label, const char *word, uint64_t value)
 {
     (void)bounded_text_printf(text, "etcd_usher_%s{%s=\"%s\"} %" PRIu64 "\n", name, label, word, value);
 }
 
-/* "Never" is NaN: a rule that compares it is false, and an age of 0 would look like news. */
+/* "Never" is NaN, which makes comparisons in alert rules false. An age of 0 would look recent. */
 static void age(struct bounded_text *text, const char *name, const char *help, int64_t at_ms, int64_t now_ms)
 {
     family(text, name, "gauge", help);
@@ -42,7 +42,7 @@ static void age(struct bounded_text *text, const char *name, const char *help, i
                                   (double)(now_ms > at_ms ? now_ms - at_ms : 0) / 1000.0);
 }
 
-/* Versions come from etcd: only what a version is made of reaches a label. */
+/* Versions come from etcd, so replace unexpected characters before they reach a label. */
 static void add_version(struct bounded_text *text, const char *version)
 {
     for (const char *c = version; *c; c++) {
@@ -135,7 +135,7 @@ static void write_states(struct bounded_text *text, const struct snapshot *snaps
           has_time ? (double)(now_ms - snapshot->waiting_since_ms) / 1000.0 : 0.0);
 }
 
-/* What is not known is NaN; for a voter nothing is left to do. */
+/* Writes NaN if the value is unknown, and 0 if the member is not a learner. */
 static void to_go(struct bounded_text *text, const char *name, const char *help, bool is_learner, bool is_known,
                   double value)
 {
@@ -187,7 +187,7 @@ static void write_learners(struct bounded_text *text, const struct snapshot *sna
                               (double)(now_ms - snapshot->other_learner.since_ms) / 1000.0);
 }
 
-/* NaN while it hangs on voters whom nobody asked: none may fail is an alert. */
+/* Writes NaN if the value depends on voters that were not queried, because 0 triggers an alert. */
 static void write_tolerance(struct bounded_text *text, const struct snapshot *snapshot, size_t healthy, size_t quorum)
 {
     bool is_known = true;
@@ -204,7 +204,7 @@ static void write_tolerance(struct bounded_text *text, const struct snapshot *sn
         (void)bounded_text_add_c(text, "etcd_usher_fault_tolerance_voters NaN\n");
 }
 
-/* By the last list, whoever answers: it is about what a lost side would take along. */
+/* Uses the last member list regardless of health: the metric is about the effect of losing a site. */
 static void write_sides(struct bounded_text *text, const struct snapshot *snapshot)
 {
     struct side_member members[MEMBERS_MAX];
@@ -275,8 +275,7 @@ static void write_certificates(struct bounded_text *text, int64_t until_s)
         (void)bounded_text_add_c(text, "etcd_usher_certificate_end_timestamp_seconds NaN\n");
 }
 
-/* With a schedule, and without a snapshot that anybody knows of, the last one is from 1970: an alert about its age sees
- * it. */
+/* With a schedule but no known snapshot the timestamp is 0 (1970), so that an alert on its age fires. */
 static void write_schedule(struct bounded_text *text, const struct snapshot_schedule *schedule)
 {
     family(text, "snapshot_timestamp_seconds", "gauge",

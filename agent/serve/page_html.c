@@ -34,7 +34,7 @@ static const char style[] =
     "stale.';display:block;"
     "padding:.5rem 1rem;background:var(--bad);color:var(--page)}";
 
-/* What somebody has marked, to copy it, stays; so does all that has not changed. */
+/* The page is not replaced while text is selected, or if nothing has changed. */
 static const char script[] =
     "setInterval(async()=>{if(document.hidden||String(getSelection()))return;try{"
     "const answer=await fetch(location.href,{headers:{Accept:'text/html'}}),"
@@ -59,7 +59,7 @@ static void add_escaped(struct bounded_text *text, const char *from)
     }
 }
 
-/* "-" is unknown: left out, where the table has to keep its columns. */
+/* Omits unknown values ("-"), which only the table needs, to keep its columns. */
 static void add_cell(struct bounded_text *text, const struct cell *cell, const char *after)
 {
     if (strcmp(cell->text, "-") == 0)

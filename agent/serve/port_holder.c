@@ -18,7 +18,7 @@ enum { CALLERS_MAX = 32, CONNECTIONS_MAX = 32, IDLE_SECONDS = 5, CONNECTION_BYTE
 struct port_holder {
     struct MHD_Daemon *daemon;
     struct MHD_Response *answer;
-    pthread_mutex_t lock; /* for what follows */
+    pthread_mutex_t lock; /* protects the fields below */
     size_t caller_count;
     char callers[CALLERS_MAX][PLACE_BYTES];
 };
@@ -51,7 +51,7 @@ static enum MHD_Result on_request(void *self, struct MHD_Connection *connection,
     return MHD_queue_response(connection, MHD_HTTP_OK, holder->answer);
 }
 
-/* Whatever it speaks: an etcdctl that came here by gRPC has found the way, too. */
+/* Any protocol counts: a gRPC connection from etcdctl proves reachability too. */
 static void on_connection(void *self, struct MHD_Connection *connection, void **state,
                           enum MHD_ConnectionNotificationCode code)
 {
@@ -62,7 +62,7 @@ static void on_connection(void *self, struct MHD_Connection *connection, void **
         note_caller(self, info->client_addr);
 }
 
-/* -1 with errno. */
+/* Returns the socket, or -1 with errno set. */
 static int bind_at(const char *url, const struct url_place *place)
 {
     struct listen_address address;

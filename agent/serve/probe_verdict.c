@@ -4,21 +4,21 @@
 
 enum part {
     PART_UNKNOWN = 0,
-    PART_LOOP,    /* the loop turns */
-    PART_SEAT,    /* neither removed nor left */
+    PART_LOOP,    /* the main loop is running */
+    PART_SEAT,    /* the member has neither left nor been removed */
     PART_VOTER,   /* a voter, not a learner */
-    PART_RECORD,  /* the cluster that we founded stands in the set record */
-    PART_QUORUM,  /* a quorum read is fresh */
-    PART_DATA,    /* no alarm CORRUPT */
-    PART_HELD,    /* nothing that a care found holds it back */
+    PART_RECORD,  /* the cluster that we bootstrapped is in the set record */
+    PART_QUORUM,  /* a linearizable read succeeded recently */
+    PART_DATA,    /* no CORRUPT alarm */
+    PART_HELD,    /* no task has found a reason to withhold readiness */
     PART_REACHED, /* the others reach us at our peer URL */
-    PART_PLAN,    /* this life's plan is written */
-    PART_PORT,    /* our etcd's port accepts, or need not */
+    PART_PLAN,    /* the start plan was written since the agent started */
+    PART_PORT,    /* our etcd's port accepts connections, or is not expected to */
 };
 
 enum { PARTS_MAX = 8 };
 
-/* Which parts make which probe. */
+/* The checks of each probe. */
 static const enum part probe_parts[PROBES][PARTS_MAX] = {
     [PROBE_LIVE] = {PART_LOOP},
     [PROBE_READY] = {PART_LOOP, PART_SEAT, PART_VOTER, PART_RECORD, PART_QUORUM, PART_DATA, PART_HELD, PART_REACHED},
@@ -88,7 +88,7 @@ static struct health_facts all_well(int64_t now_ms)
     };
 }
 
-/* One part as it is, everything else well: what the judge says then is about this part alone. */
+/* Evaluates one check in isolation, by setting all other facts to healthy. */
 static struct health_verdict judge_part(const struct health_facts *seen, enum part part, int64_t now_ms)
 {
     struct health_facts facts = all_well(now_ms);
@@ -146,7 +146,7 @@ static bool is_passed(const struct health_verdict *verdict, enum part part)
     return verdict->is_ready;
 }
 
-/* The whole verdict, one call: what nearly every probe needs. */
+/* The fast path, which suffices for nearly every probe: evaluates all checks in one call. */
 static bool passes(const struct health_facts *seen, enum probe probe, int64_t now_ms)
 {
     struct health_facts facts = *seen;
@@ -179,7 +179,7 @@ uint32_t probe_judge(const struct snapshot *snapshot, enum probe probe, int64_t 
         if (!is_passed(&verdict, probe_parts[probe][i]))
             failed |= UINT32_C(1) << i;
     }
-    /* The judge said no, and no part explains it: still no. */
+    /* The probe fails even if no single check explains it. */
     return failed ? failed : UINT32_C(1) << PARTS_MAX;
 }
 
@@ -191,7 +191,7 @@ static const char *why_failed(const struct snapshot *snapshot, enum part part)
         return "etcd is running although its start plan is on hold; after a restart it will wait for the plan";
     if (part == PART_PORT)
         return "etcd should be running, but its client port has not accepted a connection for 60 s";
-    /* Judged at time 0 with every time "never": the kind of failure is what counts, not how old. */
+    /* Evaluate at time 0 with the timestamp set to "never": only the kind of failure matters, not its age. */
     struct health_facts facts = snapshot->health;
     if (part == PART_LOOP)
         facts.loop_turned_at_ms = -1;

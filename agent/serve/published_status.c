@@ -19,7 +19,7 @@ struct snapshot_board {
     _Atomic int64_t next_round_at_ms;
     atomic_bool is_prompted;
     int look_fd;
-    struct snapshot value, round; /* under the lock */
+    struct snapshot value, round; /* protected by the lock */
 };
 
 void snapshot_init(struct snapshot *snapshot)
@@ -135,7 +135,7 @@ static size_t index_of(const struct snapshot *snapshot, struct member_id id)
     return i;
 }
 
-/* The loop may have heard of it since. */
+/* Merges a member's data from a round. The loop's own data wins if it is newer. */
 static void take_told(const struct snapshot_member *told, struct snapshot_member *row)
 {
     if (told->heard_at_ms > row->heard_at_ms) {
@@ -156,7 +156,7 @@ static void take_told(const struct snapshot_member *told, struct snapshot_member
     row->snapshot_failed = told->snapshot_failed;
 }
 
-/* The list may be another one by now. */
+/* Matches members by ID, because the list may have changed since the round. */
 static void add_round(const struct snapshot *round, struct snapshot *out, int64_t now_ms)
 {
     out->asked_at_ms = round->asked_at_ms;
@@ -175,7 +175,7 @@ static void add_round(const struct snapshot *round, struct snapshot *out, int64_
     }
 }
 
-/* Once for all members that run it; the first of them says so. */
+/* Warns once per version, for the first member that runs it. */
 static void warn_of_version(struct snapshot *out, size_t first)
 {
     const char *version = out->members[first].version, *fault = known_bad_etcd(version);
@@ -200,7 +200,7 @@ uint64_t snapshot_board_read(struct snapshot_board *board, struct snapshot *out_
     (void)pthread_mutex_lock(&board->lock);
     *out_snapshot = board->value;
     add_round(&board->round, out_snapshot, monotonic_ms());
-    for (size_t i = 0; i < out_snapshot->member_count; i++) /* only now all versions are known */
+    for (size_t i = 0; i < out_snapshot->member_count; i++) /* all versions are known only after the merge */
         warn_of_version(out_snapshot, i);
     uint64_t version = atomic_load_explicit(&board->version, memory_order_relaxed);
     (void)pthread_mutex_unlock(&board->lock);
@@ -217,7 +217,7 @@ void snapshot_board_look(struct snapshot_board *board)
     int64_t now_ms = monotonic_ms(), due_ms = atomic_load(&board->next_round_at_ms);
     if (now_ms < due_ms || !atomic_compare_exchange_strong(&board->next_round_at_ms, &due_ms, now_ms + ROUND_EVERY_MS))
         return;
-    /* Full only when nobody reads it: then there are no rounds. */
+    /* The counter fills up only if there is no reader, in which case there are no rounds. */
     if (write(board->look_fd, &one, sizeof one) != (ssize_t)sizeof one)
         return;
 }

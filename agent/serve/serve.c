@@ -11,8 +11,10 @@
 #include <malloc.h>
 #endif
 
-/* What the thread's deepest call (jansson, printf with doubles) needs, several times over; only touched pages cost
- * memory. */
+/*
+ * The stack is several times what the deepest call (jansson, printf with doubles) needs. Only touched pages cost
+ * memory.
+ */
 enum { STACK_BYTES = 256 * 1024, POLLS_MAX = CONTROL_POLLS_MAX + 3 };
 
 struct serve {
@@ -106,7 +108,7 @@ static bool start_thread(struct serve *serve, struct usher_error *err)
     if (number != 0)
         return usher_error_errno(err, number, "cannot initialize the HTTP server thread");
     (void)pthread_attr_setstacksize(&attributes, STACK_BYTES);
-    /* Signals belong to the loop: the thread inherits a full mask. */
+    /* The main loop handles signals, so the thread inherits a mask that blocks them all. */
     sigset_t all, before;
     sigfillset(&all);
     (void)pthread_sigmask(SIG_SETMASK, &all, &before);
@@ -151,7 +153,7 @@ void serve_stop(struct serve *serve)
     if (!serve)
         return;
     const uint64_t one = 1;
-    /* Cannot be full: it is written once. */
+    /* The eventfd cannot be full: it is written only once. */
     if (write(serve->stop_fd, &one, sizeof one) == (ssize_t)sizeof one)
         (void)pthread_join(serve->thread, NULL);
     serve_release(serve);

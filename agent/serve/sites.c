@@ -6,13 +6,16 @@
 
 #include "usher/core/sidecar/quorum.h"
 
-struct place {               /* of "http://etcd-0.db.west.example:2380" */
+struct place {               /* for "http://etcd-0.db.west.example:2380": */
     char stem[NAME_BYTES];   /* "etcd" */
-    char domain[NAME_BYTES]; /* "db.west.example"; "" = an address, or a name without one */
+    char domain[NAME_BYTES]; /* "db.west.example"; "" for an IP address, or a name without a domain */
     bool is_ours;
 };
 
-/* A name without a number says nothing about a set: that of a machine, say. */
+/*
+ * Removes the last number from a label. A label without one, such as a machine name, identifies no set, and becomes
+ * empty.
+ */
 static void cut_number(char *label)
 {
     size_t end = strlen(label), begin;
@@ -48,7 +51,7 @@ static bool is_same(const struct place *a, const struct place *b)
     return (a->is_ours && b->is_ours) || (strcmp(a->stem, b->stem) == 0 && strcmp(a->domain, b->domain) == 0);
 }
 
-/* The stem is the first part, the labels of the domain follow. */
+/* Part 0 is the stem, and the labels of the domain follow. */
 static void copy_part(const struct place *place, size_t part, char out[SIDE_BYTES])
 {
     const char *from = part == 0 ? place->stem : place->domain;
@@ -60,7 +63,7 @@ static void copy_part(const struct place *place, size_t part, char out[SIDE_BYTE
     snprintf(out, SIDE_BYTES, "%.*s", (int)strcspn(from, part == 0 ? "" : "."), from);
 }
 
-/* By the first part that tells them all apart. */
+/* Names the sites after the first part that differs among all of them. */
 static void name_sides(const struct place places[SIDES_MAX], struct sides *sides)
 {
     enum { PARTS_MAX = 16 };
@@ -98,7 +101,7 @@ static void sort(struct sides *sides, size_t count)
             swap(sides, at - 1, at, count);
 }
 
-/* False: the names follow no rule. */
+/* Returns false if the names reveal only one site, or more than SIDES_MAX. */
 static bool tell_apart(const struct side_member *members, size_t count, struct place places[SIDES_MAX],
                        struct sides *sides)
 {
@@ -107,7 +110,7 @@ static bool tell_apart(const struct side_member *members, size_t count, struct p
         size_t side = 0;
         read_place(&members[i], &place);
         if (place.stem[0] == '\0' && place.domain[0] == '\0' && !place.is_ours)
-            continue; /* it tells nothing: with the first */
+            continue; /* no information: assign it to the first site */
         while (side < sides->count && !is_same(&places[side], &place))
             side++;
         if (side == SIDES_MAX)

@@ -10,8 +10,10 @@
 #include "usher/serve/probe_verdict.h"
 #include "usher/util/foreign_text.h"
 
-/* "No memory" reported value by value would drown the shape of the document; jansson's *_new functions give the
- * reference back in each case, so one flag is enough: a document that misses a value is not sent. */
+/*
+ * Checking every allocation would obscure the document's structure. jansson's *_new functions take over the reference
+ * even on failure, so one flag is enough: an incomplete document is not sent.
+ */
 struct document {
     bool is_whole;
 };
@@ -142,7 +144,10 @@ static json_t *learner_object(struct document *document, const struct snapshot_l
     return object;
 }
 
-/* A row of who reaches whom: by the others' IDs; null where that is not known, or nothing is. */
+/*
+ * Returns whether `member` reaches each other member, keyed by ID. An unknown entry is null, and so is the whole object
+ * if all are unknown.
+ */
 static json_t *reaches_object(struct document *document, const struct snapshot *snapshot,
                               const struct snapshot_member *member)
 {
@@ -161,7 +166,7 @@ static json_t *reaches_object(struct document *document, const struct snapshot *
     return object;
 }
 
-/* Of our own member we know ourselves what its sidecar tells others. */
+/* Adds what the member's sidecar reports. For our own member, the local values are used. */
 static void put_told(struct document *document, json_t *object, const struct snapshot *snapshot,
                      const struct snapshot_member *member)
 {
@@ -170,7 +175,7 @@ static void put_told(struct document *document, json_t *object, const struct sna
     put(document, object, "entries_behind", member->has_lag ? count_of(member->lag) : json_null());
     put(document, object, "connections",
         has_connections ? count_of(is_own ? snapshot->clients.connections : member->connections) : json_null());
-    /* A member may have been promoted since it was asked. */
+    /* The member may have been promoted since it was queried. */
     put(document, object, "learner",
         member->is_learner ? learner_object(document, is_own ? &snapshot->learner : &member->learner) : json_null());
     put(document, object, "snapshot_failed",
@@ -268,7 +273,7 @@ static void put_learners(struct document *document, json_t *root, const struct s
     put(document, root, "other_learner", other);
 }
 
-/* The age by this machine's clock; one that was taken by another, a moment ago, may lie ahead. */
+/* The age uses the local clock, by which a recent snapshot from another machine may be in the future. */
 static json_t *last_snapshot(struct document *document, const struct taken_snapshot *last)
 {
     struct taken_snapshot told = *last;
@@ -276,7 +281,7 @@ static json_t *last_snapshot(struct document *document, const struct taken_snaps
 
     if (last->at_s == 0)
         return json_null();
-    told.cluster.value = 0; /* it is the one that the whole status is about */
+    told.cluster.value = 0; /* omitted: the status already has the cluster ID */
     json_t *object = taken_snapshot_new(&told);
     put(document, object, "age_seconds", json_integer(age_s > 0 ? (json_int_t)age_s : 0));
     return object;
@@ -409,7 +414,7 @@ static void put_rest(struct document *document, json_t *root, const struct snaps
     put(document, root, "counters", counts);
 }
 
-/* A mount that is missing, and data that cannot be read, are no empty volume. */
+/* A missing mount or unreadable data does not count as an empty volume. */
 static const char *volume_word(enum wal_state state)
 {
     return state == WAL_UNKNOWN ? "unknown" : state == WAL_NONE ? "empty" : "data";

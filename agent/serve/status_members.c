@@ -1,4 +1,4 @@
-/* A row for each member: what its cells say, in which colour, and in which order they stand. */
+/* Builds the member rows of the status display: their text, colours and order. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -8,7 +8,7 @@
 static const char *name_of(const json_t *member)
 {
     const char *name = value_text(member, "name");
-    return name[0] != '\0' ? name : value_text(member, "slot"); /* etcd tells it once the member has started */
+    return name[0] != '\0' ? name : value_text(member, "slot"); /* etcd has a name only once the member has started */
 }
 
 void picture_write_size(json_int_t bytes, char out[CELL_BYTES])
@@ -44,14 +44,14 @@ static void put_state(struct cell *cell, const json_t *member)
         state = "healthy";
         cell->tone = TONE_GOOD;
     } else if (json_is_false(is_healthy) && value_is_true(member, "has_no_quorum")) {
-        state = "no quorum"; /* not the one to bring back */
+        state = "no quorum"; /* it is running, so it needs no restart */
         cell->tone = TONE_CARE;
     } else if (json_is_false(is_healthy)) {
         state = "no answer";
         cell->tone = TONE_BAD;
     }
     if (json_is_object(json_object_get(member, "learner")) &&
-        !json_is_true(is_healthy)) { /* its etcd is busy with the snapshot, or starts */
+        !json_is_true(is_healthy)) { /* its etcd is starting, or receiving the snapshot */
         state = "joining";
         cell->tone = TONE_CARE;
     } else if (!value_is_true(member, "is_started")) {
@@ -91,7 +91,7 @@ static void put_member(struct cell cells[COLUMNS], const json_t *member, const c
     put_state(&cells[COLUMN_STATE], member);
 }
 
-/* etcd's own order is that of the IDs. */
+/* Sorts by site and name; etcd lists members by ID. */
 static int compare(const void *a, const void *b)
 {
     const struct picture_row *left = a, *right = b;

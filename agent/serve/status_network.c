@@ -1,4 +1,4 @@
-/* Who does not reach whom at the peer URLs: said only where somebody does not. */
+/* Reports which members cannot reach which peer URLs. Prints nothing if there are none. */
 #include <stdint.h>
 #include <string.h>
 
@@ -77,7 +77,7 @@ void picture_say_network(const struct picture *picture, const struct listener *l
         members alike = 0, whom = denied[i] & ~lonely;
         for (size_t k = i; k < picture->count; k++)
             alike |= (denied[k] & ~lonely) == whom ? (members)1 << k : 0;
-        alike &= ~lonely & ~said; /* who is cut off from all was named */
+        alike &= ~lonely & ~said; /* members that no other can reach were reported above */
         if (whom == 0 || alike == 0)
             continue;
         say(picture, alike, (alike & (alike - 1)) == 0 ? " cannot reach " : " cannot reach ", whom, listener);

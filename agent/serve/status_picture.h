@@ -1,5 +1,7 @@
-/* The cluster in one picture, as people get it on a terminal (status_table.c) and in a browser (page_html.c): the same
- * members, words and colours, made from the status document. Shared by the files of both only. */
+/*
+ * The status display shared by the terminal (status_table.c) and the browser (page_html.c): the same members, text and
+ * colours, built from the status document. Private to the files that implement those two.
+ */
 #ifndef USHER_SERVE_STATUS_PICTURE_H
 #define USHER_SERVE_STATUS_PICTURE_H
 
@@ -12,7 +14,7 @@ enum tone { TONE_PLAIN = 0, TONE_GOOD, TONE_BAD, TONE_CARE, TONE_STRONG, TONE_FA
 
 /* -- the members -- */
 enum column {
-    COLUMN_HERE = 0, /* marks the pod that was asked */
+    COLUMN_HERE = 0, /* marks the pod that was queried */
     COLUMN_NAME,
     COLUMN_SIDE,
     COLUMN_ID,
@@ -35,37 +37,37 @@ struct cell {
 };
 
 struct picture_row {
-    const json_t *member; /* of the document */
+    const json_t *member; /* borrowed from the document */
     size_t side;
     struct cell cells[COLUMNS];
 };
 
 struct picture {
     size_t count;
-    struct picture_row rows[MEMBERS_MAX]; /* side by side; there by name, as people count: etcd-2 before etcd-10 */
-    size_t side_count;                    /* 1, but during a move, or on several Kubernetes clusters */
-    char sides[SIDES_MAX][SIDE_BYTES];    /* their names; "" where there is one */
-    size_t side_with_quorum;              /* side_count = none alone */
+    struct picture_row rows[MEMBERS_MAX]; /* by site, then by name in natural order: etcd-2 before etcd-10 */
+    size_t side_count;                    /* 1, except in a migration or across several Kubernetes clusters */
+    char sides[SIDES_MAX][SIDE_BYTES];    /* their names; "" if there is only one */
+    size_t side_with_quorum;              /* side_count = no single site holds a quorum */
 };
 
-/* Frees with free(). NULL = no memory. */
+/* Builds the display, which borrows from `status`. Release it with free(). Returns NULL if out of memory. */
 struct picture *picture_new(const json_t *status);
-/* status_sites.c, for picture_new(): fills each row's side, and their names. */
+/* status_sites.c, for picture_new(): sets each row's site, and the names of the sites. */
 void picture_find_sides(struct picture *picture);
-/* What people call a member: its name, and its side where another one has the same. */
+/* Writes a member's display name, which includes its site if another member has the same name. */
 void picture_name(const struct picture *picture, size_t row, char out[CELL_BYTES]);
 
-/* "8.1 MB" */
+/* Formats a size, such as "8.1 MB". */
 void picture_write_size(json_int_t bytes, char out[CELL_BYTES]);
 
-/* -- the words: may anything fail now, how this pod is, what it waits for and what comes next -- */
+/* -- the summary: fault tolerance, this pod's state, what it waits for, and the next step -- */
 struct listener {
     void *self;
     void (*hear)(void *self, const char *label, enum tone tone, const char *text);
 };
 
 void picture_say(const struct picture *picture, const json_t *status, const struct listener *listener);
-/* status_network.c, for picture_say(): the sides of a move, and who does not reach whom. */
+/* Parts of picture_say(): the sites (status_sites.c), and unreachable members (status_network.c). */
 void picture_say_sides(const struct picture *picture, const json_t *status, const struct listener *listener);
 void picture_say_network(const struct picture *picture, const struct listener *listener);
 

@@ -1,4 +1,4 @@
-/* Which members are on which side, and whether one may fail as a whole. */
+/* Assigns members to sites, and reports whether the quorum survives the loss of a site. */
 #include "status_picture.h"
 #include "status_value.h"
 #include "usher/util/bounded_text.h"

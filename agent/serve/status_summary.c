@@ -1,5 +1,7 @@
-/* What stands below the table: may anything fail now, how this pod is, what it waits for and what comes next. The
- * reasons have the words. */
+/*
+ * The summary below the table: fault tolerance, this pod's state, what it waits for, and the next step. The messages
+ * come from the reasons.
+ */
 #include <stdio.h>
 
 #include "status_picture.h"
@@ -22,7 +24,7 @@ static void say_part(const struct listener *listener, const char *label, enum to
         say(listener, label, tone, text);
 }
 
-/* As in the log: what it is, what it rests on, what to do. */
+/* Prints a message in the same three parts as the log: headline, evidence and remedy. */
 static void say_message(const struct listener *listener, const char *label, enum tone tone, const char *text)
 {
     struct text_parts parts = text_parts_read(text);
@@ -96,8 +98,10 @@ static void say_quorum(const json_t *status, const struct listener *listener)
     }
 }
 
-/* Without a quorum: who is to be brought back, and how many of them are enough. Who runs is not among them. False: it
- * cannot be told. */
+/*
+ * Without a quorum, prints which voters are down, and how many of them must return. Returns false if that cannot be
+ * determined.
+ */
 static bool say_who_is_missing(const struct picture *picture, const json_t *status, const struct listener *listener)
 {
     json_int_t needed = value_count(json_object_get(status, "cluster"), "quorum"), down = 0;
@@ -126,7 +130,7 @@ static bool say_who_is_missing(const struct picture *picture, const json_t *stat
     return true;
 }
 
-/* Of our own pod, or of another, then with its name. */
+/* `name` is empty for our own learner. */
 static void say_learner(const json_t *learner, const char *name, const struct listener *listener)
 {
     double percent = value_seconds(learner, "percent"), to_go = value_seconds(learner, "seconds_to_go"),
@@ -160,7 +164,7 @@ static void say_wait(const json_t *status, const json_t *waiting, const struct l
     char label[32];
 
     if (strcmp(reason, value_text(last, "reason")) == 0 &&
-        value_text(last, "text")[0] != '\0') /* the same words, and all of them */
+        value_text(last, "text")[0] != '\0') /* the same text, but not truncated */
         text = value_text(last, "text");
     say_message(listener, "waiting", TONE_CARE, text[0] != '\0' ? text : value_text(waiting, "sentence"));
     snprintf(label, sizeof label, "%.0f s", value_seconds(waiting, "seconds"));
@@ -174,7 +178,7 @@ static bool is_held(const json_t *status)
     return strcmp(plan, "refused") == 0 || strcmp(plan, "removed") == 0 || strcmp(plan, "hold") == 0;
 }
 
-/* Its name in the list, which may need its side, else the one that it was given. */
+/* Uses our name in the member list, with its site if needed, or else the configured name. */
 static void own_name(const struct picture *picture, const json_t *status, char out[CELL_BYTES])
 {
     const char *name = value_text(status, "name");
@@ -202,7 +206,7 @@ static void say_pod(const struct picture *picture, const json_t *status, bool ne
         say_wait(status, waiting, listener);
     else if (is_held(status) && value_text(last, "text")[0] != '\0')
         say_message(listener, "on hold", TONE_BAD, value_text(last, "text"));
-    else if (!is_ready && strcmp(value_text(last, "action"), "refuse") == 0) /* an etcd that does not come up */
+    else if (!is_ready && strcmp(value_text(last, "action"), "refuse") == 0) /* etcd fails to start */
         say_message(listener, "error", TONE_BAD, value_text(last, "text"));
     else if (value_is_true(leave, "is_leaving"))
         say_message(listener, "leaving", TONE_CARE, value_text(leave, "text"));
@@ -220,7 +224,7 @@ static void say_clients(const json_t *status, const struct listener *listener)
     char text[TEXT_BYTES] = "";
     size_t i, used = 0;
 
-    if (json_array_size(addresses) == 0) /* how many stands beside each member; who is not told over the network */
+    if (json_array_size(addresses) == 0) /* the table has the counts; addresses are not served over HTTP */
         return;
     json_array_foreach(addresses, i, client)
     {
@@ -234,7 +238,7 @@ static void say_clients(const json_t *status, const struct listener *listener)
     say(listener, "clients", TONE_PLAIN, text);
 }
 
-/* "40 s", "12 min", "3 h", "5 days"; what is not told is -1 */
+/* Formats an age as "40 s", "12 min", "3 h" or "5 days". -1 means unknown. */
 static void write_age(json_int_t seconds, char out[32])
 {
     static const struct {
@@ -253,7 +257,7 @@ static void write_age(json_int_t seconds, char out[32])
              units[unit].name);
 }
 
-/* What kept our own from it is among the warnings. */
+/* Skips our own member, whose failure is among the warnings. */
 static void say_who_failed(const struct picture *picture, const json_t *status, const struct listener *listener)
 {
     for (size_t i = 0; i < picture->count; i++) {
@@ -307,7 +311,7 @@ static void say_archives(const json_t *status, const struct listener *listener)
     say(listener, "old data", TONE_PLAIN, text);
 }
 
-/* The learners of other pods: by their own sidecars' word, else by ours. */
+/* Prints the learners of other pods, as their own sidecars report them, or else as ours sees them. */
 static void say_other_learners(const struct picture *picture, const json_t *status, const struct listener *listener)
 {
     const json_t *other = json_object_get(status, "other_learner");

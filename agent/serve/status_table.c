@@ -15,7 +15,7 @@ static const struct {
                      {"POD", false},   {"ROLE", false}, {"VERSION", false}, {"DB SIZE", true},
                      {"IN USE", true}, {"LAG", true},   {"CLIENTS", true},  {"STATE", false}};
 
-/* Where the terminal is narrow, in this order. */
+/* The columns to drop on a narrow terminal, in this order. */
 static const enum column spared[] = {COLUMN_SLOT,    COLUMN_VERSION, COLUMN_IN_USE,
                                      COLUMN_CLIENTS, COLUMN_SIZE,    COLUMN_LAG};
 
@@ -24,8 +24,8 @@ static const char *const colours[] = {[TONE_PLAIN] = NULL, [TONE_GOOD] = "32",  
 
 struct grid {
     const struct terminal *terminal;
-    size_t rows;            /* the titles are the first */
-    size_t widths[COLUMNS]; /* 0 = left out */
+    size_t rows;            /* including the header row */
+    size_t widths[COLUMNS]; /* 0 = hidden */
     struct cell cells[MEMBERS_MAX + 1][COLUMNS];
 };
 
@@ -40,7 +40,7 @@ static void add_coloured(const struct terminal *terminal, enum tone tone, const 
         (void)bounded_text_add_c(out, "\033[0m");
 }
 
-/* A slot's name is mostly its member's: then one of the two is enough. */
+/* The pod name usually equals the member name, and its column is then redundant. */
 static bool slots_tell_more(const struct grid *grid)
 {
     for (size_t row = 1; row < grid->rows; row++) {
@@ -51,7 +51,7 @@ static bool slots_tell_more(const struct grid *grid)
     return false;
 }
 
-/* Names of both sides are mostly the same; where they are not, they tell the side. */
+/* The site column is needed only if members of different sites have the same name. */
 static bool sides_tell_more(const struct grid *grid)
 {
     for (size_t row = 1; row < grid->rows; row++)
@@ -111,7 +111,7 @@ static void fit(struct grid *grid)
 
 static void write_row(struct grid *grid, size_t row, struct bounded_text *out)
 {
-    size_t pending = 0; /* blanks that are owed: no line ends with them */
+    size_t pending = 0; /* deferred padding, so that no line has trailing spaces */
 
     for (size_t column = 0; column < COLUMNS; column++) {
         struct cell *cell = &grid->cells[row][column];

@@ -1,5 +1,7 @@
-/* Reading the status document: what is missing, null or of a wrong kind is unknown. Shared by the files that show it
- * only. */
+/*
+ * Accessors for the status document, private to the files that display it. A missing, null or mistyped value is
+ * unknown.
+ */
 #ifndef USHER_SERVE_STATUS_VALUE_H
 #define USHER_SERVE_STATUS_VALUE_H
 

@@ -10,7 +10,7 @@
 enum { CHECK_EVERY_MS = 60 * 1000, CHECK_SOON_MS = 5000, CALL_MS = 1000, ENABLE_MS = 3000 };
 
 struct memory {
-    struct cluster_id cluster; /* that was checked last */
+    struct cluster_id cluster; /* the cluster that was checked last */
     int64_t check_at_ms;
     enum tri is_enabled; /* the last known state */
     char warning[1024];

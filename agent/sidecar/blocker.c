@@ -1,5 +1,7 @@
-/* A learner that was added and never started blocks the next join. Every voter's sidecar says so, since nobody knows
- * who still has one; the leader's makes the event. */
+/*
+ * Warns about a learner that was added but never started, because it blocks the next join. Every voter's sidecar logs
+ * the warning, since any of the others may be down. Only the leader's sidecar emits the event.
+ */
 #include <stdio.h>
 
 #include "usher/core/sidecar/promote_decision.h"
@@ -8,7 +10,7 @@
 #include "usher/util/text_parts.h"
 
 struct memory {
-    struct member_id said; /* whom it was said of */
+    struct member_id said; /* the learner that was reported */
 };
 
 static void take_turn(void *own, const struct turn *turn)

@@ -1,6 +1,7 @@
-/* A certificate that ends takes its member out of the cluster in that moment, and the others a minute later: it is said
- * days before. Looked at: what our own etcd shows to clients and to the other members, and the files that etcd-usher
- * uses itself. */
+/*
+ * Warns days before a certificate expires. On expiry its member drops out of the cluster at once, and the others follow
+ * a minute later. Checks the local etcd's server and peer certificates, and the files that the agent itself uses.
+ */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -11,7 +12,7 @@
 #include "usher/util/text_parts.h"
 
 enum {
-    LOOK_EVERY_MS = 6 * 3600 * 1000 /* an etcd that wants other certificates than ours logs each */,
+    LOOK_EVERY_MS = 6 * 3600 * 1000 /* etcd logs every check if it rejects our certificate */,
     ASK_MS = 1000,
     SHOWN = 2,
     FILES = 2,
@@ -20,14 +21,14 @@ enum {
 
 struct memory {
     int64_t again_at_ms;
-    int64_t until_s; /* of the first one that ends; 0 = none is known */
-    int64_t said_s;  /* the end that was told of */
+    int64_t until_s; /* the earliest expiry; 0 = unknown */
+    int64_t said_s;  /* the expiry that was last reported */
     char text[TEXT_BYTES];
 };
 
 #define NEXT TEXT_NEXT "renew it: members and clients cannot connect with an invalid certificate (docs/security.md)"
 
-/* The one that ends first is what matters. */
+/* Keeps the certificate that expires first. */
 static void take(struct memory *memory, const struct certificate_times *times, const char *whose, const char *where)
 {
     int64_t now_s = (int64_t)time(NULL);

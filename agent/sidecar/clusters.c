@@ -10,7 +10,9 @@ struct memory {
     bool may_found_again;
 };
 
-/* While it is the only voter, its volume is all that there is: then a new founding is what one wants. */
+/*
+ * While our member is the only voter, its volume is the whole cluster, and a new bootstrap after its loss is intended.
+ */
 static bool may_found_again(const struct turn *turn)
 {
     const struct join_settings *join = &turn->usher->settings->join;

@@ -1,6 +1,8 @@
-/* An etcd that ends again and again without ever serving: is it its data? A wrong flag or certificate looks the same
- * from outside and must never cost a volume, so the data itself is read, as etcd reads it, while no etcd holds it.
- * etcd's own last words are quoted, and decide nothing. */
+/*
+ * Checks whether damaged data is why etcd keeps exiting without ever serving. A wrong flag or certificate has the same
+ * symptoms and must never cost a volume, so this task reads the data as etcd would, while no etcd holds its lock.
+ * etcd's last log lines are quoted, but never cause a change.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -14,17 +16,19 @@
 #include "usher/util/text_parts.h"
 
 struct memory {
-    bool is_down; /* etcd should run and does not serve */
+    bool is_down; /* etcd should be running, but does not serve */
     int64_t again_at_ms;
-    enum data_health health; /* as read in this time of silence */
+    enum data_health health; /* as read during this outage */
     bool was_read;
     struct usher_error what;
     enum reason said;
-    char words[LAST_WORDS_BYTES]; /* with it: etcd may end of something else the next time */
+    char words[LAST_WORDS_BYTES]; /* reported with `said`: etcd may exit for another cause next time */
 };
 
-/* An etcd that replays a long log holds its lock meanwhile and is not down; one that the kubelet starts again comes
- * within seconds at first. */
+/*
+ * An etcd that replays a long WAL holds its lock, so it does not count as down. The kubelet's first restarts take only
+ * seconds.
+ */
 enum { DOWN_MS = 20 * 1000, LOOK_AGAIN_MS = 5 * 1000, READ_MS = 10 * 1000, LITTLE_ROOM_BYTES = 64 * 1000 * 1000 };
 
 static bool is_down(struct memory *memory, const struct turn *turn)
@@ -49,7 +53,9 @@ static bool is_down(struct memory *memory, const struct turn *turn)
     return now_ms >= memory->again_at_ms;
 }
 
-/* What was read of damaged data; else what etcd itself said, and room that is gone, which it may not have named. */
+/*
+ * Describes the damage. Without damage, quotes etcd's log, and adds low disk space, which etcd may not have mentioned.
+ */
 static void describe(const struct memory *memory, const struct usher *usher, char *out, size_t out_bytes)
 {
     char room[64] = "";
@@ -95,7 +101,7 @@ static void carry_out(struct memory *memory, const struct turn *turn, const stru
         return;
     }
     memory->is_down = false;
-    turn_again_in(turn, 1); /* the join table goes on: a lost volume */
+    turn_again_in(turn, 1); /* the join decision now treats it as a lost volume */
 }
 
 static void take_turn(void *own, const struct turn *turn)
@@ -108,7 +114,7 @@ static void take_turn(void *own, const struct turn *turn)
     if (usher->world->read_data == NULL || !is_down(memory, turn))
         return;
     memory->again_at_ms = usher->world->now_ms(usher->world->self) + LOOK_AGAIN_MS;
-    observe_disk(usher); /* what was read of it before etcd's last try may be old */
+    observe_disk(usher); /* etcd's last start may have changed the data */
     observe_log(usher);
     if (usher->facts.etcd_lives_here != TRI_NO) {
         question_withdraw(usher);
@@ -123,7 +129,7 @@ static void take_turn(void *own, const struct turn *turn)
     last_words_of_etcd(usher->settings, words);
     decision = damage_decide(&usher->facts, memory->health);
     if (decision.action == JOIN_UNKNOWN && memory->health == DATA_SOUND &&
-        words[0] != '\0') /* nothing to decide, and something to tell */
+        words[0] != '\0') /* no action, but the log is worth reporting */
         decision =
             (struct join_decision){.action = JOIN_WAIT, .reason = REASON_ETCD_ENDS, .target = usher->facts.wal.member};
     if (decision.action == JOIN_UNKNOWN) {

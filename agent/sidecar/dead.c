@@ -85,7 +85,7 @@ static void remove_dead(struct dead_care *care, const struct dead_kind *kind, co
         }
         return;
     }
-    care->watch = (struct dead_watch){0}; /* one at a time: the next one's time begins now */
+    care->watch = (struct dead_watch){0}; /* one removal at a time: the next member's timer starts now */
     tell_removed(care, kind, turn, target, name);
 }
 
@@ -95,12 +95,14 @@ static void set_due(struct dead_care *care, const struct turn *turn, bool is_due
     turn_look_wide(turn, is_due);
 }
 
-/* Due: everybody is looked at while the gauges are read, twice; then everything is asked once more, right before the
- * removal. */
+/*
+ * Runs when a removal is due. Reads the peer metrics twice, polling all members meanwhile, and then checks everything
+ * again right before the removal.
+ */
 static void read_gauges(struct dead_care *care, const struct dead_kind *kind, const struct turn *turn, int64_t now_ms)
 {
     struct usher *usher = turn->usher;
-    struct member_id asked = care->watch.target, target = asked; /* the gauges are about `asked` alone */
+    struct member_id asked = care->watch.target, target = asked; /* the metrics are only about `asked` */
     bool is_second = gauge_is_second(&care->gauge, asked, now_ms);
     enum gauge_verdict gauge =
         gauge_watch_read(&care->gauge, usher->world, &usher->view, asked, deadline_in_ms(GAUGE_READ_MS));
@@ -113,7 +115,7 @@ static void read_gauges(struct dead_care *care, const struct dead_kind *kind, co
         care->watch = (struct dead_watch){0};
     if (gauge != GAUGE_DOWN)
         return;
-    turn_look_again(turn); /* quorum rule: the list is read right before, too */
+    turn_look_again(turn); /* the quorum rule needs a fresh member list */
     if (!kind->read_again(turn) || !kind->may_care(turn))
         return;
     decision = kind->look(kind->memory, turn, gauge, &target);

@@ -1,47 +1,58 @@
-/* The care for dead members of one kind, by rounds: a look at times, the gauges when one is due, one more look at
- * everything right before its removal. What the kinds differ in comes from ghost.c and janitor.c. */
+/*
+ * Removal of dead members, shared by ghost.c and janitor.c, which each supply a `struct dead_kind`. It checks the
+ * members periodically, reads the peer metrics once a removal is due, and checks everything again right before the
+ * removal.
+ */
 #ifndef AGENT_SIDECAR_DEAD_H
 #define AGENT_SIDECAR_DEAD_H
 
 #include "usher/core/sidecar/dead_member.h"
 #include "usher/sidecar/iteration.h"
 
-struct dead_care { /* a part of the duty's memory */
+struct dead_care { /* part of the task's state */
     struct dead_watch watch;
     struct gauge_watch gauge;
-    bool is_due; /* the gauges are read, and turns look at everybody */
+    bool is_due; /* the peer metrics are being read, and polls query all members */
     int64_t again_at_ms;
     enum reason said;
-    struct member_id asked; /* a removal whose answer was lost: when it is off the list, that was it */
+    struct member_id asked; /* a removal with an unknown outcome; it succeeded if the member leaves the list */
     char asked_name[NAME_BYTES];
 };
 
 struct dead_kind {
-    void *memory; /* the duty's, for the functions */
-    /* Cheap, by what is known: false costs no call. */
+    void *memory; /* the task's state, passed to the callbacks */
+    /* Returns whether the task applies now. Uses only known facts, and makes no request. */
     bool (*may_care)(const struct turn *turn);
-    /* What only this kind must read anew right before a removal; false: not now. */
+    /* Refreshes what only this kind needs right before a removal. Returning false postpones the removal. */
     bool (*read_again)(const struct turn *turn);
-    /* One round; *out_target = whom it is about, 0 = nobody. With GAUGE_DOWN the health of everybody is asked as well.
+    /*
+     * Runs one check, and sets *out_target to the member concerned (0 = none). With GAUGE_DOWN it also checks the
+     * health of all members.
      */
     struct dead_decision (*look)(void *memory, const struct turn *turn, enum gauge_verdict gauge,
                                  struct member_id *out_target);
-    /* Who it is, for people: "etcd-2", say. */
+    /* Writes the member's name for messages, such as "etcd-2". */
     void (*name)(const void *memory, const struct turn *turn, struct member_id target, char out_name[NAME_BYTES]);
-    const char *why, *event; /* "member X was removed: " is followed by why */
+    const char *why, *event; /* `why` follows "member X was removed: " */
     enum reason remove;
     int64_t after_ms;
-    bool is_urgent; /* somebody waits for it: rounds follow one another as soon as they may */
-    /* A gauge that shows it connected may have leaked (connectivity_watch.h): a second read tells by the leader's
-     * silence. Not where only the way between it and the leader may be broken. */
+    bool is_urgent; /* a join is waiting, so check at the shortest interval */
+    /*
+     * etcd can leak the gauge that shows a member as connected (connectivity_watch.h). If set, a second read overrides
+     * the gauge when the leader has received no traffic from the member. Leave it unset if only the link between the
+     * two may be broken.
+     */
     bool silence_outweighs;
 };
 
-/* One turn. */
+/* Runs one iteration of the task. */
 void dead_take_turn(struct dead_care *care, const struct dead_kind *kind, const struct turn *turn);
 
-/* Which members of the list, ours aside, nothing answers as just now: those that may be of our set (member_owner.h), or
- * all. True: there is one. A member that never started has no address to be asked at, and is down. */
+/*
+ * Marks the other members that do not respond now, indexed like the member list. `only_ours` limits the check to those
+ * that may belong to our set (member_owner.h). A member that never started has no client URL, and counts as down.
+ * Returns true if any member is down.
+ */
 bool dead_find_down(const struct turn *turn, bool only_ours, bool out_is_down[MEMBERS_MAX]);
 
 #endif

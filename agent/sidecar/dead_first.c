@@ -1,5 +1,8 @@
-/* We leave, and a colleague that is dead would have left with us: it goes first. Else the quorum rule holds us back
- * until our pod ends all the same, or a set that ends leaves a dead member to those who carry the cluster on. */
+/*
+ * Before our member leaves, removes a dead peer that should have left with it. Otherwise the quorum rule would block
+ * our leave until the pod is killed anyway, or a terminating StatefulSet would leave a dead member to the remaining
+ * sites.
+ */
 #include <stdio.h>
 
 #include "leave.h"
@@ -11,7 +14,10 @@
 
 enum { API_MS = 1000, POD_AGAIN_MS = 1000, OURS_WAITS_MS = 10 * 1000 };
 
-/* One read at a time, two seconds apart; what may have leaked is only believed by the second. */
+/*
+ * Reads the peer metrics once per call, two seconds apart. The gauge can leak, so only the second read may report
+ * "connected".
+ */
 static enum gauge_verdict read_gauge(struct leaving *leaving, const struct turn *turn, struct member_id dead)
 {
     const struct usher *usher = turn->usher;
@@ -46,14 +52,17 @@ static void remove_dead(const struct turn *turn, struct member_id dead, const ch
     usher_warn(usher, REASON_LEAVE_DEAD_FIRST, "GhostRemoved", text);
 }
 
-/* Who can go without it waits for a while only. */
+/* A member that could leave without this removal waits for it only briefly. */
 static bool has_time(const struct leaving *leaving, const struct turn *turn)
 {
     const struct world *world = turn->usher->world;
     return leaving->last.action == LEAVE_WAIT || world->now_ms(world->self) - turn->leaving_since_ms < OURS_WAITS_MS;
 }
 
-/* A turn comes twenty times a second. What the API said a moment ago is known, and stays so while it fails. */
+/*
+ * Caches the pod, because the loop runs 20 times a second during a leave. The cached answer stays valid while the
+ * Kubernetes API fails.
+ */
 static const struct pod_facts *read_pod_of(struct leaving *leaving, const struct turn *turn, struct member_id dead,
                                            const char *pod_name)
 {

@@ -1,5 +1,7 @@
-/* Room on disk (--shrink-at): the one beside the leader has the databases made small, at a quiet hour where that is
- * worth it, and at once where one is full. */
+/*
+ * Scheduled defragmentation (--shrink-at). The leader's sidecar defragments the members in the configured window if
+ * that is worthwhile, and immediately if a database is full.
+ */
 #include <stdio.h>
 #include <time.h>
 
@@ -14,8 +16,8 @@
 enum { LOOK_AGAIN_MS = 60 * 1000, LIMIT_MS = 2 * 60 * 60 * 1000, ASK_MS = 1000 };
 
 struct memory {
-    int64_t leads_since_ms; /* 0 = it does not */
-    int64_t began_at_ms;    /* the last one; 0 = there was none */
+    int64_t leads_since_ms; /* 0 = our member is not the leader */
+    int64_t began_at_ms;    /* start of the last defragmentation; 0 = none */
     int64_t again_at_ms;
     bool is_shrinking;
     struct no_space_memory no_space;
@@ -71,7 +73,7 @@ static int64_t read_quota(const struct usher *usher)
     return how.quota_bytes;
 }
 
-/* Of all members, right now. */
+/* Polls all members now. */
 static struct leave_facts look(const struct turn *turn)
 {
     struct usher *usher = turn->usher;

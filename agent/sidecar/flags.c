@@ -1,5 +1,7 @@
-/* Who has just joined compares how its etcd was started with the other members, once, and says what differs: nobody
- * else would tell. */
+/*
+ * After a join, compares our etcd's flags with those of the other members once, and warns about differences, which etcd
+ * itself does not report.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -11,7 +13,7 @@
 enum { ASK_MS = 1000, TRIES = 5, AGAIN_MS = 2000, TEXT_BYTES = 2048 };
 
 struct memory {
-    bool has_joined; /* our member was seen as a learner by this sidecar */
+    bool has_joined; /* this sidecar has seen our member as a learner */
     unsigned tries;
     int64_t again_at_ms;
 };
@@ -41,7 +43,7 @@ static void compare(const struct started_how *ours, const struct started_how *th
     add_difference(text, whose, etcd_flag_name(FLAG_QUOTA), quota[0], quota[1]);
 }
 
-/* One member that differs is enough to name: the others of its side have the same. */
+/* Reports only one member that differs: the others of its site have the same flags. */
 static void tell(const struct turn *turn, const struct bounded_text *differences)
 {
     struct bounded_text text;
@@ -58,7 +60,7 @@ static void tell(const struct turn *turn, const struct bounded_text *differences
     bounded_text_done(&text);
 }
 
-/* False: our own etcd does not say how it was started, so that nothing could be compared. */
+/* Returns false if our etcd does not report its flags, so that nothing could be compared. */
 static bool ask_and_compare(const struct turn *turn, struct started_how *how)
 {
     const struct usher *usher = turn->usher;

@@ -1,5 +1,7 @@
-/* A voter's care for seats of its own set that were given up without their member leaving. While all members of our set
- * answer, the API is asked nothing, and they are asked for their status a few times in --ghost-after. */
+/*
+ * Runs on voters, and removes ghosts: members of our set that were scaled down without leaving. The members are asked
+ * for their status a few times per --ghost-after. While all of them respond, the Kubernetes API is not called.
+ */
 #include <stdio.h>
 
 #include "dead.h"
@@ -13,9 +15,9 @@ enum { API_MS = 1000 };
 
 struct memory {
     struct dead_care care;
-    char slot[NAME_BYTES]; /* the ghost's */
-    bool is_suspect;       /* nothing proves that it is of our set */
-    struct member_id said; /* of which suspect a person was told */
+    char slot[NAME_BYTES]; /* the ghost's pod name */
+    bool is_suspect;       /* there is no proof that it belongs to our set */
+    struct member_id said; /* the suspect that was already reported */
 };
 
 static bool may_care(const struct turn *turn)
@@ -28,7 +30,7 @@ static bool may_care(const struct turn *turn)
            cluster_id_equals(usher->view.cluster, turn->cluster);
 }
 
-/* Our pod, its set, and the pod of the seat that was given up. An answer that is missing proves nothing. */
+/* Reads our pod, its StatefulSet, and the scaled-down pod. A failed read proves nothing. */
 static struct member_id ask_api(struct memory *memory, const struct turn *turn, struct ghost_facts *facts)
 {
     const struct world *world = turn->usher->world;
@@ -42,7 +44,7 @@ static struct member_id ask_api(struct memory *memory, const struct turn *turn, 
         world->read_set(world->self, facts->own_pod.set_name, deadline_in_ms(API_MS), &facts->set, &err);
     if (facts->own_pod.answer == API_UNKNOWN || facts->set.answer == API_UNKNOWN) {
         log_debug("cannot check for scaled-down members in the Kubernetes API: %s", err.text);
-        return memory->care.watch.target; /* not known: the time goes on for a while, and nothing is done */
+        return memory->care.watch.target; /* unknown: the timer keeps running for a while, without action */
     }
     target = ghost_choose(facts, &ordinal);
     memory->is_suspect = !member_id_is_known(target);
@@ -56,7 +58,9 @@ static struct member_id ask_api(struct memory *memory, const struct turn *turn, 
     return target;
 }
 
-/* Once: the API was away for as long as its pod lived, say. */
+/*
+ * Warns once. This happens, for example, if the Kubernetes API was unavailable for the whole life of the member's pod.
+ */
 static struct dead_decision tell_suspect(struct memory *memory, const struct turn *turn, struct member_id target)
 {
     char hex[ID_TEXT_BYTES], text[NAME_BYTES + 512];
@@ -100,7 +104,7 @@ static struct dead_decision look(void *own, const struct turn *turn, enum gauge_
         return decision;
     if (decision.action == DEAD_REMOVE)
         return tell_suspect(memory, turn, *out_target);
-    decision.reason = REASON_UNKNOWN; /* it says that the member will be removed */
+    decision.reason = REASON_UNKNOWN; /* the reason would announce a removal */
     return decision;
 }
 

@@ -6,7 +6,7 @@
 #include "usher/sidecar/task.h"
 
 enum { STOP_RESERVE_MS = 3000, LAST_WORD_MS = 2000 };
-/* Between a hook's end and the sidecar's own signal lies the stop of our etcd. */
+/* Our etcd stops between the end of the preStop hook and the sidecar's own stop signal. */
 enum { ETCD_STOPS_MS = 10 * 1000 };
 enum { ASK_MS = 1000, AGAIN_MS = 60 * 1000 };
 
@@ -24,14 +24,14 @@ void grace_begin_stop(struct turn *turn, int64_t now_ms)
 {
     turn->stopping_since_ms = now_ms;
     if (turn->end_since_ms < 0 || now_ms - turn->end_since_ms >= turn->leave_limit_ms + ETCD_STOPS_MS)
-        turn->end_since_ms = now_ms; /* that hook was another end's: a liveness restart runs it, too */
+        turn->end_since_ms = now_ms; /* any earlier hook was unrelated: a liveness restart runs it too */
 }
 
 void grace_begin_request(struct turn *turn, enum leave_asked how, int64_t now_ms)
 {
     int64_t last_ms = turn->stopping_since_ms + last_word_ms(turn) - turn->leave_limit_ms;
 
-    if (how == LEAVE_ASKED_ORDER) { /* by a person: no end */
+    if (how == LEAVE_ASKED_ORDER) { /* an admin command, not a termination */
         turn->leaving_since_ms = now_ms;
         return;
     }
@@ -58,15 +58,16 @@ bool grace_ends_stop(const struct turn *turn, int64_t now_ms)
     return grace_is_over(turn, now_ms) && now_ms - turn->stopping_since_ms >= last_word_ms(turn);
 }
 
-/* --- the pod's own grace period
- * ------------------------------------------------------------------------------------------------------------- */
+/* --- the task that reads the pod's grace period --- */
 struct memory {
     bool is_known;
     int64_t again_at_ms;
 };
 
-/* Once: it does not change while the pod lives, and whoever ends it otherwise is seen at the end, where the API answers
- * then. */
+/*
+ * Reads the grace period once: it is constant for the pod's life. A deletion with another period is noticed during the
+ * termination, if the Kubernetes API responds then.
+ */
 static void take_turn(void *own, const struct turn *turn)
 {
     struct memory *memory = own;

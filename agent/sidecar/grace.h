@@ -1,24 +1,26 @@
-/* How long may our pod's end take? A hook and the stop signal that follows it are one end with one deadline: the
- * kubelet's clock runs from the first. */
+/*
+ * Time limits for our pod's termination. The preStop hook and the stop signal that follows it share one deadline,
+ * because the kubelet's grace period starts with the hook.
+ */
 #ifndef AGENT_SIDECAR_GRACE_H
 #define AGENT_SIDECAR_GRACE_H
 
 #include "usher/sidecar/iteration.h"
 
-/* For the loop: a stop signal came; somebody begins to wait for a verdict. */
+/* The loop calls these when a stop signal arrives, and when a leave request begins. */
 void grace_begin_stop(struct turn *turn, int64_t now_ms);
 void grace_begin_request(struct turn *turn, enum leave_asked how, int64_t now_ms);
 
-/* What a verdict may take, from leaving_since_ms on. */
+/* Returns the time limit of the leave request, counted from leaving_since_ms. */
 int64_t grace_limit_ms(const struct turn *turn);
 
-/* The end that runs has had all of its time: nobody else is asked any more. */
+/* Returns true if the current termination has used up its time, so that no more requests are made for it. */
 bool grace_is_over(const struct turn *turn, int64_t now_ms);
 
-/* The same for a sidecar that was told to stop, which has a last word of its own. */
+/* Like grace_is_over(), but allows a short extra time after the stop signal for a last evaluation. */
 bool grace_ends_stop(const struct turn *turn, int64_t now_ms);
 
-/* Of so much that the kubelet gives, etcd needs the rest for its own stop. */
+/* Returns the part of the kubelet's grace period that a leave may use. etcd needs the rest to stop. */
 int64_t grace_for_leaving_ms(int64_t grace_ms);
 
 #endif

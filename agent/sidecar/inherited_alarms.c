@@ -1,9 +1,11 @@
-/* Clears the alarms that a new cluster inherited from its snapshot, before the bootstrap member reports ready.
+/*
+ * Clears the alarms that a new cluster inherited from its snapshot, before the bootstrap member reports ready.
  *
- * usher.json marks the bootstrap as unconfirmed until reconcile.c has recorded the cluster. This duty runs before
- * keep.c. If its work is not finished at that point, it leaves a marker file with the cluster ID, so that it resumes
- * after a restart. It does not wait for a member list from a linearizable read, because etcd can refuse reads while a
- * CORRUPT alarm is active. */
+ * usher.json marks the bootstrap as unconfirmed until reconcile.c has recorded the cluster. This task runs before
+ * reconcile.c. If its work is not finished at that point, it leaves a marker file with the cluster ID, so that it
+ * resumes after a restart. It does not wait for a member list from a linearizable read, because etcd can refuse reads
+ * while a CORRUPT alarm is active.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +21,7 @@
 enum { CALL_MS = 1000, CONFIRM_MS = 10, MARKER_PATH_BYTES = PATH_BYTES + 32 };
 
 struct memory {
-    struct cluster_id cluster; /* that the fields below are about */
+    struct cluster_id cluster; /* the cluster that the fields below refer to */
     bool has_marker, is_pending, is_done, has_warned;
 };
 

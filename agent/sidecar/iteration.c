@@ -1,4 +1,4 @@
-/* What a turn tells, and what a duty may say and change outside of its own memory. */
+/* The functions through which a task reports decisions, and changes state other than its own (task.h). */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,5 +1,7 @@
-/* The janitor (--janitor-after): the sidecar beside the leader takes out any dead member. It asks everybody for a
- * status a few times in that time, and the Kubernetes API nothing. */
+/*
+ * The janitor (--janitor-after): the leader's sidecar removes any dead member. It requests every member's status a few
+ * times in that period, and never calls the Kubernetes API.
+ */
 #include <stdio.h>
 
 #include "dead.h"
@@ -9,7 +11,7 @@
 
 struct memory {
     struct dead_care care;
-    struct ear ear; /* as of the last round */
+    struct ear ear; /* peer traffic counters from the last check */
 };
 
 static bool may_care(const struct turn *turn)
@@ -21,7 +23,7 @@ static bool may_care(const struct turn *turn)
            !turn->standing.other_cluster_is_recorded && cluster_id_equals(usher->view.cluster, turn->cluster);
 }
 
-/* Who answers nobody is down only when our etcd has heard nothing from it either, since the last round. */
+/* An unresponsive member counts as down only if our etcd has also received no traffic from it since the last check. */
 static void listen(struct memory *memory, const struct turn *turn, bool is_down[MEMBERS_MAX])
 {
     const struct world *world = turn->usher->world;

@@ -1,11 +1,15 @@
-/* While our etcd is down: join again if it was never started, or removed; else it comes back by itself, on its data. */
+/*
+ * While our etcd is down, runs the join decision again if etcd never started or its member was removed. Otherwise etcd
+ * restarts with its data, and needs no help.
+ */
 #include "usher/join/join_loop.h"
 #include "usher/sidecar/task.h"
 
 enum { AGAIN_MS = 500 };
 
-/* A founding plan is started once: the etcd that it started has a WAL and ended, so it needs the plan of one that
- * exists. */
+/*
+ * A bootstrap plan runs only once. If its etcd has written a WAL and exited, it needs a new plan that says `existing`.
+ */
 static bool comes_back_by_itself(const struct turn *turn)
 {
     return turn->usher->facts.wal.state == WAL_IDS && turn->plan == PLAN_START && !turn->plan_founds &&
@@ -34,8 +38,10 @@ static int64_t join(const struct turn *turn)
     if (joined.is_finished && joined.decision.action != JOIN_HOLD_REMOVED && joined.decision.action != JOIN_KEEP)
         turn_change(turn, joined.decision.action == JOIN_FOUND && usher->record_store.read != NULL ? STANDING_FOUNDS
                                                                                                    : STANDING_JOINS);
-    /* A founding that waits for etcd's container: its port is tried meanwhile, and an API server is not asked twice a
-     * second. */
+    /*
+     * While a bootstrap waits for etcd's container, the loop probes etcd's port. Avoid calling the API server twice a
+     * second.
+     */
     if (joined.is_finished && joined.decision.action == JOIN_FOUND && usher->record_store.keep_ms > 0)
         return usher->record_store.keep_ms;
     return joined.again_in_ms > 0 ? joined.again_in_ms : joined.is_finished || joined.is_refused ? AGAIN_MS : 1;
@@ -45,7 +51,7 @@ static void take_turn(void *memory, const struct turn *turn)
 {
     (void)memory;
     if (turn->own.port_accepts == TRI_YES)
-        turn->usher->waiting_for = REASON_UNKNOWN; /* what the join waited for is over */
+        turn->usher->waiting_for = REASON_UNKNOWN; /* the join is no longer waiting */
     if (turn->own.port_accepts != TRI_NO || turn->usher->facts.etcd_lives_here == TRI_YES ||
         turn->asked != LEAVE_NOT_ASKED)
         return;

@@ -1,5 +1,7 @@
-/* No quorum for a while: what our volume holds is told in /status, for `etcd-usher rescue`, which chooses among the
- * volumes that are left. etcd itself tells nobody before it has had a quorum once. */
+/*
+ * After some time without a quorum, publishes in /status what our volume holds, so that `etcd-usher rescue` can choose
+ * among the remaining volumes. etcd itself does not report that until it has had a quorum once.
+ */
 #include <string.h>
 
 #include "usher/disk/data_health.h"
@@ -9,8 +11,8 @@
 enum { READ_EVERY_MS = 5000, READ_PAGES_MS = 10 * 1000 };
 
 struct memory {
-    int64_t read_at_ms; /* 0 = not in this time without a quorum */
-    bool is_whole;      /* the database, as its pages were read in this time */
+    int64_t read_at_ms; /* 0 = not yet read during this outage */
+    bool is_whole;      /* the database's pages were found intact during this outage */
     struct voters voters;
     struct database_facts database;
     struct last_data data;
@@ -31,7 +33,7 @@ static bool is_voter(const struct voters *voters, struct member_id id)
     return false;
 }
 
-/* The database lists learners, too, and up to etcd 3.5 calls them so when they vote already. */
+/* The database also lists learners, and up to etcd 3.5 still marks them as learners after their promotion. */
 static void take_members(const struct memory *memory, struct last_data *out)
 {
     const struct database_facts *database = &memory->database;
@@ -46,8 +48,10 @@ static void take_members(const struct memory *memory, struct last_data *out)
             out->members[out->member_count++] = (struct last_member){.id = database->known[i], .is_learner = true};
 }
 
-/* What cannot be copied must not be chosen, nor count as a volume that is there. All pages are read until they were
- * found whole once. */
+/*
+ * A database that cannot be copied must not be chosen, nor count as a surviving volume. All pages are read on each call
+ * until they pass once.
+ */
 static bool has_whole_database(struct memory *memory, const char *data_dir)
 {
     struct usher_error err = {0};

@@ -1,5 +1,7 @@
-/* --leader-side=ours: the leadership comes back to where the clients are. Asks nobody anything while our own side
- * leads, or another one that wants it, too. */
+/*
+ * --leader-side=ours: transfers the leadership back to the site where the clients are. Makes no requests while the
+ * leader is in our site, or in another site with the same setting.
+ */
 #include "usher/core/sidecar/leader_site_decision.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
@@ -9,10 +11,10 @@
 enum { ASK_MS = 1000, MOVE_MS = 3000, ASK_AGAIN_MS = 15 * 1000, REST_MS = 10 * 60 * 1000 };
 
 struct memory {
-    struct member_id leader; /* as last seen, */
+    struct member_id leader; /* as last seen */
     uint64_t raft_term;
-    int64_t since_ms; /* and since when */
-    bool is_settled;  /* it may keep it */
+    int64_t since_ms; /* since when this leader and term have lasted */
+    bool is_settled;  /* this leader may stay */
     bool is_warned;
     int64_t again_at_ms;
 };
@@ -48,7 +50,7 @@ static enum lead_verdict judge(const struct memory *memory, const struct turn *t
     return lead_decide(&facts);
 }
 
-/* The leader alone can give it away. */
+/* Only the leader can transfer the leadership. */
 static void fetch(const struct turn *turn, struct member_id leader)
 {
     struct usher *usher = turn->usher;
@@ -74,7 +76,7 @@ static void warn(struct memory *memory)
     memory->is_warned = true;
 }
 
-/* After a try it rests, be it that it worked: a side that loses the leadership again and again is no place for it. */
+/* Pauses after every attempt, even a successful one: a site that keeps losing the leadership should not have it. */
 static void take_turn(void *own, const struct turn *turn)
 {
     struct memory *memory = own;

@@ -1,4 +1,4 @@
-/* Leaving: one evaluation a turn while somebody asks, until it is answered. */
+/* The leave task: evaluates a pending leave request once per iteration, until it is answered. */
 #include <stdio.h>
 #include <string.h>
 
@@ -21,7 +21,7 @@ enum {
     ANSWER_BYTES = WAIT_TEXT_BYTES
 };
 
-/* For people: what it means, and what they can do, where that is anything. */
+/* Formats the reason's message, and its remedy if there is one. */
 static const char *answer_for(enum reason reason, bool is_asked_for, char out[ANSWER_BYTES])
 {
     const char *remedy = reason_remedy(reason);
@@ -32,7 +32,7 @@ static const char *answer_for(enum reason reason, bool is_asked_for, char out[AN
     return out;
 }
 
-/* Each new text once: an evaluation turns many times a second. */
+/* Reports each new text once: the evaluation runs many times a second. */
 static void say_progress(struct leaving *leaving, const struct turn *turn, const char *text)
 {
     if (strncmp(leaving->last_progress, text, sizeof leaving->last_progress - 1) == 0)
@@ -94,14 +94,14 @@ static void fill_facts(struct leaving *leaving, const struct turn *turn, struct 
     memcpy(facts->preferences, usher->settings->leader_preferences, sizeof facts->preferences);
 }
 
-/* Others are asked for their health only when the answer hangs on it: a STAY is quick. */
+/* Checks the other members' health only if the decision depends on it, which keeps a STAY fast. */
 static bool needs_health(const struct leave_facts *facts)
 {
     bool may_pass;
     return facts->proof == PROOF_PAUSED || leave_objection(facts, &may_pass) == REASON_UNKNOWN;
 }
 
-/* For one call: what is left of this request, and a second in any case. */
+/* Returns the deadline for one call: the time left for this request, but at least one second. */
 static struct deadline last_word_by(const struct turn *turn)
 {
     const struct world *world = turn->usher->world;
@@ -126,7 +126,10 @@ static void move_leader(struct leaving *leaving, const struct turn *turn, struct
     }
 }
 
-/* etcd said that it is done: the data is marked before our etcd hears of it, because the pod may end with it. */
+/*
+ * etcd has acknowledged the removal. Mark the data before our etcd learns of it, because the pod may terminate when
+ * etcd exits.
+ */
 static void mark_as_left(const struct turn *turn)
 {
     struct usher_error err = {0};
@@ -137,7 +140,10 @@ static void mark_as_left(const struct turn *turn)
         log_error("cannot mark the removed member's data as stale: %s", err.text);
 }
 
-/* Through another member, while our own etcd still runs: of two voters there is no second chance. */
+/*
+ * Sends the removal through another member while our etcd still runs: with two voters, there is no quorum once it
+ * stops.
+ */
 static void remove_ourselves(struct leaving *leaving, const struct turn *turn)
 {
     struct usher *usher = turn->usher;
@@ -166,8 +172,10 @@ static void remove_ourselves(struct leaving *leaving, const struct turn *turn)
     }
 }
 
-/* No other duty reads the record during a request. An uninstall may delete it, so a copy that names our cluster is
- * never given up for one that does not. */
+/*
+ * No other task reads the record during a request. An uninstall may delete it, so a copy that names our cluster is
+ * never replaced by one that does not.
+ */
 static void read_record_sometimes(struct leaving *leaving, const struct turn *turn)
 {
     struct usher *usher = turn->usher;
@@ -202,7 +210,7 @@ static bool record_may_end_wait(const struct leave_facts *facts, enum reason rea
 static enum usher_exit stay_exit(const struct leave_facts *facts, enum reason reason)
 {
     if (facts->asked != LEAVE_ASKED_ORDER)
-        return USHER_EXIT_DONE; /* a hook must not fail because the member keeps its seat */
+        return USHER_EXIT_DONE; /* a hook must not fail because the member stays */
     if (reason == REASON_LEAVE_NO_QUORUM || reason == REASON_LEAVE_QUORUM || reason == REASON_STAY_NOT_TAKEN)
         return facts->is_deadline_over ? USHER_EXIT_TIMEOUT : USHER_EXIT_FAILED;
     return USHER_EXIT_REFUSED;
@@ -226,8 +234,10 @@ static void finish(struct leaving *leaving, const struct turn *turn, enum usher_
     leaving->wait = (struct leave_wait){0};
 }
 
-/* The end of a move: whoever finds the record later, beside an empty volume, must not take the cluster that lives
- * elsewhere for its own. False: once more at the next turn. */
+/*
+ * Records the end of a migration, so that a pod that later starts with an empty volume does not take the migrated
+ * cluster for its own. Returns false to retry in the next iteration.
+ */
 static bool note_moved(struct leaving *leaving, const struct turn *turn)
 {
     struct leave_facts facts = {.view = &turn->usher->view,
@@ -246,19 +256,19 @@ static bool note_moved(struct leaving *leaving, const struct turn *turn)
     return leaving->moved_was_noted || is_deadline_over(turn);
 }
 
-/* Events come last: whoever asked does not wait for them. */
+/* Events are sent last, so that the caller does not wait for them. */
 static void finish_gone(struct leaving *leaving, const struct turn *turn)
 {
     if (!note_moved(leaving, turn))
         return;
     finish(leaving, turn, USHER_EXIT_DONE, REASON_LEFT,
-           turn->standing.has_left); /* who was removed by others may join again */
+           turn->standing.has_left); /* a member that others removed may rejoin */
     if (!leaving->leaving_was_told)
         usher_event(turn->usher, false, "Left", "this member left the cluster; its data is marked as stale");
     leaving->leaving_was_told = true;
 }
 
-/* A sidecar that was told to stop comes here many times a second. */
+/* After a stop signal this is called many times a second. */
 static void finish_stay(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts)
 {
     enum reason reason = leaving->last.reason;
@@ -351,7 +361,9 @@ static void take_turn(void *own, const struct turn *turn)
     leave_believe_voters(&usher->view, turn->id);
     if (leave_can_be_judged(usher->view.live, is_deadline_over(turn)))
         decide_and_act(leaving, turn);
-    /* Whatever our verdict: an agent that cannot read the set record takes us for a pod of another site, and asks us.
+    /*
+     * Publish the termination whatever we decide: an agent that cannot read the set record takes us for a pod of
+     * another site, and queries our /status.
      */
     leaving->end_is_shown |= leave_pod_is_deleted(&leaving->pod, usher->settings->pod_uid) == TRI_YES;
 }

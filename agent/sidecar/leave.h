@@ -1,4 +1,4 @@
-/* The state of the leave duty, shared by leave.c, proof.c, dead_first.c, restart.c, other_pods.c and wait_text.c. */
+/* The state of the leave task, shared by leave.c, proof.c, dead_first.c, restart.c, other_pods.c and wait_text.c. */
 #ifndef AGENT_SIDECAR_LEAVE_H
 #define AGENT_SIDECAR_LEAVE_H
 
@@ -15,7 +15,7 @@ struct heard_pod {
     struct pod_facts facts; /* for messages: the last answer that found the pod */
 };
 
-/* They are read in rounds. With a slow API server a round takes several turns. */
+/* The pods are read in rounds. With a slow API server, a round takes several iterations. */
 struct other_pods {
     struct heard_pod heard[MEMBERS_MAX];
     size_t next;          /* the index in the member list at which the round continues */
@@ -23,33 +23,33 @@ struct other_pods {
     int64_t end_since_ms; /* since when one of them is seen to terminate; -1 = none is */
 };
 
-struct restart_care { /* a restart that would cost the quorum is held back */
+struct restart_care { /* delays a restart that would lose the quorum */
     bool is_holding;
     int64_t asked_since_ms; /* the request that the times below belong to: its leaving_since_ms */
     struct other_pods others;
-    char said[WAIT_TEXT_BYTES]; /* each new text once */
+    char said[WAIT_TEXT_BYTES]; /* the last text reported, to avoid repeats */
     enum reason said_for;
     int64_t say_again_at_ms;
-    unsigned events; /* RestartHeld */
+    unsigned events; /* number of RestartHeld events sent */
 };
 
 /* The explanation of a leave that waits. */
 struct leave_wait {
-    enum reason reason; /* that `text` is about */
+    enum reason reason; /* the reason that `text` explains */
     char text[WAIT_TEXT_BYTES];
     int64_t again_at_ms; /* when `text` is refreshed */
     bool has_event;      /* LeaveHeld was sent for this request */
 };
 
-/* Why the last question to the API brought nothing; zeroed = it was answered, or nobody knows. */
+/* Why the last Kubernetes API request failed. Zeroed if it succeeded, or if the cause is unknown. */
 struct api_refusal {
     bool is_forbidden;
-    int64_t again_in_ms; /* as it asked for */
+    int64_t again_in_ms; /* from Retry-After */
 };
 
 struct dead_pod {
     struct member_id member;
-    struct pod_facts pod; /* as the API told last */
+    struct pod_facts pod; /* as last reported by the Kubernetes API */
     int64_t again_at_ms;
 };
 
@@ -60,44 +60,51 @@ struct leaving {
     struct leave_wait wait;
     struct leave_decision last;
 
-    /* -- what the Kubernetes API says about our seat (proof.c) -- */
+    /* -- what the Kubernetes API reports about our pod and StatefulSet (proof.c) -- */
     struct pod_facts pod; /* our own, as read at proof_read_at_ms */
     struct stateful_set_facts set;
     int64_t proof_read_at_ms; /* 0 = never */
     struct api_refusal refusal;
     struct usher_error api_problem; /* of the last attempt; empty if it succeeded */
-    int64_t api_again_at_ms;        /* when it is asked again after an answer that said nothing */
-    int64_t api_pause_ms;           /* how long it was let alone last */
-    int64_t api_forbids_since_ms;   /* it answers, and refuses us; 0 = it does not */
-    bool api_may_say;               /* its last answer said nothing, and a later one may */
+    int64_t api_again_at_ms;        /* when to retry after an inconclusive response */
+    int64_t api_pause_ms;           /* the last backoff delay */
+    int64_t api_forbids_since_ms;   /* since when the API denies us access; 0 = it does not */
+    bool api_may_say;               /* the last response was inconclusive, but a retry may succeed */
 
     /* -- other members -- */
     bool end_is_shown;           /* /status reports that our pod is terminating */
-    struct gauge_watch gauge;    /* of a dead one that goes first (dead_first.c) */
+    struct gauge_watch gauge;    /* of the dead member that is removed first (dead_first.c) */
     struct dead_pod dead;        /* its pod */
     struct restart_care restart; /* restart.c */
     int64_t record_again_at_ms;  /* when the set record may be read again */
     int64_t record_read_for_ms;  /* the leaving_since_ms of the request for which it was last read */
 
-    /* -- what was told -- */
+    /* -- what was already reported -- */
     struct member_id acknowledged_removal; /* our member, once etcd has answered its removal with success */
-    bool moved_was_noted;   /* the set record says that the set has moved away, or it was tried until the deadline */
+    bool moved_was_noted;   /* the migration is in the set record, or that was tried until the deadline */
     bool leaving_was_told;  /* as an event */
-    enum reason stayed_for; /* the last verdict, when it was STAY */
+    enum reason stayed_for; /* reason of the last decision, if it was STAY */
 };
 
-/* proof.c: asks the API, where it is time to. */
+/* proof.c: reads our pod and its StatefulSet from the Kubernetes API, if a read is due. */
 void leaving_read_proof(struct leaving *leaving, const struct turn *turn);
 
-/* dead_first.c: a dead colleague whose seat is given up as well goes before us (leave_choose_dead). Then
- * `leaving->last` says so, this turn went to it, and the next one looks again. */
+/*
+ * dead_first.c: removes a dead peer that was also scaled down, before our member leaves (leave_choose_dead). If there
+ * is one, it replaces the decision in `leaving->last`, and the next iteration evaluates the request again.
+ */
 void leaving_take_dead_first(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts);
 
-/* proof.c: it answers, and has refused us for longer than an API server needs to start: the rights of our pod are gone,
- * or never were. */
+/*
+ * proof.c: returns true if the Kubernetes API has denied us access for longer than an API server needs to start, which
+ * means that our pod lacks the permissions.
+ */
 bool leaving_is_forbidden(const struct leaving *leaving);
 
-/* restart.c: the verdict is STAY; true = not yet, stopping now would cost the quorum. */
+/*
+ * restart.c: call this when the decision is STAY. Returns true if the answer must wait, because stopping etcd now would
+ * lose the quorum.
+ */
 bool leaving_holds_restart(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts);
 
 /* other_pods.c: is any member missing from the set record? Only its own agent can report on the pod of such a member.
@@ -114,9 +121,11 @@ void other_pods_fill(struct other_pods *others, const struct turn *turn, struct 
 /* other_pods.c: NULL if nothing is known about this member's pod. */
 const struct heard_pod *other_pods_find(const struct other_pods *others, struct member_id member);
 
-/* wait_text.c: the messages for a HOLD, and for the WAIT in `leaving->last`. They name each missing member with its
+/*
+ * wait_text.c: the messages for a HOLD, and for the WAIT in `leaving->last`. They name each missing member with its
  * pod, node and cause, and the remaining fault tolerance. Both probe peer URLs, and the second reads pods, so do not
- * call them in every turn. */
+ * call them in every iteration.
+ */
 void restart_describe(const struct turn *turn, const struct restart_care *care, const struct restart_facts *facts,
                       const struct restart_decision *decision, char out[WAIT_TEXT_BYTES]);
 void leave_describe(const struct turn *turn, const struct leaving *leaving, const struct leave_facts *facts,

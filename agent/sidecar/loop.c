@@ -1,4 +1,4 @@
-/* The loop: which duties the sidecar has, and when it is whose turn. */
+/* The sidecar's main loop, and the table of its tasks. */
 #include "usher/sidecar/sidecar.h"
 
 #include <stdlib.h>
@@ -9,54 +9,55 @@
 #include "usher/util/log.h"
 
 enum { TURN_MS = 1000, TURN_LEAVING_MS = 50 };
-/* What our own etcd showed ages while others keep silent: then no further duty of those begins in this turn, and the
- * next turn comes soon. */
+/*
+ * The local etcd's status goes stale while tasks wait for unresponsive members. After this long no further time-boxed
+ * task starts, and the next iteration follows soon.
+ */
 enum { TURN_LONG_MS = 500, TURN_AFTER_LONG_MS = 100 };
-/* An etcd that was started a moment ago, or died a moment ago, is watched closely. */
+/* An etcd that has just started or exited is polled more often. */
 enum { KNOCK_EVERY_MS = 25, TURN_COMING_UP_MS = 50, COMING_UP_MS = 60 * 1000 };
-/* So long a duty may go on by what one look showed. */
+/* How long a task may keep using the result of one poll. */
 enum { SAME_LOOK_MS = 1000 };
 
 enum when {
     EACH_TURN = 1,
-    UNLESS_ASKED,   /* not while somebody waits for our leave */
-    AS_TIME_ALLOWS, /* as that; where somebody keeps silent, the next turn goes on behind who waited for him */
-    WHEN_ASKED,     /* to leave: last of all, and also after a look that was cut short */
+    UNLESS_ASKED,   /* skipped while a leave request is pending */
+    AS_TIME_ALLOWS, /* Like UNLESS_ASKED, but time-boxed: the next iteration resumes after the task that overran. */
+    WHEN_ASKED,     /* for a leave request: runs last, even after an interrupted poll */
 };
 
-/* A turn, from the top. */
+/* The tasks, in the order in which they run. */
 static const struct {
     const struct duty *duty;
     enum when when;
 } duties[] = {
-    {&duty_restore, EACH_TURN},          /* a restore request stops etcd; during an outage, name the best source */
-    {&duty_join, EACH_TURN},             /* etcd is down: may it start, join, found a cluster? */
-    {&duty_inherited_alarms, EACH_TURN}, /* from the snapshot; must run before duty_keep confirms the bootstrap */
-    {&duty_keep, EACH_TURN},     /* the plan, the notes, the set record; and what follows when our member was removed */
-    {&duty_snapshot, EACH_TURN}, /* by the schedule: is one due, and is it our turn? */
-    {&duty_missed_publish, UNLESS_ASKED}, /* our learner has its data, and its etcd waits for a timeout */
-    {&duty_promote, UNLESS_ASKED},        /* our learner becomes a voter, and our voter ready */
-    {&duty_peers, UNLESS_ASKED},         /* no quorum: has the StatefulSet created the others, and does it want them? */
-    {&duty_last_data, AS_TIME_ALLOWS},   /* no quorum for a while: what does our volume hold? */
-    {&duty_orphan, AS_TIME_ALLOWS},      /* a learner of our set that nobody promotes */
-    {&duty_blocker, AS_TIME_ALLOWS},     /* a learner that was added and never started */
-    {&duty_ghost, AS_TIME_ALLOWS},       /* a dead member of our set whose seat was given up */
-    {&duty_janitor, AS_TIME_ALLOWS},     /* any dead member, where a person said so */
-    {&duty_urls, AS_TIME_ALLOWS},        /* our own entry in the list */
-    {&duty_data, AS_TIME_ALLOWS},        /* an etcd that ends again and again: is it its data? */
-    {&duty_flags, AS_TIME_ALLOWS},       /* we have just joined: was our etcd started like the others? */
-    {&duty_clusters, AS_TIME_ALLOWS},    /* without a set record: could our member bootstrap a second cluster? */
-    {&duty_split_brain, AS_TIME_ALLOWS}, /* is a cluster that ours replaced, or that replaced ours, running too? */
-    {&duty_certificates, AS_TIME_ALLOWS}, /* one that ends soon */
+    {&duty_restore, EACH_TURN},           /* a restore request stops etcd; during an outage, name the best source */
+    {&duty_join, EACH_TURN},              /* etcd is down: may it start, join or bootstrap? */
+    {&duty_inherited_alarms, EACH_TURN},  /* from the snapshot; must run before duty_keep confirms the bootstrap */
+    {&duty_keep, EACH_TURN},              /* updates the plan, usher.json and set record; handles our removal */
+    {&duty_snapshot, EACH_TURN},          /* is a scheduled snapshot due, and should this member take it? */
+    {&duty_missed_publish, UNLESS_ASKED}, /* our learner has its data, but its etcd waits for a timeout */
+    {&duty_promote, UNLESS_ASKED},        /* promotes our learner, and decides when our voter is ready */
+    {&duty_peers, UNLESS_ASKED},          /* no quorum: does the StatefulSet have, and want, the other pods? */
+    {&duty_last_data, AS_TIME_ALLOWS},    /* no quorum for a while: what does our volume hold? */
+    {&duty_orphan, AS_TIME_ALLOWS},       /* a learner of our set that its own agent does not promote */
+    {&duty_blocker, AS_TIME_ALLOWS},      /* a learner that was added and never started */
+    {&duty_ghost, AS_TIME_ALLOWS},        /* a dead member of our set that was scaled down */
+    {&duty_janitor, AS_TIME_ALLOWS},      /* any dead member, with --janitor-after */
+    {&duty_urls, AS_TIME_ALLOWS},         /* our peer URLs in the member list */
+    {&duty_data, AS_TIME_ALLOWS},         /* etcd keeps exiting: is its data damaged? */
+    {&duty_flags, AS_TIME_ALLOWS},        /* after a join: do our etcd's flags match the others'? */
+    {&duty_clusters, AS_TIME_ALLOWS},     /* without a set record: could our member bootstrap a second cluster? */
+    {&duty_split_brain, AS_TIME_ALLOWS},  /* is a cluster that ours replaced, or that replaced ours, running too? */
+    {&duty_certificates, AS_TIME_ALLOWS}, /* warns before a certificate expires */
     {&duty_archives, AS_TIME_ALLOWS},     /* how much space does old data take? */
     {&duty_auth, AS_TIME_ALLOWS},         /* we have credentials: does etcd require them? */
-    {&duty_grace, AS_TIME_ALLOWS},        /* how long our pod's end may take: when it comes, the API may be away */
+    {&duty_grace, AS_TIME_ALLOWS},        /* reads the grace period early: the API may be down at termination */
     {&duty_alarms, AS_TIME_ALLOWS},       /* which alarms are active, and what clears them? */
     {&duty_quota, AS_TIME_ALLOWS},        /* is our database nearly full? */
-    {&duty_room, AS_TIME_ALLOWS}, /* at the hour for it: are files of the databases half empty? And at once: can a full
-                                     one be made small? */
-    {&duty_lead, AS_TIME_ALLOWS}, /* does the leadership come back to our side? */
-    {&duty_leave, WHEN_ASKED},    /* may our member leave, and may our etcd stop now? */
+    {&duty_room, AS_TIME_ALLOWS},         /* defragments on schedule, or immediately on NOSPACE */
+    {&duty_lead, AS_TIME_ALLOWS},         /* should the leadership return to our site? */
+    {&duty_leave, WHEN_ASKED},            /* may our member leave, and may our etcd stop now? */
 };
 enum { DUTIES = sizeof duties / sizeof duties[0] };
 _Static_assert(sizeof duties / sizeof duties[0] <= DUTIES_MAX, "DUTIES_MAX is too small");
@@ -102,13 +103,13 @@ static void read_plan(struct sidecar *sidecar)
     sidecar->turn.plan = plan_read(usher->settings, &state, &is_new) == PLAN_FILE_READ ? state : PLAN_UNKNOWN;
     sidecar->turn.plan_founds = sidecar->turn.plan == PLAN_START && is_new;
     if (sidecar->turn.plan != PLAN_START ||
-        wal_is_restored_now(usher->settings->data_dir)) /* not before it has its data */
+        wal_is_restored_now(usher->settings->data_dir)) /* etcd cannot start until its data is restored */
         sidecar->turn.etcd_expected_since_ms = -1;
     else if (sidecar->turn.etcd_expected_since_ms < 0)
         sidecar->turn.etcd_expected_since_ms = usher->world->now_ms(usher->world->self);
 }
 
-/* It should run, and does not answer yet, or not any more: for a minute this is worth a closer look. */
+/* Returns true for the first minute in which etcd should be running but does not respond, after a start or an exit. */
 static bool is_coming_up(const struct sidecar *sidecar)
 {
     const struct usher *usher = &sidecar->usher;
@@ -139,8 +140,10 @@ static void take_all(struct sidecar *sidecar, enum when when)
             take(sidecar, i);
 }
 
-/* Each may have to wait for somebody who keeps silent. The turn after one that did goes on behind it, so that all get
- * their chance. */
+/*
+ * Any of these tasks may block on an unresponsive member. The next iteration resumes after the one that did, so that
+ * none starves.
+ */
 static void take_as_time_allows(struct sidecar *sidecar)
 {
     const struct world *world = sidecar->usher.world;
@@ -161,7 +164,7 @@ static void publish(struct sidecar *sidecar)
     sidecar->publish(sidecar->publish_self, sidecar);
 }
 
-/* A look takes several ways to the others and back, where one of them is enough for the duty that asks for it. */
+/* Reruns one task without a poll: a poll takes several round trips, and that task needs only one. */
 static void go_on_alone(struct sidecar *sidecar, int64_t looked_at_ms)
 {
     const struct world *world = sidecar->usher.world;
@@ -178,7 +181,7 @@ static void go_on_alone(struct sidecar *sidecar, int64_t looked_at_ms)
     sidecar->alone_at_ms = 0;
 }
 
-/* Who waits for us to be ready does not wait for what else a turn does. */
+/* Publishes early, so that readiness does not wait for the remaining tasks. */
 static void publish_that_it_serves(struct sidecar *sidecar)
 {
     bool serves = sidecar->turn.membership == MEMBERSHIP_VOTER && sidecar->turn.own.has_quorum;
@@ -197,7 +200,7 @@ static void take_turn(struct sidecar *sidecar)
     read_plan(sidecar);
     sidecar_look(sidecar);
     looked_at_ms = world->now_ms(world->self);
-    if (sidecar->usher.view.live == LIVE_UNKNOWN) { /* interrupted: nothing was learnt */
+    if (sidecar->usher.view.live == LIVE_UNKNOWN) { /* the poll was interrupted */
         sidecar->again_in_ms = 1;
         return;
     }
@@ -207,7 +210,7 @@ static void take_turn(struct sidecar *sidecar)
         take_all(sidecar, UNLESS_ASKED);
         go_on_alone(sidecar, looked_at_ms);
         publish_that_it_serves(sidecar);
-        if (!sidecar->look.own_is_enough) /* else the next turn is waited for */
+        if (!sidecar->look.own_is_enough) /* otherwise the next iteration is urgent */
             take_as_time_allows(sidecar);
     }
     read_plan(sidecar);
@@ -219,7 +222,7 @@ static void take_turn(struct sidecar *sidecar)
         turn_again_in(&sidecar->turn, TURN_AFTER_LONG_MS);
 }
 
-/* True: nobody waits for a verdict, or not any more. */
+/* Returns true if no leave request is pending afterwards. */
 static bool answer_who_asks(struct sidecar *sidecar)
 {
     if (sidecar->turn.asked == LEAVE_NOT_ASKED)
@@ -229,9 +232,11 @@ static bool answer_who_asks(struct sidecar *sidecar)
     return sidecar->turn.leaving_since_ms < 0;
 }
 
-/* After a stop signal the sidecar keeps serving until etcd's client port is closed, or the deadline, where somebody may
- * still need it: as a plain container it gets SIGTERM at the moment when etcd's hook starts, and --leave=always takes a
- * member out whose etcd ends as well. On a machine it is restarted alone, and nothing hangs on etcd's end. */
+/*
+ * After a stop signal the sidecar keeps serving until etcd's client port closes or the deadline passes, if it may still
+ * be needed. As a plain container it gets SIGTERM just when etcd's preStop hook starts, and --leave=always removes a
+ * member whose etcd stops too. On a machine the sidecar is restarted on its own, and need not wait for etcd.
+ */
 static bool waits_for_etcd(const struct settings *settings)
 {
     return settings->in_kubernetes || (settings->leave != LEAVE_ASKED && settings->leave != LEAVE_NEVER);
@@ -269,13 +274,15 @@ static enum leave_asked who_asks(struct sidecar *sidecar)
         how = LEAVE_ASKED_SIGNAL;
     if (how != LEAVE_NOT_ASKED && sidecar->turn.leaving_since_ms < 0) {
         grace_begin_request(&sidecar->turn, how, usher->world->now_ms(usher->world->self));
-        if (how != LEAVE_ASKED_SIGNAL) /* a record that could not be read is read once more for who asks */
+        if (how != LEAVE_ASKED_SIGNAL) /* retry an unreadable set record for this request */
             sidecar->look.seeds_again_at_ms = 0;
     }
     return how;
 }
 
-/* Between turns. While etcd's port is closed, it alone is tried, so that etcd is seen at once and nobody else is asked.
+/*
+ * Waits for the next iteration. While etcd's port is closed, probes only that port, to notice etcd's start immediately
+ * without querying other members.
  */
 static void wait_for_turn(const struct sidecar *sidecar)
 {
@@ -297,8 +304,10 @@ enum usher_exit sidecar_run(struct sidecar *sidecar, struct usher_error *err)
     const struct world *world = sidecar->usher.world;
 
     (void)err;
-    /* Alive, and nothing known yet but what the volume says: the first look may take its whole time, and no probe shall
-     * wait for it, nor anybody who asks whether there is a cluster. */
+    /*
+     * Publish liveness and what the volume holds before the first poll, which may run until its timeout. Neither probes
+     * nor agents that ask whether a cluster exists should wait for it.
+     */
     sidecar->turn.turned_at_ms = sidecar->turn.started_at_ms;
     sidecar_remember(sidecar);
     publish(sidecar);

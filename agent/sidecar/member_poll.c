@@ -22,7 +22,7 @@ void voices_add_voters(struct voices *voices, const struct turn *turn)
 {
     const struct usher *usher = turn->usher;
     const struct member_list *list = &usher->view.list;
-    bool is_wrong = member_list_voter_count(list) == 0; /* no cluster is without a voter */
+    bool is_wrong = member_list_voter_count(list) == 0; /* every cluster has a voter */
 
     voices->tells_gauges = true;
     for (size_t i = 0; i < list->count; i++) {

@@ -1,5 +1,7 @@
-/* One round of questions about a member: what it says itself, and what the others say of themselves and of it. All at
- * once: who lives far away costs one way there and back. */
+/*
+ * One round of requests about a member: its own status, and the other members' status and peer metrics about it. The
+ * requests run concurrently, so distant members cost only one round trip.
+ */
 #ifndef USHER_SIDECAR_MEMBER_POLL_H
 #define USHER_SIDECAR_MEMBER_POLL_H
 
@@ -11,24 +13,26 @@ struct voices {
     struct member_id about;
     bool tells_gauges;
     int64_t took_ms;
-    size_t count; /* of those that are asked; the first is the member itself */
+    size_t count; /* number of addresses; the first is the member itself */
     const char *addresses[VOICES_MAX];
     bool known[VOICES_MAX];
     struct etcd_status statuses[VOICES_MAX];
     struct gauge_reading gauges[VOICES_MAX]; /* about the member */
-    size_t voter_count;                      /* all voters but the member, be it that nobody knows where to ask them */
+    size_t voter_count;                      /* all voters except the member, including those without a known address */
     struct member_id voters[MEMBERS_MAX];
 };
 
-/* `address`: of the member itself; NULL = not known, and nobody is asked. */
+/* Starts a round about the member at `address`. If that is NULL (unknown), the round sends no requests. */
 void voices_begin(struct voices *voices, struct member_id about, const char *address);
-/* All voters, and what their gauges show. */
+/* Adds all voters, and requests their peer metrics too. */
 void voices_add_voters(struct voices *voices, const struct turn *turn);
-/* One more, unless it is asked already. Returns its index. */
+/* Adds an address unless it is already present. Returns its index, or 0 if the round is full. */
 size_t voices_add(struct voices *voices, const char *address);
 void voices_ask(struct voices *voices, const struct turn *turn);
-/* Who answered as this member, and for our cluster; 0 = nobody. A client URL may lead elsewhere, to ourselves even
- * (etcd's default is localhost). */
+/*
+ * Returns the index of the address that responded as member `id` of our cluster, or 0 if none did. A client URL may
+ * lead to another member, even the local one (etcd's default is localhost).
+ */
 size_t voices_find(const struct voices *voices, const struct turn *turn, struct member_id id);
 
 #endif

@@ -25,7 +25,7 @@ static bool is_still_silent(const struct turn *turn)
     return !has_answered && deadline_left_ms(deadline) <= 0;
 }
 
-/* A small database arrives within moments, so the first turn waits for it. Later turns check once. */
+/* A small database arrives within moments, so the first iteration waits for it. Later iterations check once. */
 static bool needs_restart(struct memory *memory, const struct turn *turn, struct missed_publish_facts facts)
 {
     const struct world *world = turn->usher->world;

@@ -7,8 +7,8 @@
 #include "usher/util/text_parts.h"
 
 enum {
-    LOOK_AGAIN_MS = 10 * 1000, /* nobody can write: sooner than for anything that may wait for the night */
-    TELL_AFTER_MS = 30 * 1000, /* a leader that changes, or a compaction that is at it, needs no person */
+    LOOK_AGAIN_MS = 10 * 1000, /* writes are failing, so check more often than for the schedule */
+    TELL_AFTER_MS = 30 * 1000, /* a leader change or a running compaction needs no operator */
     REFUSED_AGAIN_MS = 60 * 1000,
     ASK_MS = 1000,
     WRITE_MS = 5000,
@@ -27,7 +27,7 @@ bool no_space_is_due(struct no_space_memory *memory, const struct turn *turn, bo
     return now_ms >= memory->again_at_ms;
 }
 
-/* True: somebody's etcd never drops the history of keys by itself. */
+/* Reads each member's quota. Returns true if any member has auto-compaction disabled. */
 static bool read_quotas(const struct usher *usher, struct no_space_facts *facts)
 {
     const struct member_list *list = &usher->view.list;
@@ -38,7 +38,7 @@ static bool read_quotas(const struct usher *usher, struct no_space_facts *facts)
     for (size_t i = 0; i < list->count; i++) {
         addresses[i] = usher_address_of(usher, list->members[i].id);
         if (addresses[i] == NULL)
-            addresses[i] = usher->settings->local_endpoint; /* it is away, and its quota does not count */
+            addresses[i] = usher->settings->local_endpoint; /* it is unavailable, so its quota is ignored */
     }
     if (how == NULL || usher->world->ask_flags == NULL) {
         free(how);
@@ -74,7 +74,7 @@ static void describe(const struct turn *turn, const struct no_space_facts *facts
                  keeps ? "; --auto-compaction-retention is off" : "");
 }
 
-/* The log and an event have it once, when it has lasted. */
+/* Logs the problem and emits an event once, after it has persisted for a while. */
 static void tell(struct no_space_memory *memory, const struct turn *turn, enum reason reason, const char *seen,
                  int64_t now_ms)
 {
@@ -92,7 +92,7 @@ static void tell(struct no_space_memory *memory, const struct turn *turn, enum r
     usher_event(turn->usher, true, "DatabaseFull", memory->text);
 }
 
-/* Each alarm has the member that raised it, who may be gone by now. */
+/* Each alarm names the member that raised it, which may have left since. */
 static void disarm(struct no_space_memory *memory, const struct turn *turn, int64_t now_ms)
 {
     const struct usher *usher = turn->usher;

@@ -1,4 +1,4 @@
-/* An alarm NOSPACE, as the sidecar beside the leader cares for it (defrag_schedule.c). */
+/* Handling of the NOSPACE alarm by the leader's sidecar, for defrag_schedule.c. */
 #ifndef USHER_SIDECAR_NO_SPACE_H
 #define USHER_SIDECAR_NO_SPACE_H
 
@@ -8,21 +8,25 @@
 struct no_space_memory {
     int64_t again_at_ms;
     int64_t disarmed_at_ms; /* 0 = never */
-    enum reason reason;     /* what keeps the alarm; UNKNOWN = nothing, as far as we know */
+    enum reason reason;     /* why the alarm stays active; UNKNOWN = no known cause */
     int64_t since_ms;
     bool is_told;
-    char text[512]; /* why writes are not taken, and what to do; "" = there is nothing to say */
+    char text[512]; /* why writes are rejected, and the remedy; "" = nothing to report */
 };
 
-/* Is it time to look at all members for it? Not where no alarm stands, or another one leads: then what was said is
- * forgotten. */
+/*
+ * Returns true if it is time to poll all members for the alarm. If no alarm is active, or our member is not the leader,
+ * clears the warning and returns false.
+ */
 bool no_space_is_due(struct no_space_memory *memory, const struct turn *turn, bool leads, int64_t now_ms);
-/* After that look, which `cluster` is of. Takes the alarm off, or says why it stays. True: the files are to be made
- * small now. */
+/*
+ * Disarms the alarm, or reports why it stays. `cluster` is the result of that poll. Returns true if the members should
+ * be defragmented now.
+ */
 bool no_space_care(struct no_space_memory *memory, const struct turn *turn, const struct leave_facts *cluster,
                    int64_t led_ms, int64_t since_shrink_ms);
 
-/* One of the schedule, from any member of the list. */
+/* Returns true if any member's sidecar is taking a scheduled snapshot. */
 bool a_snapshot_is_read(const struct usher *usher);
 
 #endif

@@ -1,4 +1,6 @@
-/* A voter's care for a learner of its own set that nobody promotes. Asks etcd nothing while there is no such learner.
+/*
+ * Runs on voters, and promotes an orphan: a learner of our set that its own agent does not promote. Sends no requests
+ * to etcd while there is no such learner.
  */
 #include "progress.h"
 #include "reached.h"
@@ -34,9 +36,11 @@ static void promote(const struct memory *memory, const struct turn *turn, struct
     }
 }
 
-/* A joiner is written into the set record after it was added: who read the record in between knows nothing of it. A
- * learner that the record lacks has it read once more after a few seconds, and then each time that its age has doubled:
- * those of other sets stay strangers. */
+/*
+ * A new member is written to the set record after it was added, so a copy read in between lacks it. For a learner that
+ * is not in our copy, read the record again after a few seconds, and then whenever the learner's age has doubled:
+ * learners of other sets never appear in it.
+ */
 static void read_record_anew(const struct turn *turn)
 {
     struct usher *usher = turn->usher;
@@ -47,7 +51,7 @@ static void read_record_anew(const struct turn *turn)
         set_record_has_id(&usher->record, learner->id) || age_ms < STRANGER_MS ||
         now_ms - usher->record_read_at_ms < age_ms / 2 || turn->record_again_at_ms <= now_ms)
         return;
-    turn_keep_record_at(turn, now_ms); /* which is the next turn */
+    turn_keep_record_at(turn, now_ms); /* that is, in the next iteration */
 }
 
 static void take_turn(void *own, const struct turn *turn)
@@ -72,7 +76,7 @@ static void take_turn(void *own, const struct turn *turn)
     voices_begin(&voices, orphan, usher_address_of(usher, orphan));
     progress_read(turn, &memory->leader, &voices, &facts);
     decision = orphan_decide(&memory->watch, orphan, &facts, usher->settings->orphan_after_ms);
-    if (decision.reason == REASON_LEARNER_UNREACHED) { /* due: only now the others are asked about it */
+    if (decision.reason == REASON_LEARNER_UNREACHED) { /* promotion is due: only now query the other voters */
         voices_add_voters(&voices, turn);
         voices_ask(&voices, turn);
         facts.leader_hears = progress_is_heard(turn, &memory->leader, &voices, &facts);

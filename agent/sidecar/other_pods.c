@@ -51,7 +51,7 @@ static struct deadline pod_deadline(const struct turn *turn)
     return deadline_in_ms(left_ms > POD_MS ? POD_MS : left_ms < POD_LEAST_MS ? POD_LEAST_MS : left_ms);
 }
 
-/* A failed read takes nothing back. One that is forbidden will not succeed later, so it is not waited for. */
+/* A failed read keeps the previous result. One that is forbidden will not succeed later, so it is not waited for. */
 static void read_pod(struct heard_pod *heard, const struct pod_facts *ours, const struct turn *turn, const char *name)
 {
     const struct world *world = turn->usher->world;
@@ -75,7 +75,7 @@ static void read_pod(struct heard_pod *heard, const struct pod_facts *ours, cons
         heard->pod.set_order = strcmp(pod.set_uid, ours->set_uid);
 }
 
-/* An agent that does not answer takes nothing back. */
+/* If an agent does not respond, its previous report is kept. */
 static void ask_agents(struct other_pods *others, const struct pod_facts *ours, const struct turn *turn,
                        const struct member_list *list)
 {
@@ -125,7 +125,9 @@ bool other_pods_read(struct other_pods *others, const struct leaving *leaving, c
 void other_pods_fill(struct other_pods *others, const struct turn *turn, struct restart_facts *facts)
 {
     const struct member_list *list = &facts->leave->view->list;
-    /* The health is as old as this turn's linearizable read, which a slow API server leaves seconds behind. */
+    /*
+     * The health is as old as this iteration's linearizable read, which may be seconds ago if the API server is slow.
+     */
     int64_t observed_at_ms =
         turn->list_read_at_ms > turn->quorum_read_at_ms ? turn->list_read_at_ms : turn->quorum_read_at_ms;
     bool is_any_ending = false;

@@ -1,6 +1,8 @@
-/* After a full outage under OrderedReady the controller creates the next pod only when we are ready, and we would be
- * ready only with its quorum. The API is asked while our etcd runs without a quorum, every five seconds, and at no
- * other time. */
+/*
+ * Detects a deadlock after a full outage under OrderedReady: the StatefulSet controller creates the next pod only when
+ * ours is ready, and ours needs that pod for a quorum. Calls the Kubernetes API every five seconds, and only while our
+ * etcd runs without a quorum.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -32,8 +34,10 @@ static bool has_to_ask(const struct turn *turn, int64_t now_ms)
            (turn->quorum_read_at_ms < 0 || now_ms - turn->quorum_read_at_ms >= QUORUM_GRACE_MS);
 }
 
-/* A voter whose slot the record names, and whose pod the API does not have. Asked only while the controller has some to
- * make. */
+/*
+ * Counts the voters that are in the set record but have no pod. Reads pods only while the controller has some left to
+ * create.
+ */
 static size_t count_voters_without_pod(const struct voters *voters, const struct turn *turn,
                                        const struct stateful_set_facts *set)
 {
@@ -74,7 +78,7 @@ static void say_pods_wait(const struct turn *turn)
     turn_say(turn, "wait", REASON_PODS_WAIT_FOR_US, text);
 }
 
-/* Each answer once an outage. */
+/* Logs each message once per outage. */
 static void tell(struct memory *memory, const struct turn *turn, enum log_level level, enum reason reason,
                  const char *text)
 {
@@ -84,7 +88,7 @@ static void tell(struct memory *memory, const struct turn *turn, enum log_level 
     snprintf(memory->told, sizeof memory->told, "%s", text);
 }
 
-/* Our own data is whole, and alone. */
+/* Reports a permanently lost quorum: our data is intact, but too many other voters have lost theirs. */
 static bool tell_lost_quorum(struct memory *memory, const struct turn *turn)
 {
     char text[LIST_BYTES];
@@ -114,11 +118,12 @@ static void tell_missing_seats(struct memory *memory, const struct turn *turn, c
     struct missing_seats seats;
     char pods[LIST_BYTES] = "", start[64] = "", text[LIST_BYTES];
 
-    turn_read_record(turn); /* who came up with an empty volume stands there */
+    turn_read_record(turn); /* it shows which pods restarted with an empty volume */
     if (tell_lost_quorum(memory, turn))
         return;
     if (!seat_find_missing(&book, voters->ids, voters->peer_urls, voters->count, &seats)) {
-        if (!memory->are_not_created && stateful_set_waits_for_us(set)) /* else we count as ready, and they come */
+        /* Otherwise we report ready, and the pods get created. */
+        if (!memory->are_not_created && stateful_set_waits_for_us(set))
             say_pods_wait(turn);
         return;
     }
@@ -162,7 +167,11 @@ static void take_turn(void *own, const struct turn *turn)
     if (memory->are_not_created && !were_missing)
         turn_say(turn, "serve", REASON_PEERS_NOT_CREATED, "");
     tell_missing_seats(memory, turn,
-                       &set); /* no pod that the controller makes for a ready one helps where others are missing */
+                       /*
+                        * Reporting ready does not help if voters were scaled down: the controller will not create their
+                        * pods.
+                        */
+                       &set);
 }
 
 static void report(const void *own, struct report *out)

@@ -1,4 +1,4 @@
-/* What a turn sees: our own etcd first, others when we need them. */
+/* The poll at the start of each iteration: the local etcd, and the other members when needed. */
 #include <stdio.h>
 #include <string.h>
 
@@ -12,8 +12,10 @@
 
 enum { TURN_LOOK_MS = 2000, FAR_AWAY_MS = 1000, SEEDS_RETRY_MS = 5000, WRONG_ADDRESS_MS = 30 * 1000 };
 
-/* A learner's own etcd answers no list, and --endpoints may name nobody who still lives: the record's client URLs then
- * lead to the others. */
+/*
+ * A learner's etcd does not serve the member list, and --endpoints may name no running member. The set record's client
+ * URLs then lead to the others.
+ */
 static void read_record_once(struct sidecar *sidecar)
 {
     struct usher *usher = &sidecar->usher;
@@ -26,7 +28,7 @@ static void read_record_once(struct sidecar *sidecar)
     observe_record(usher);
     if (usher->record.state == RECORD_UNREADABLE)
         sidecar->turn.record_again_at_ms =
-            sidecar->look.seeds_again_at_ms; /* an API that hangs costs a second in five, not two */
+            sidecar->look.seeds_again_at_ms; /* a hanging API then costs 1 s in 5, not 2 s */
 }
 
 static void tell_version(struct sidecar *sidecar, const char *version)
@@ -40,7 +42,7 @@ static void tell_version(struct sidecar *sidecar, const char *version)
         log_info("the local etcd is version %s: %s", version, known_caution_etcd(version));
 }
 
-/* One that is cut off from its peers holds the connection and says nothing: its port is open all the same. */
+/* An etcd that is cut off from its peers accepts the connection but never responds. Its port still counts as open. */
 static enum tri port_accepts(const struct endpoint_view *own)
 {
     switch (own->state) {
@@ -75,7 +77,7 @@ static void judge_own(struct sidecar *sidecar)
     tell_version(sidecar, own->version);
 }
 
-/* What it does not say now stands as it was told. */
+/* If our etcd does not respond, the last known alarm state is kept. */
 static void take_alarm(struct sidecar *sidecar)
 {
     const struct endpoint_view *own = &sidecar->usher.view.endpoints[0];
@@ -93,8 +95,10 @@ static void take_alarm(struct sidecar *sidecar)
     sidecar->turn.corrupt_member = own->corrupt_member;
 }
 
-/* A refused credential is not a lost quorum. Two turns running: a token that is renewed, or a certificate in the middle
- * of its exchange, is none. */
+/*
+ * Rejected credentials are not a lost quorum. They must persist for two iterations, which excludes a token renewal or a
+ * certificate rotation.
+ */
 static void take_access(struct sidecar *sidecar)
 {
     const struct usher *usher = &sidecar->usher;
@@ -129,9 +133,11 @@ static void set_identity(struct sidecar *sidecar, struct cluster_id cluster, str
     sidecar->turn.id = id;
 }
 
-/* Who we are is what our WAL says, and before there is one what the join record says; never what answers at
- * --local-endpoint: a wrong address there must not make us ready in another member's name, or take that member out when
- * we leave. */
+/*
+ * Our identity comes from the WAL, or from the join record until there is a WAL, and never from the etcd at
+ * --local-endpoint. A wrong address there must not make us report another member's readiness, or remove that member
+ * when we leave.
+ */
 static void read_identity(struct sidecar *sidecar)
 {
     struct usher *usher = &sidecar->usher;
@@ -149,7 +155,7 @@ static void read_identity(struct sidecar *sidecar)
     else if (wal->state == WAL_NONE || wal->state == WAL_REMAINS)
         set_identity(sidecar, usher->notes.join_record.cluster, usher->notes.join_record.member);
     else if (!cluster_id_is_known(
-                 sidecar->turn.cluster)) /* what cannot be read changes nothing, and its cluster stands beside it */
+                 sidecar->turn.cluster)) /* an unreadable WAL changes nothing; usher.json has its cluster ID */
         sidecar->turn.cluster = usher->notes.cluster;
     if (!sidecar->turn.own.answered || answers_as_us(sidecar))
         return;
@@ -171,8 +177,10 @@ static void read_identity(struct sidecar *sidecar)
                  usher->settings->local_endpoint, usher->settings->data_dir);
 }
 
-/* etcd runs, and its client port is not where we knock: without a word about it nobody would find out why this member
- * never gets ready. */
+/*
+ * Warns if etcd is running but does not listen at --local-endpoint. Nothing else would explain why this member never
+ * becomes ready.
+ */
 static void report_wrong_address(struct sidecar *sidecar)
 {
     const struct usher *usher = &sidecar->usher;
@@ -188,8 +196,10 @@ static void report_wrong_address(struct sidecar *sidecar)
              usher->settings->data_dir, usher->settings->local_endpoint);
 }
 
-/* A quorum read tells of the moment in which it was asked. The port was open until the look ended, be it that our etcd
- * answered or that it held the connection all the time: a look in which others keep silent makes that no older. */
+/*
+ * A linearizable read proves a quorum only for the time at which it was sent. The port was open until the poll ended,
+ * whether our etcd responded or just kept the connection open, so unresponsive peers do not age that timestamp.
+ */
 static void note_times(struct sidecar *sidecar, int64_t began_ms)
 {
     if (sidecar->turn.own.port_accepts == TRI_YES)
@@ -198,7 +208,7 @@ static void note_times(struct sidecar *sidecar, int64_t began_ms)
         sidecar->turn.quorum_read_at_ms = began_ms;
 }
 
-/* J4: who does not list us runs on older data, and that is no removal. */
+/* J4: if the members that do not list ours run on older data, our member was not removed. */
 static bool comes_from_the_past(struct sidecar *sidecar)
 {
     const struct cluster_view *view = &sidecar->usher.view;
@@ -213,8 +223,10 @@ static bool comes_from_the_past(struct sidecar *sidecar)
         sidecar->look.turns_in_the_past = 0;
         return false;
     }
-    /* Two turns running: who answers tells how far it is before its barrier read, and may not have heard of our own
-     * removal yet. */
+    /*
+     * Log only in the second consecutive iteration: a member reports its index before its linearizable read, and may
+     * not have applied our removal yet.
+     */
     if (++sidecar->look.turns_in_the_past == 2)
         log_line(LOG_LEVEL_ERROR, reason_name(REASON_CLUSTER_IS_OLDER), "%s" TEXT_NEXT "%s",
                  reason_sentence(REASON_CLUSTER_IS_OLDER), reason_remedy(REASON_CLUSTER_IS_OLDER));
@@ -283,7 +295,7 @@ void sidecar_look(struct sidecar *sidecar)
     observe_add_address(&request, usher->settings->local_endpoint, true);
     if (somebody_asks || sidecar->look.is_patient)
         request.others_get_ms =
-            FAR_AWAY_MS; /* somebody else has to take our leave, and the leadership: be it in another region */
+            FAR_AWAY_MS; /* the removal and the leadership need another member, which may be in another region */
     if (somebody_asks || sidecar->look.is_patient || a_duty_looks_wide(sidecar) || !own_is_enough) {
         read_record_once(sidecar);
         observe_add_known_addresses(usher, &request);

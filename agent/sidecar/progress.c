@@ -24,9 +24,11 @@ static bool is_just_behind(const struct promote_facts *facts)
            facts->leader_committed - facts->own_applied <= PROMOTE_NEAR_ENTRIES;
 }
 
-/* Both were asked at the same moment, and the leader's word is as old as its way: under writes a learner in another
- * region is behind it each time. What was committed then arrives as that word does; so the learner gets as long again,
- * and is asked until it has it. */
+/*
+ * Both statuses were requested at once, and the leader's is delayed by the network, so under write load a learner in
+ * another region always appears to lag. The entries committed by then take as long to arrive as that response. So poll
+ * the learner for the same time again, until it has them.
+ */
 static void let_it_arrive(const struct turn *turn, struct member_id learner, const char *address,
                           struct promote_facts *facts)
 {
@@ -43,7 +45,7 @@ static void let_it_arrive(const struct turn *turn, struct member_id learner, con
     }
 }
 
-/* By the learner's own word in this poll; the look may be older than its first leader. */
+/* Prefers the leader that the learner has just reported: the iteration's poll may predate its first leader. */
 static struct member_id leader_of(const struct turn *turn, const struct promote_facts *facts)
 {
     return member_id_is_known(facts->own_leader) ? facts->own_leader : turn->own.leader;
@@ -54,14 +56,20 @@ static bool stands_in(const struct leader_watch *watch, struct member_id leader)
     return member_id_is_known(watch->away) && member_id_equals(watch->away, leader);
 }
 
-/* 0 = the leader itself is asked again. What was heard is counted otherwise from now on. */
+/*
+ * Marks `leader` as unreachable, or with 0 queries the leader directly again. A change resets the traffic watch, whose
+ * counter then has another source.
+ */
 static void note_away(struct leader_watch *watch, struct member_id leader, int64_t now_ms)
 {
     if (watch->away.value != leader.value)
         *watch = (struct leader_watch){.away = leader, .away_since_ms = now_ms, .nudged_at_ms = watch->nudged_at_ms};
 }
 
-/* A barrier read has just shown that whoever serves knows what was committed. */
+/*
+ * Returns the address to query for the commit index. A linearizable read has just shown that any serving voter knows
+ * it.
+ */
 static const char *who_tells(const struct turn *turn, struct leader_watch *watch, struct member_id learner,
                              int64_t now_ms)
 {
@@ -73,7 +81,7 @@ static const char *who_tells(const struct turn *turn, struct leader_watch *watch
                                               : usher_address_of(usher, turn->own.leader);
 }
 
-/* What is committed, by the leader itself or a voter that follows it. */
+/* Takes the commit index from the leader, or from a voter that follows it. */
 static void take_leader(const struct turn *turn, struct leader_watch *watch, const struct etcd_status *status,
                         bool is_known, struct promote_facts *facts)
 {
@@ -96,7 +104,8 @@ void progress_read(const struct turn *turn, struct leader_watch *watch, struct v
                    struct promote_facts *facts)
 {
     const struct world *world = turn->usher->world;
-    bool is_voter = facts->list_shows_learner == TRI_NO; /* by the list: only its own word is missing */
+    /* According to the member list; only its own status has yet to confirm it. */
+    bool is_voter = facts->list_shows_learner == TRI_NO;
     const char *teller;
     size_t at, leader;
 
@@ -113,7 +122,7 @@ void progress_read(const struct turn *turn, struct leader_watch *watch, struct v
     let_it_arrive(turn, voices->about, voices->addresses[0], facts);
 }
 
-/* An idle cluster has nothing to apply: a list of the alarms is an entry in raft's log, and changes nothing. */
+/* An idle cluster has nothing to apply. Listing the alarms appends a Raft entry without changing anything. */
 static void write_an_entry(const struct turn *turn, struct leader_watch *watch, struct member_id learner)
 {
     const struct world *world = turn->usher->world;
@@ -133,7 +142,7 @@ enum tri progress_is_heard(const struct turn *turn, struct leader_watch *watch, 
     const struct world *world = turn->usher->world;
     struct member_id leader = leader_of(turn, facts);
     size_t at = voices_find(voices, turn, leader);
-    /* raft's log is written by the leader alone, and goes on only for who answers it. */
+    /* Only the leader sends log entries, and it continues only for a member that responds. */
     struct gauge_reading reading = {.was_read = true, .has_received_bytes = true, .received_bytes = facts->own_applied};
     enum tri is_heard;
 

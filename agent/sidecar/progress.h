@@ -1,28 +1,34 @@
-/* How far a learner is, ours or another one's: what promote_decision.h looks at. */
+/* Measures a learner's progress, for our own learner or another. The result is the input of promote_decision.h. */
 #ifndef AGENT_SIDECAR_PROGRESS_H
 #define AGENT_SIDECAR_PROGRESS_H
 
 #include "member_poll.h"
 #include "usher/core/sidecar/promote_decision.h"
 
-/* Whoever watches a learner owns one. Zeroed = nothing yet. */
+/* State for watching one learner, owned by the caller. Zero it before the first use. */
 struct leader_watch {
     struct hear_watch hear;
-    /* This leader does not answer at its client URL, which may lead nowhere from here, or to somebody else: for some
-     * seconds a voter that follows it stands in. 0 = the leader itself is asked. */
+    /*
+     * A leader that does not respond at its client URL, which may be unreachable from here or lead to another member.
+     * For a few seconds a voter that follows it is queried instead. 0 = the leader itself is queried.
+     */
     struct member_id away;
     int64_t away_since_ms, nudged_at_ms;
 };
 
-/* Asks the voices that were begun for this learner, and the leader, or who stands in for it: both statuses that "in
- * sync" is judged by. */
+/*
+ * Adds the leader, or its substitute, to the round that was begun for the learner, and sends the requests. Fills
+ * `facts` with the two statuses that show whether the learner has caught up.
+ */
 void progress_read(const struct turn *turn, struct leader_watch *watch, struct voices *voices,
                    struct promote_facts *facts);
-/* Has the leader received anything from the learner? Where it cannot be asked: has the learner applied anything new?
- * `facts` and voices of the same poll. */
+/*
+ * Returns whether the leader has received traffic from the learner or, if the leader cannot be queried, whether the
+ * learner has applied new entries. `facts` and `voices` must come from the same round.
+ */
 enum tri progress_is_heard(const struct turn *turn, struct leader_watch *watch, const struct voices *voices,
                            const struct promote_facts *facts);
-/* Asks the leader to promote it; any other voter forwards that. */
+/* Asks the leader to promote the learner, or else another voter, which forwards the request. */
 void progress_promote(const struct turn *turn, const struct leader_watch *watch, struct member_id learner,
                       struct etcd_answer *out);
 

@@ -1,6 +1,8 @@
-/* Our member's way to a voter that is ready. A learner polls its own and the leader's status, and asks the leader to
- * promote it. A voter is ready when the others reach it at the address that it advertises: that costs a few reads after
- * each start of its etcd, and nothing from then on. */
+/*
+ * Takes our member from learner to ready voter. A learner polls its own and the leader's status, and asks the leader to
+ * promote it. A voter is ready once the others reach its advertised peer URL. That check costs a few reads after each
+ * start of etcd, and none afterwards.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -27,14 +29,16 @@ struct memory {
     struct promote_progress progress;
     struct promote_decision last;
     struct leader_watch leader;
-    struct reached reached;   /* our own member, learner and voter */
-    int64_t learner_since_ms; /* 0 = it is none */
-    int64_t nudge_at_ms;      /* not before */
+    struct reached reached;   /* reachability of our member, as learner and as voter */
+    int64_t learner_since_ms; /* 0 = not a learner */
+    int64_t nudge_at_ms;      /* earliest time for the next no-op entry */
     bool stall_was_said;
 };
 
-/* Its etcd serves nobody before it has its first data: how much of that is on our disk, and what the voters told in
- * this look. */
+/*
+ * A learner's etcd serves no requests until it has its initial data. Estimate the progress from the bytes on our disk,
+ * and from the voters' status in this poll.
+ */
 static void read_first_progress(const struct turn *turn, struct promote_facts *facts)
 {
     const struct cluster_view *view = &turn->usher->view;
@@ -55,9 +59,11 @@ static bool etcd_runs(const struct turn *turn)
     return turn->own.port_accepts == TRI_YES || turn->usher->facts.etcd_lives_here == TRI_YES;
 }
 
-/* From 3.6 on an etcd that got its data as a snapshot of more than 5,000 entries answers "too many requests" until
- * raft's log gets its next entry: in an idle cluster that never comes (measured: 10 of 11 joins hung until somebody
- * wrote). A list of the alarms is an entry, and changes nothing. */
+/*
+ * Since 3.6, an etcd that received its data as a snapshot of more than 5,000 entries answers "too many requests" until
+ * the Raft log gets another entry. In an idle cluster that never happens (measured: 10 of 11 joins hung until the next
+ * write). Listing the alarms appends an entry without changing anything.
+ */
 static void nudge(struct memory *memory, const struct turn *turn, int64_t now_ms)
 {
     struct usher *usher = turn->usher;
@@ -70,14 +76,13 @@ static void nudge(struct memory *memory, const struct turn *turn, int64_t now_ms
         now_ms < memory->nudge_at_ms || address == NULL)
         return;
     memory->nudge_at_ms =
-        now_ms + (idle_ms > NUDGE_EVERY_MS ? idle_ms : NUDGE_EVERY_MS); /* ever more rarely: it may be something else */
+        now_ms + (idle_ms > NUDGE_EVERY_MS ? idle_ms : NUDGE_EVERY_MS); /* back off: the cause may be different */
     world->nudge(world->self, address, deadline_in_ms(STATUS_MS), &answer);
     log_debug("this learner is not progressing: listing the alarms at %s to append a Raft entry (%s)", address,
               answer.outcome == CALL_OK ? "done" : answer.message);
 }
 
-/* What the others hear of it is read once at the beginning, so that there is something to compare with, and then where
- * it matters. */
+/* The peer metrics are read once at the start, as a baseline, and then only when the learner has nearly caught up. */
 static bool is_nearly_there(const struct memory *memory, const struct turn *turn)
 {
     return memory->progress.in_sync_in_a_row > 0 ||
@@ -85,7 +90,7 @@ static bool is_nearly_there(const struct memory *memory, const struct turn *turn
            !member_id_equals(memory->leader.hear.learner, turn->id) || memory->leader.hear.never_ran;
 }
 
-/* Once when it begins, with name, age and figures; once when it is over. */
+/* Reports a stall once when it begins, with name, duration and progress, and once when it ends. */
 static void say_stall(struct memory *memory, const struct turn *turn)
 {
     const struct promote_decision *last = &memory->last;
@@ -101,7 +106,7 @@ static void say_stall(struct memory *memory, const struct turn *turn)
             log_line(LOG_LEVEL_INFO, reason_name(last->reason), "learner %s is making progress again", hex);
         return;
     }
-    if (etcd_runs(turn)) /* whom nobody reaches gets no data */
+    if (etcd_runs(turn)) /* an unreachable learner receives no data */
         (void)reached_ask(&memory->reached, turn, turn->id);
     reached_name_denied(&memory->reached, turn, denied, sizeof denied);
     snprintf(text, sizeof text,
@@ -116,8 +121,10 @@ static void say_stall(struct memory *memory, const struct turn *turn)
     usher_warn(turn->usher, last->reason, "LearnerStalled", text);
 }
 
-/* The leader has it in its log, and our etcd hears of it half a way later: until then it refuses what a look asks a
- * voter. */
+/*
+ * Our etcd learns of the promotion half a round trip after the leader. Until then it rejects the requests that a poll
+ * sends to a voter.
+ */
 static bool wait_until_it_votes(const struct turn *turn)
 {
     const char *own = turn->usher->settings->local_endpoint;
@@ -133,7 +140,7 @@ static bool wait_until_it_votes(const struct turn *turn)
     return is_known && !status.is_learner;
 }
 
-/* So that its first words count as such: its ID was given to it a moment ago. */
+/* The member ID is new, so any traffic from it counts, without a baseline. */
 static void note_that_it_never_ran(struct memory *memory, const struct turn *turn, int64_t now_ms)
 {
     const struct member *ours = member_list_find(&turn->usher->view.list, turn->id);
@@ -162,7 +169,8 @@ static void promote_now(const struct memory *memory, const struct turn *turn)
     turn_again_in(turn, answer.outcome == CALL_OK ? 1 : PROMOTE_NEAR_MS);
 }
 
-/* It may be in sync for ever, and no voter: who waits so long is told at which URL it is not reached, and from where.
+/*
+ * A learner that has caught up can still wait forever. After a long wait, report which voters cannot reach which URL.
  */
 static void describe_wait(struct memory *memory, const struct turn *turn, int64_t now_ms, char out[TEXT_BYTES])
 {
@@ -190,7 +198,7 @@ static void promote(struct memory *memory, const struct turn *turn)
 
     if (was_done && turn->membership == MEMBERSHIP_VOTER && !(turn->own.answered && turn->own.is_learner))
         return;
-    if (turn->standing.pod_ends) /* our pod ends: no voter that is about to stop */
+    if (turn->standing.pod_ends) /* do not promote a member that is about to stop */
         return;
     if (list_is_read)
         facts.list_shows_learner = turn->membership == MEMBERSHIP_LEARNER ? TRI_YES : TRI_NO;
@@ -216,7 +224,7 @@ static void promote(struct memory *memory, const struct turn *turn)
     say_stall(memory, turn);
     nudge(memory, turn, facts.now_ms);
     if (!can_ask)
-        return; /* etcd is down: what the turn does about that has its own pace and words */
+        return; /* etcd is down: other tasks pace and report that */
     describe_wait(memory, turn, facts.now_ms, text);
     turn_say(turn,
              memory->last.action == PROMOTE_NOW    ? "promote"
@@ -238,7 +246,7 @@ static void get_ready(struct memory *memory, const struct turn *turn)
     int64_t asked_for_ms;
     char text[TEXT_BYTES];
 
-    if (turn->own.port_accepts == TRI_NO) /* its next start is another question */
+    if (turn->own.port_accepts == TRI_NO) /* check again after etcd's next start */
         *reached = (struct reached){0};
     if (turn->membership != MEMBERSHIP_VOTER || !turn->own.has_quorum || reached->is_shown || turn->is_stopping ||
         turn->access != REASON_UNKNOWN)

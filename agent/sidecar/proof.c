@@ -1,6 +1,8 @@
-/* Is our seat given up? Asked only while somebody wants us to leave: that costs two calls to the API; more while a
- * leave waits, or while the API says nothing. A turn asks once; the next one asks again when the API has had a moment,
- * or what it asked for. */
+/*
+ * Checks in the Kubernetes API whether our pod was scaled down. Runs only during a leave request, and costs two API
+ * calls, or more while the leave waits or the API fails. Each iteration makes at most one attempt; retries back off,
+ * and honour Retry-After.
+ */
 #include <string.h>
 
 #include "grace.h"
@@ -12,7 +14,7 @@
 
 enum { PROOF_KEPT_MS = 2000, ASK_MS = 3000, ASK_LEAST_MS = 1000 };
 enum { PAUSE_LEAST_MS = 200, PAUSE_MOST_MS = 2000, LAST_CALL_MS = 2000 };
-/* An API server that starts forbids what it allows a moment later; a Role that is missing stays so. */
+/* A starting API server briefly forbids requests that it later allows. A missing Role is permanent. */
 enum { FORBIDS_FOR_GOOD_MS = 10 * 1000 };
 
 static int64_t now_ms(const struct turn *turn)
@@ -26,18 +28,16 @@ static enum tri ends(const struct leaving *leaving, const struct turn *turn)
     return leave_pod_is_deleted(&leaving->pod, turn->usher->settings->pod_uid);
 }
 
-/* The kubelet's own clock runs: what is left of the grace period bounds the leaving, with a reserve for etcd's own
- * stop. */
+/* The kubelet's grace period is running. What remains of it limits the leave, less a reserve for etcd to stop. */
 static void keep_limit(struct leaving *leaving, const struct turn *turn)
 {
-    int64_t asked_for_ms = now_ms(turn) - turn->leaving_since_ms; /* which is where the limit is counted from */
+    int64_t asked_for_ms = now_ms(turn) - turn->leaving_since_ms; /* the limit counts from leaving_since_ms */
 
     if (turn->usher->settings->leaves_by_grace && leaving->pod.grace_left_ms >= 0)
         turn_limit_leave(turn, asked_for_ms + grace_for_leaving_ms(leaving->pod.grace_left_ms));
 }
 
-/* A deletion is never taken back: once it was seen, nobody is asked about our pod any more, who may be gone from the
- * API by then. */
+/* A deletion is irreversible, so our pod is not read again once one was seen. It may be gone from the API by then. */
 static bool read_pod(struct leaving *leaving, const struct turn *turn, struct deadline deadline,
                      struct usher_error *err)
 {
@@ -56,7 +56,7 @@ static bool read_pod(struct leaving *leaving, const struct turn *turn, struct de
     return true;
 }
 
-/* An API that fails takes back nothing that it said before. */
+/* A failed read keeps the previous result. */
 static bool read_set(struct leaving *leaving, const struct turn *turn, struct deadline deadline,
                      struct usher_error *err)
 {
@@ -69,15 +69,17 @@ static bool read_set(struct leaving *leaving, const struct turn *turn, struct de
     leaving->refusal = (struct api_refusal){set.is_forbidden, set.again_in_ms};
     if (set.answer == API_UNKNOWN)
         return false;
-    if (set.answer == API_NOT_FOUND) /* its pods still have its name */
+    if (set.answer == API_NOT_FOUND) /* its pods are still named after it */
         memcpy(set.name, leaving->pod.set_name, sizeof set.name);
     leaving->set = set;
     return true;
 }
 
-/* What was read with a deletionTimestamp stays true for a moment; without one it says nothing about the next request (a
- * liveness restart runs the hook, too). A stop signal asks again at each turn: for it, any answer since then is good
- * for a moment. */
+/*
+ * A result with a deletionTimestamp is cached briefly. One without says nothing about the next request (a liveness
+ * restart runs the hook too). A stop signal repeats its request in every iteration, so any result read since the signal
+ * is cached briefly.
+ */
 static bool is_kept(const struct leaving *leaving, const struct turn *turn)
 {
     bool is_over =
@@ -87,7 +89,7 @@ static bool is_kept(const struct leaving *leaving, const struct turn *turn)
            (is_over || (turn->asked == LEAVE_ASKED_SIGNAL && leaving->proof_read_at_ms >= turn->stopping_since_ms));
 }
 
-/* Soon, then less often, or when the API said (Retry-After); in any case once more before the end. */
+/* Retries with backoff, or after Retry-After, and always once more before the deadline. */
 static int64_t ask_again_at(const struct leaving *leaving, const struct turn *turn, int64_t at_ms)
 {
     int64_t wanted_ms = leaving->refusal.again_in_ms;
@@ -113,8 +115,10 @@ static void let_it_rest(struct leaving *leaving, const struct turn *turn)
         leaving->api_forbids_since_ms == 0 || at_ms - leaving->api_forbids_since_ms < FORBIDS_FOR_GOOD_MS;
 }
 
-/* Our end has had its time, and the API has said nothing: what follows (the stop signal after the hook) is the same
- * end, and gets the same answer. */
+/*
+ * The termination has used up its time without an answer from the API. The stop signal after the hook belongs to the
+ * same termination, and gets the same result.
+ */
 static bool is_given_up(struct leaving *leaving, const struct turn *turn)
 {
     if (leaving->proof_read_at_ms >= turn->end_since_ms || !grace_is_over(turn, now_ms(turn)))

@@ -1,5 +1,7 @@
-/* At its quota a member raises the alarm NOSPACE, and the whole cluster takes no writes from then on: it is said
- * before. The file counts, however empty. */
+/*
+ * Warns before our member reaches its quota, at which it raises NOSPACE and the whole cluster rejects writes. The quota
+ * applies to the file size, including free pages.
+ */
 #include <stdio.h>
 
 #include "usher/core/sidecar/no_space_decision.h"
@@ -12,9 +14,9 @@ enum { ASK_EVERY_MS = 10 * 60 * 1000, ASK_MS = 1000, OVER_PERCENT = 80 };
 #define MB(bytes) ((double)(bytes) / 1e6)
 
 struct memory {
-    int64_t quota_bytes; /* 0 = not known */
+    int64_t quota_bytes; /* 0 = unknown */
     int64_t ask_at_ms;
-    char text[512]; /* while it is near, else "" */
+    char text[512]; /* the warning, or "" */
 };
 
 static void ask(struct memory *memory, const struct turn *turn, int64_t now_ms)
@@ -37,10 +39,10 @@ static void take_turn(void *own, const struct turn *turn)
     bool was_near = memory->text[0] != '\0';
 
     if (!turn->own.answered)
-        memory->ask_at_ms = 0; /* etcd may come back with another quota */
+        memory->ask_at_ms = 0; /* etcd may restart with another quota */
     if (!turn->own.answered || usher->world->ask_flags == NULL)
         return;
-    /* Before it is said, too: etcd may have been started with a larger one meanwhile. */
+    /* Also read the quota right before warning: etcd may have restarted with a larger one. */
     if (now_ms >= memory->ask_at_ms ||
         (!was_near && quota_is_taken(endpoint->db_size_bytes, memory->quota_bytes, NEARLY_FULL_PERCENT)))
         ask(memory, turn, now_ms);

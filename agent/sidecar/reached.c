@@ -8,7 +8,10 @@
 
 enum { REACH_MS = 1000, FAR_MS = 100, DENIED_BYTES = 400 };
 
-/* One address may be that of several members, behind a router or on one machine: its connection is the first one's. */
+/*
+ * Several members may share an address, behind NAT or on one machine. Its connection is attributed to the first of
+ * them.
+ */
 static bool has_address_of_another(const struct voices *voices, size_t at)
 {
     for (size_t i = 1; i < at; i++)
@@ -17,7 +20,9 @@ static bool has_address_of_another(const struct voices *voices, size_t at)
     return false;
 }
 
-/* Of our own member this machine's network shows who dials it. Not while there is another learner, which dials it, too.
+/*
+ * For our own member, the local TCP table shows which peers connect to it. It is not used while there is another
+ * learner, which connects too.
  */
 static void note_callers(struct reached *reached, const struct turn *turn)
 {
@@ -44,8 +49,10 @@ static void take_voter(const struct reached *reached, const struct turn *turn, c
         out->held_ms = tcp_callers_held_ms(&reached->callers, gauges->address, world->now_ms(world->self));
 }
 
-/* Members of another set may live behind another network, which swallows what ours lets through: their dials hang where
- * ours does not. */
+/*
+ * Members of another set may be in another network that drops packets which ours delivers, so their connection attempts
+ * can hang although ours do not.
+ */
 static bool asks_another_set(const struct usher *usher, const struct reached_facts *facts)
 {
     for (size_t i = 0; i < facts->voter_count; i++)
@@ -54,7 +61,7 @@ static bool asks_another_set(const struct usher *usher, const struct reached_fac
     return false;
 }
 
-/* Another member, or another URL: a new question. */
+/* Restarts the check if the member or its URL has changed. */
 static void turn_to(struct reached *reached, const struct turn *turn, const struct member *member)
 {
     const struct world *world = turn->usher->world;
@@ -69,8 +76,7 @@ static void turn_to(struct reached *reached, const struct turn *turn, const stru
         urls[i] = member->peer_urls.url[i];
     world->reach(world->self, urls, member->peer_urls.count, deadline_in_ms(REACH_MS), reach);
     reached->from_here = reach[0];
-    for (size_t i = 1; i < member->peer_urls.count;
-         i++) /* etcd tries them in turn: one that hangs is enough to wait for */
+    for (size_t i = 1; i < member->peer_urls.count; i++) /* etcd tries each URL: one that hangs is reason to wait */
         if (reach[i] != REACH_ACCEPTS)
             reached->from_here = reach[i];
 }
@@ -83,7 +89,10 @@ static void note_denied(struct reached *reached, const struct reached_facts *fac
             reached->denied[reached->denied_count++] = facts->voters[i].id;
 }
 
-/* Nothing has to be asked: it is shown already, there is nobody to ask, or no list to go by. */
+/*
+ * Returns true if no request is needed: reachability is already proven, there is no other voter, or there is no member
+ * list.
+ */
 static bool is_answered(struct reached *reached, const struct turn *turn, struct member_id target,
                         enum tri *out_verdict)
 {
@@ -95,7 +104,7 @@ static bool is_answered(struct reached *reached, const struct turn *turn, struct
         member->peer_urls.count == 0)
         return true;
     if (!member->is_learner && member_list_voter_count(&view->list) == 1)
-        reached->is_shown = true; /* there is nobody else */
+        reached->is_shown = true; /* there is no other voter */
     else
         turn_to(reached, turn, member);
     if (reached->is_shown)
@@ -111,7 +120,7 @@ enum tri reached_hear(struct reached *reached, const struct turn *turn, const st
 
     if (is_answered(reached, turn, voices->about, &verdict))
         return verdict;
-    if (voices->voter_count == 0) /* not asked, or a list without any: nobody has said a word */
+    if (voices->voter_count == 0) /* no voter was queried, or the list has none */
         return TRI_UNKNOWN;
     note_callers(reached, turn);
     for (size_t i = 0; i < voices->voter_count; i++) {
@@ -122,7 +131,7 @@ enum tri reached_hear(struct reached *reached, const struct turn *turn, const st
     }
     facts.now_ms = world->now_ms(world->self);
     facts.may_hang = reached->from_here != REACH_ACCEPTS ||
-                     voices->took_ms > FAR_MS || /* a dial takes some times the way, too */
+                     voices->took_ms > FAR_MS || /* connecting takes several round trips */
                      asks_another_set(turn->usher, &facts);
     facts.is_plain = strncmp(reached->url, "http://", 7) == 0;
     verdict = reached_judge(&reached->watch, &facts);

@@ -1,5 +1,7 @@
-/* Do the voters reach a member at its peer URL? Asked until it is shown, and never again while its URL stays. Whoever
- * wants to know owns one. */
+/*
+ * Checks whether the voters can reach a member at its peer URL. The check repeats until it succeeds, and then not again
+ * unless the URL changes. Each caller owns its state.
+ */
 #ifndef AGENT_SIDECAR_REACHED_H
 #define AGENT_SIDECAR_REACHED_H
 
@@ -8,27 +10,30 @@
 #include "usher/core/net/tcp_callers.h"
 #include "usher/core/sidecar/reached.h"
 
-struct reached { /* zeroed = nothing is shown */
+struct reached { /* zeroed = nothing proven yet */
     struct reached_watch watch;
-    struct tcp_callers callers;   /* at our own member's peer port */
-    char url[URL_BYTES];          /* its peer URL in the list, as was asked about; another one is asked anew */
-    enum reach from_here;         /* how far we ourselves reach it there */
-    size_t reached_count, needed; /* by the last read, for people */
+    struct tcp_callers callers;   /* connections to our member's peer port */
+    char url[URL_BYTES];          /* the peer URL that is checked; a change restarts the check */
+    enum reach from_here;         /* result of our own connection attempt to it */
+    size_t reached_count, needed; /* from the last read, for messages */
     size_t denied_count;
-    struct member_id denied[MEMBERS_MAX]; /* those that said, when they were last asked, that they do not reach it */
+    struct member_id denied[MEMBERS_MAX]; /* the voters that last reported no connection to it */
     int64_t since_ms;
     bool is_shown;
-    bool was_said; /* the owner's: people were told that it is not */
+    bool was_said; /* for the owner: the failure was reported */
 };
 
-/* Costs a look at the voters' metrics; nothing once it is shown. UNKNOWN, too, while the list is not. */
+/*
+ * Reads the voters' peer metrics, unless reachability is already proven. Also returns UNKNOWN while the member list is
+ * unknown.
+ */
 enum tri reached_ask(struct reached *reached, const struct turn *turn, struct member_id target);
-/* The same by what voters said just now of that member; nobody is asked. */
+/* Like reached_ask(), but uses the responses in `voices` instead of querying the voters. */
 enum tri reached_hear(struct reached *reached, const struct turn *turn, const struct voices *voices);
-/* What `reason` means, who does not reach the member, at which URL, and what to do. */
+/* Formats the message for `reason`, with the voters that cannot reach the member, its URL, and the remedy. */
 void reached_describe(const struct reached *reached, const struct turn *turn, enum reason reason, char *out,
                       size_t out_bytes);
-/* "etcd-0 (http://etcd-0:2379), etcd-1 (...)": who said so; "" = nobody. */
+/* Lists the voters that cannot reach the member, as "etcd-0 (http://etcd-0:2379), etcd-1 (...)"; "" if none. */
 void reached_name_denied(const struct reached *reached, const struct turn *turn, char *out, size_t out_bytes);
 
 #endif

@@ -1,5 +1,4 @@
-/* What the sidecar keeps true: the plan, the notes beside the data, the set record; and what it does when somebody
- * removed our member. */
+/* Keeps the start plan, usher.json and the set record up to date, and handles the removal of our member. */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -20,21 +19,24 @@
 
 enum { RECORD_AGAIN_MS = 5000, RECORD_RECHECK_MS = 4 * 60 * 1000 };
 enum { LAUNCH_BYTES = 64 * 1024 };
-/* A removal whose outcome is unknown may be on its way for as long as etcd's own request lives (5 s, and an election or
- * two). */
+/*
+ * A removal with an unknown outcome can still take effect until etcd's own request times out (5 s, plus an election or
+ * two).
+ */
 enum { REMOVAL_LATE_MS = 15 * 1000 };
 
 struct memory {
-    uint64_t list_digest;       /* of the list that notes and record were last brought up to */
+    uint64_t list_digest;       /* of the member list last written to usher.json and the set record */
     int64_t listed_since_ms;    /* when our member was first seen listed after an abandoned removal; 0 = never */
-    struct cluster_id given_up; /* of our data, as the record said when it was last read */
-    struct cluster_id restore_is_over_in; /* a sidecar outlives a restore, and sees one cluster after another */
+    struct cluster_id given_up; /* our data's cluster, if the last set record read marks it as replaced */
+    struct cluster_id restore_is_over_in; /* a sidecar outlives a restore, so it can see several clusters */
     bool archives_are_thin;
 };
 
-/* Did init start this etcd on its data while nobody could tell whether the list still holds it (J1), and has nobody
- * seen it there since? The plan in `launch` says why etcd was started; the first look that lists us writes another
- * reason there (settle_start). It stands in the plan directory, so that a sidecar that was started again knows it, too.
+/*
+ * Returns true if init started etcd with its data without being able to check the member list (J1), and the member has
+ * not been seen in the list since. The plan in `launch` holds the reason for the start, and settle_start() replaces it
+ * after the first poll that lists our member. It is a file, so it survives a restart of the sidecar.
  */
 static bool started_unseen(const struct usher *usher)
 {
@@ -51,14 +53,16 @@ static bool started_unseen(const struct usher *usher)
     return is_unseen;
 }
 
-/* A barrier read does not hold our ids: this data is dead, whatever happens next. Who was removed while this pod ran is
- * not pushed back in; the launcher holds etcd back. Who was removed before this pod's etcd was ever seen in the list
- * joins anew, as at any start. */
+/*
+ * A linearizable member list lacks our member, so its data must never be used again. A member that was removed while
+ * this pod ran is not added back, and the launcher keeps etcd stopped. One that was removed before this pod's etcd was
+ * ever listed joins again, as on any start.
+ */
 static void turn_to_removed(const struct turn *turn)
 {
     struct usher *usher = turn->usher;
     bool by_us = turn->standing.has_left || turn->standing.removal_was_asked;
-    bool was_before = !by_us && started_unseen(usher); /* the plan says so until it is changed */
+    bool was_before = !by_us && started_unseen(usher); /* read it before the plan is changed */
     enum reason reason = by_us ? REASON_LEFT : was_before ? REASON_REMOVED_BEFORE : REASON_POD_WAS_REMOVED;
     const char *remedy = strcmp(reason_remedy(reason), "nothing") == 0 ? "" : reason_remedy(reason);
     struct usher_error err = {0};
@@ -80,8 +84,10 @@ static void turn_to_removed(const struct turn *turn)
     turn_say(turn, by_us ? "left" : "removed", reason, text);
 }
 
-/* We asked to be removed, nobody knew whether etcd took it, and who wanted it was told that we stay. A list that goes
- * on holding us shows that it was not taken: who removes us later is somebody else, and --rejoin holds. */
+/*
+ * We requested our removal, its outcome was unknown, and the caller was told that the member stays. If the member
+ * remains listed, the removal did not happen. A later removal is then not ours, and --rejoin applies.
+ */
 static void settle_removal(struct memory *memory, const struct turn *turn, bool list_is_fresh)
 {
     const struct world *world = turn->usher->world;
@@ -95,7 +101,7 @@ static void settle_removal(struct memory *memory, const struct turn *turn, bool 
         turn_change(turn, STANDING_REMOVAL_OVER);
 }
 
-/* etcd runs on a WAL: the plan says `existing` from now on, and a founding's nonce is used. */
+/* etcd is running with a WAL: switch the plan to `existing`, and mark the bootstrap nonce as used. */
 static void settle_start(const struct turn *turn)
 {
     struct usher *usher = turn->usher;
@@ -136,7 +142,7 @@ static uint64_t digest_of(const struct member_list *list)
     return digest;
 }
 
-/* usher.json: who can be asked after a restart, who votes, and that we did. */
+/* Updates usher.json: the endpoints to query after a restart, the voters, and whether our member was one. */
 static bool keep_notes(const struct turn *turn)
 {
     struct usher *usher = turn->usher;
@@ -144,7 +150,10 @@ static bool keep_notes(const struct turn *turn)
     struct usher_error err = {0};
 
     apply_note_members(usher, turn->id);
-    /* Of a founder only once its cluster is recorded: until then it is not ready, not even after a restart. */
+    /*
+     * For the bootstrap member, set this only once its cluster is recorded. Until then it must not be ready, even after
+     * a restart.
+     */
     notes->was_voter = turn->membership == MEMBERSHIP_VOTER &&
                        (notes->was_voter || notes->nonce[0] == '\0' || turn->standing.is_recorded);
     if (apply_notes(usher, &err))
@@ -158,8 +167,10 @@ static bool is_fresh_founder(const struct turn *turn)
     return founding_is_unconfirmed(turn->usher->notes.nonce, turn->usher->notes.was_voter);
 }
 
-/* Another cluster stands where ours should: whoever founded last holds its etcd back from now on. A member of old goes
- * on; its next start asks a person (G4). */
+/*
+ * The set record has another cluster, so the member that bootstrapped last puts its etcd on hold. An established member
+ * keeps running, and needs an operator at its next start (G4).
+ */
 static void refuse_founding(const struct turn *turn)
 {
     struct usher_error err = {0};
@@ -173,8 +184,10 @@ static void refuse_founding(const struct turn *turn)
         turn_change(turn, STANDING_START_OPEN);
 }
 
-/* The set gave our cluster up for a snapshot while nobody could read the record to us: this etcd ends, be it that it
- * has found a quorum of others who came late, and its data makes way at the next start. */
+/*
+ * The set replaced our cluster with a snapshot while we could not read the set record. Our etcd must stop, even if it
+ * has formed a quorum with other late members. Its data is archived at the next start.
+ */
 static bool end_replaced(struct memory *memory, const struct turn *turn)
 {
     struct usher *usher = turn->usher;
@@ -189,7 +202,7 @@ static bool end_replaced(struct memory *memory, const struct turn *turn)
         log_error("cannot update the start plan to keep etcd stopped: %s", err.text);
     turn_change(turn, STANDING_START_OPEN);
     if (turn->plan == PLAN_START ||
-        turn->own.port_accepts != TRI_NO) /* once etcd is held back, the join decision says what happens */
+        turn->own.port_accepts != TRI_NO) /* once etcd is on hold, the join decision takes over */
         turn_say(turn, "refuse", REASON_ARCHIVE_REPLACED, "");
     return true;
 }
@@ -247,15 +260,19 @@ static void read_and_write_record(struct memory *memory, const struct turn *turn
     turn_change(turn, STANDING_RECORDED);
     note_other_sites(turn);
     if (is_fresh_founder(turn))
-        memory->list_digest = 0; /* the notes may say so, too */
-    /* Until the list changes; every few minutes in any case: a record that somebody emptied would let a new pod found
-     * again, or the next outage. */
+        memory->list_digest = 0; /* update usher.json too */
+    /*
+     * Update again when the member list changes, and every few minutes in any case: an emptied record would allow a
+     * second bootstrap by a new pod, or after the next outage.
+     */
     turn_keep_record_at(turn, now_ms + RECORD_RECHECK_MS +
                                   (int64_t)(usher->world->random(usher->world->self) % RECORD_RECHECK_MS) / 4);
 }
 
-/* Whoever asks us to leave waits for an answer: the record does not, and gives way to one who asks in the middle of it.
- * The exception is a restored cluster, which only its bootstrap member may record. */
+/*
+ * A leave request takes priority: it postpones the update of the record, and interrupts one in progress. The exception
+ * is a restored cluster, which only its bootstrap member may record.
+ */
 static void keep_record(struct memory *memory, const struct turn *turn)
 {
     const struct world *world = turn->usher->world;
@@ -276,7 +293,7 @@ static void keep_archives(struct memory *memory, const struct turn *turn)
 {
     struct usher_error err = {0};
 
-    if (turn->membership != MEMBERSHIP_VOTER) /* it may have joined anew in this life, and moved data aside */
+    if (turn->membership != MEMBERSHIP_VOTER) /* it may have rejoined, and archived data, since the sidecar started */
         memory->archives_are_thin = false;
     if (memory->archives_are_thin || turn->membership != MEMBERSHIP_VOTER)
         return;
@@ -286,8 +303,10 @@ static void keep_archives(struct memory *memory, const struct turn *turn)
         log_warn("cannot delete old archives: %s", err.text);
 }
 
-/* Our member serves: nobody needs the snapshot any more that it may have come from. What a person sent goes once it was
- * restored, not before. */
+/*
+ * Our member serves, so the snapshot that it may have been restored from is no longer needed. An uploaded snapshot is
+ * deleted only after it was restored.
+ */
 static void discard_restore(struct memory *memory, const struct turn *turn)
 {
     const struct settings *settings = turn->usher->settings;

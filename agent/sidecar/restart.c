@@ -1,4 +1,4 @@
-/* A restart that would cost the quorum is held back, and who leads hands the leadership over before it stops. */
+/* Delays a restart that would lose the quorum, and transfers the leadership before a leader stops. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -88,7 +88,9 @@ static struct cluster_view *view_without_access(const struct turn *turn, struct 
     return view;
 }
 
-/* Could any answer of the other members or of the API hold us back? If not, they are not asked. */
+/*
+ * Returns true if any response from the other members or the API could delay the restart. If not, they are not queried.
+ */
 static bool may_hold(const struct restart_facts *restart)
 {
     struct leave_facts leave = *restart->leave;
@@ -102,8 +104,10 @@ static bool may_hold(const struct restart_facts *restart)
     return restart_decide(&worst).action != RESTART_GO;
 }
 
-/* A hold is released only on pods that were read in this turn: another pod may have begun to terminate since the last
- * round. A HOLD without a reason means that the round is not complete yet. */
+/*
+ * A hold is released only on pods that were read in this iteration: another pod may have begun to terminate since the
+ * last round. A HOLD without a reason means that the round is not complete yet.
+ */
 static struct restart_decision decide_on_fresh_pods(struct leaving *leaving, const struct turn *turn,
                                                     struct restart_facts *restart)
 {
@@ -134,13 +138,14 @@ static struct restart_decision judge(struct leaving *leaving, const struct turn 
     restart->has_lost_third_voter = member_list_voter_count(&leave->view->list) == 2 && turn->three_voters_at_ms >= 0 &&
                                     now_ms - turn->three_voters_at_ms < RESTART_REPLACEMENT_MS;
     if (!may_hold(restart) &&
-        (restart->has_api ||
-         !member_id_equals(leave->leader, leave->ours))) /* a leader hands over without an API, too */
+        (restart->has_api || !member_id_equals(leave->leader, leave->ours))) /* leadership transfer needs no API */
         return (struct restart_decision){0};
     if (leave->view == &turn->usher->view)
         observe_health(turn->usher, &restart->health);
-    leaving_read_proof(
-        leaving, turn); /* is it our pod's end, and is the set still there? --leave may have had no need to know */
+    /*
+     * Check whether our pod is terminating and its StatefulSet exists: the --leave policy may not have needed that.
+     */
+    leaving_read_proof(leaving, turn);
     leave->pod_is_deleted = leave_pod_is_deleted(&leaving->pod, turn->usher->settings->pod_uid);
     leave->ordinal = leaving->pod.ordinal;
     restart->set_ends = stateful_set_ends(&leaving->set);
@@ -148,8 +153,10 @@ static struct restart_decision judge(struct leaving *leaving, const struct turn 
     return decide_on_fresh_pods(leaving, turn, restart);
 }
 
-/* Each pod publishes its own termination before it asks about those of other sites. So of two pods that terminate at
- * once, at least one sees the other. True: it is published at the end of this turn. */
+/*
+ * Each pod publishes its own termination before it asks about those of other sites. So of two pods that terminate at
+ * once, at least one sees the other. Returns true if ours is published at the end of this iteration.
+ */
 static bool shows_its_end(struct leaving *leaving, const struct turn *turn, const struct member_list *list)
 {
     if (leaving->end_is_shown || turn->usher->world->told_ends == NULL || !other_pods_include_other_sites(turn, list))

@@ -32,7 +32,7 @@ static int64_t outage_ms(const struct turn *turn, int64_t now_ms)
 {
     const struct usher *usher = turn->usher;
 
-    /* A member with an empty volume takes the answer of any cluster. */
+    /* A member with an empty volume accepts a response from any cluster. */
     return turn->own.has_quorum || (usher->view.live == LIVE_REACHABLE &&
                                     !cluster_id_differs(usher->view.cluster, usher->record.cluster))
                ? 0
@@ -67,7 +67,7 @@ static void hold_etcd(const struct turn *turn)
     turn_say(turn, "stop", REASON_RESTORE_STOPPING, "");
 }
 
-/* Only once the plan holds it back, or it would start again. */
+/* Stops etcd only once the plan is on hold; otherwise it would restart. */
 static void stop_etcd(struct memory *memory, const struct turn *turn, int64_t now_ms)
 {
     if (turn->plan == PLAN_START || now_ms < memory->signal_at_ms)
@@ -89,7 +89,7 @@ static void follow_request(struct memory *memory, const struct turn *turn, int64
         turn_again_in(turn, STOPPING_TURN_MS);
 }
 
-/* The launcher has its own link to it, which goes when the member serves. */
+/* The launcher has its own link to the file, which is deleted once the member serves. */
 static void delete_staged(struct memory *memory, const struct turn *turn)
 {
     const struct set_record *record = &turn->usher->record;

@@ -1,5 +1,7 @@
-/* Snapshots by a schedule (--snapshot-every, --snapshot-to): is one due, is it our turn, and how did it go? Reading and
- * sending is the work of a process of its own (world.h); here nobody waits for it. */
+/*
+ * Scheduled snapshots (--snapshot-every, --snapshot-to): decides whether one is due and whether this member takes it,
+ * and tracks the result. A separate process reads and uploads the snapshot (world.h), so this task never waits for it.
+ */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -10,32 +12,33 @@
 #include "usher/util/log.h"
 #include "usher/util/text_parts.h"
 
-/* One that takes longer than the schedule is a backup all the same; who keeps silent is given up long before (store.h,
- * maintenance.h). */
+/*
+ * A snapshot that takes longer than the interval is still a valid backup. Stalled transfers time out much earlier
+ * (store.h, maintenance.h).
+ */
 enum {
     ASK_MS = 500,
     WRITE_AGAIN_MS = 60 * 1000,
     LIMIT_LEAST_MS = 60 * 60 * 1000,
-    FAILURE_BYTES = 512 /* as much as a warning */
+    FAILURE_BYTES = 512 /* the size of a warning */
 };
 
 struct memory {
-    struct taken_snapshot last; /* the newest good one that we know of, whoever took it */
-    bool is_unwritten;          /* it is ours, and the set record does not have it yet */
-    bool is_taking;             /* one of our own member */
+    struct taken_snapshot last; /* the newest known successful snapshot, by any member */
+    bool is_unwritten;          /* we took it, and it is not in the set record yet */
+    bool is_taking;             /* this sidecar is taking a snapshot */
     bool another_takes;
     struct member_id stores_elsewhere[MEMBERS_MAX]; /* members whose sidecars have another destination; 0 = unused */
     bool is_due, is_late;
-    bool etcd_stops, etcd_stood_still; /* why we let go of it */
+    bool etcd_stops, etcd_stood_still; /* why we cancelled the snapshot */
     int64_t due_since_ms, again_at_ms, write_again_at_ms;
-    unsigned failures; /* since it is due */
+    unsigned failures; /* since the snapshot became due */
     int64_t failed_at_ms;
     uint64_t taken_count, failed_count;
-    char failure[FAILURE_BYTES]; /* of our last try; "" = it went well, or there was none */
+    char failure[FAILURE_BYTES]; /* of our last attempt; "" = it succeeded, or there was none */
 };
 
-/* --- what is known of the last one
- * --------------------------------------------------------------------------------------------------------- */
+/* --- the last known snapshot --- */
 static bool is_at_our_destination(const struct turn *turn, const struct taken_snapshot *snapshot)
 {
     return schedule_is_stored_in(snapshot, turn->usher->settings->snapshot_to);
@@ -52,8 +55,10 @@ static void learn(struct memory *memory, const struct turn *turn, const struct t
     memory->is_unwritten = false;
 }
 
-/* The set record tells; where it cannot, or there is none, the other members' sidecars do. And they alone know who is
- * at it now. */
+/*
+ * Learns of the last snapshot from the set record, and from the other sidecars in case the record is unreadable or
+ * absent. Only the sidecars know whether a snapshot is in progress.
+ */
 static void ask_others(struct memory *memory, const struct turn *turn)
 {
     const struct usher *usher = turn->usher;
@@ -75,7 +80,7 @@ static void ask_others(struct memory *memory, const struct turn *turn)
             continue;
         }
         if (schedule_is_of_our_set(&usher->record, turn->id,
-                                   told[i].last.member)) /* an older sidecar passes on those of other sets */
+                                   told[i].last.member)) /* older sidecars also relay those of other sets */
             learn(memory, turn, &told[i].last);
         memory->another_takes |= told[i].is_taking;
     }
@@ -97,9 +102,7 @@ static void write_record(struct memory *memory, const struct turn *turn, int64_t
         log_debug("cannot write the last snapshot to the set record, will retry: %s", err.text);
 }
 
-/* --- our own
- * -------------------------------------------------------------------------------------------------------------------------------
- */
+/* --- our own snapshot --- */
 static void note_failure(struct memory *memory, const struct turn *turn, int64_t now_ms, const char *words)
 {
     char failure[FAILURE_BYTES], text[4 * FAILURE_BYTES];
@@ -138,7 +141,7 @@ static void note_success(struct memory *memory, const struct turn *turn, int64_t
     "no linearizable read succeeded for 10 s during the snapshot" TEXT_NEXT                                            \
     "nothing if etcd was being defragmented, which blocks until all reads finish. Otherwise check etcd's log"
 
-/* An etcd that stops waits for who reads from it, and so does one that defragments. */
+/* Cancels the snapshot if it blocks etcd: both a shutdown and a defragmentation wait for open reads. */
 static void let_go(struct memory *memory, const struct turn *turn, int64_t now_ms)
 {
     const struct world *world = turn->usher->world;
@@ -184,9 +187,7 @@ static void begin(struct memory *memory, const struct turn *turn, int64_t now_ms
         note_failure(memory, turn, now_ms, err.text);
 }
 
-/* --- whose turn is it?
- * ---------------------------------------------------------------------------------------------------------------------
- */
+/* --- which member takes the snapshot --- */
 static bool may_take(const struct turn *turn)
 {
     return turn_is_listed(turn) && turn->membership == MEMBERSHIP_VOTER && turn->own.has_quorum && !turn->is_stopping &&
@@ -208,7 +209,7 @@ static struct schedule_decision decide(const struct memory *memory, const struct
     turn_look_at_all(turn);
     cluster.leader = turn->own.leader;
     quorum_health_from_view(&usher->view, &cluster.health);
-    for (size_t i = 0; i < MEMBERS_MAX; i++) { /* the list may have changed since they were asked */
+    for (size_t i = 0; i < MEMBERS_MAX; i++) { /* the list may have changed since the sidecars were queried */
         const struct member *member = member_list_find(&usher->view.list, memory->stores_elsewhere[i]);
         if (member != NULL)
             facts.stores_elsewhere[member - usher->view.list.members] = true;
@@ -216,7 +217,7 @@ static struct schedule_decision decide(const struct memory *memory, const struct
     return schedule_decide(&facts);
 }
 
-/* True: it is, by all that is known without asking. */
+/* Returns true if a snapshot is due according to what is already known. Makes no requests. */
 static bool is_due(struct memory *memory, const struct turn *turn, int64_t now_ms)
 {
     int64_t every_ms = turn->usher->settings->snapshot_every_ms, now_s = (int64_t)time(NULL);

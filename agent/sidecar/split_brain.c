@@ -1,10 +1,15 @@
-/* Detects a split brain: a cluster that replaced ours, or that ours replaced, is running at the same time.
+/*
+ * Detects a split brain: a cluster that replaced ours, or that ours replaced, is running at the same time.
  *
  * A check has three steps. Each takes at most a second and has a loop iteration of its own, so that readiness stays
- * fresh: poll     one status request to each other member. If all answer as our cluster, and ours replaced none, the
- * check ends here; scan     a linearizable read at every address that we know, including names and the endpoints from
- * before the last restore; inspect  for each address where another cluster may run: is it related to ours
- * (core/cluster/other_cluster.h)? */
+ * fresh:
+ * 1. Poll: one status request to each other member. If all answer as our cluster, and ours replaced none, the check
+ * ends here.
+ * 2. Scan: a linearizable read at every address that we know, including names and the endpoints from before the last
+ * restore.
+ * 3. Inspect: for each address where another cluster may run, check whether it is related to ours
+ * (core/cluster/other_cluster.h).
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,7 +42,7 @@ struct memory {
         candidates[CANDIDATES_MAX]; /* an ID of 0: the port accepts connections, but etcd did not identify itself */
     struct other_cluster best;      /* of this check so far */
 
-    struct cluster_id ours; /* that `found` was compared with */
+    struct cluster_id ours; /* the cluster that `found` was compared with */
     struct other_cluster found;
     int64_t seen_at_ms, event_at_ms;
     char warning[512];
@@ -140,7 +145,7 @@ static void take_endpoint(struct memory *memory, const struct turn *turn, const 
     memcpy(candidate->address, endpoint->address, sizeof candidate->address);
 }
 
-/* Into a view of its own: the other duties rely on the loop's view. A scan that was interrupted is repeated. */
+/* Uses a separate view, because the other tasks rely on the loop's. An interrupted scan is repeated. */
 static void scan(struct memory *memory, const struct turn *turn)
 {
     const struct world *world = turn->usher->world;

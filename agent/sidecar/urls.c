@@ -1,4 +1,6 @@
-/* A voter keeps its own entry in the member list true, and says so when the others look for it where it no longer is.
+/*
+ * Keeps our peer URLs in the member list up to date, and warns if the other members still use an address that we no
+ * longer have.
  */
 #include <stdio.h>
 #include <string.h>
@@ -14,11 +16,12 @@
 enum { AGAIN_MS = 5000, REACH_MS = 1500, ELECTED_BY_MS = 5000, TEXT_BYTES = 2048 };
 
 struct memory {
-    int64_t again_at_ms;        /* when a stale entry is looked at again */
-    enum reason said;           /* about an entry that could not be corrected yet */
-    bool leads_nowhere;         /* our new URLs: a typo, say. The former ones stay in the list, and we are not ready */
-    int64_t no_quorum_since_ms; /* 0 = there is one, or etcd is down */
-    bool has_moved;             /* no quorum, and the others look for us where we no longer are (usher.json) */
+    int64_t again_at_ms; /* when a stale entry is checked again */
+    enum reason said;    /* the last reason reported for an entry that is not yet corrected */
+    /* Our new URLs are unusable (a typo, for example). The former ones stay in the list, and we are not ready. */
+    bool leads_nowhere;
+    int64_t no_quorum_since_ms; /* 0 = there is a quorum, or etcd is down */
+    bool has_moved;             /* no quorum, and the others still use our former peer URLs (usher.json) */
 };
 
 static void add_urls(struct bounded_text *text, const char *before, const struct url_list *urls)
@@ -143,7 +146,7 @@ static bool is_same(const struct url_list *a, const struct url_list *b)
     return a->count == b->count;
 }
 
-/* For the day on which nobody answers: then no list tells where the others look for us. */
+/* Saves our registered peer URLs for an outage, when no member list is available. */
 static void remember_entry(const struct turn *turn)
 {
     struct usher *usher = turn->usher;
@@ -160,7 +163,10 @@ static void remember_entry(const struct turn *turn)
         log_warn("cannot save the registered peer URLs: %s", err.text);
 }
 
-/* Nobody finds us, and we find nobody who has moved as well: no time mends that, and no list can be changed. */
+/*
+ * The others cannot reach us, and we cannot reach those whose addresses have changed too. Waiting does not fix that,
+ * and the member list cannot be changed without a quorum.
+ */
 static void report_move(struct memory *memory, const struct turn *turn, int64_t now_ms)
 {
     const struct usher *usher = turn->usher;
@@ -177,7 +183,7 @@ static void report_move(struct memory *memory, const struct turn *turn, int64_t 
         !url_has_moved(&usher->notes.registered, &usher->settings->join.peer_urls))
         return;
     if (observe_leads_here(usher, &usher->notes.registered,
-                           deadline_in_ms(REACH_MS))) { /* another spelling: names are looked up again in a while */
+                           deadline_in_ms(REACH_MS))) { /* same host, spelled differently: resolve again later */
         memory->no_quorum_since_ms = now_ms;
         return;
     }

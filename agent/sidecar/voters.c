@@ -15,7 +15,7 @@ static void take_list(const struct member_list *list, const struct turn *turn, s
             continue;
         out->ids[out->count] = member->id;
         memcpy(out->peer_urls[out->count++], member->peer_urls.url[0],
-               URL_BYTES); /* "" where there is none: the list came zeroed */
+               URL_BYTES); /* "" if it has none: the list was zeroed */
     }
 }
 

@@ -1,18 +1,20 @@
-/* Who has to be a quorum, while no quorum says so. */
+/* Determines the voters while there is no quorum to provide a linearizable member list. */
 #ifndef AGENT_SIDECAR_VOTERS_H
 #define AGENT_SIDECAR_VOTERS_H
 
 #include "usher/sidecar/iteration.h"
 
 struct voters {
-    size_t count; /* 0 = not known */
+    size_t count; /* 0 = unknown */
     struct member_id ids[MEMBERS_MAX];
-    char peer_urls[MEMBERS_MAX][URL_BYTES]; /* one of each; "" = not known */
-    bool may_be_more;                       /* beside them there is a learner that may vote (cluster_view.h) */
+    char peer_urls[MEMBERS_MAX][URL_BYTES]; /* one per voter; "" = unknown */
+    bool may_be_more;                       /* a member listed as a learner may be a voter too (cluster_view.h) */
 };
 
-/* In our etcd's own word, which takes a second at most, and while it says none as remembered beside the data. Both may
- * be a volume's of another day. */
+/*
+ * Reads the voters from the local etcd's member list, which takes at most a second, or else from usher.json. Both may
+ * be outdated, for example on an old copy of the volume.
+ */
 void voters_read(const struct turn *turn, struct voters *out);
 
 #endif

@@ -114,9 +114,7 @@ static void add_remedy(struct bounded_text *text, enum reason reason)
         bounded_text_printf(text, TEXT_NEXT "%s", reason_remedy(reason));
 }
 
-/* --- a restart
- * ----------------------------------------------------------------------------------------------------------------------------
- */
+/* --- a restart --- */
 static void add_held_for(struct bounded_text *text, const struct turn *turn, const struct restart_care *care,
                          const struct restart_facts *facts)
 {
@@ -162,9 +160,7 @@ void restart_describe(const struct turn *turn, const struct restart_care *care, 
     bounded_text_done(&text);
 }
 
-/* --- a leave
- * ------------------------------------------------------------------------------------------------------------------------------
- */
+/* --- a leave --- */
 static struct pod_facts read_pod(const struct turn *turn, const char *name, struct deadline deadline)
 {
     const struct world *world = turn->usher->world;

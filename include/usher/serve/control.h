@@ -1,5 +1,7 @@
-/* Both ends of the control socket (control_protocol.h). The server end has no thread of its own: whoever polls its
- * descriptors runs it (serve.h). */
+/*
+ * Server and client of the control socket (control_protocol.h). The server has no thread of its own: the caller polls
+ * its descriptors and runs it (serve.h).
+ */
 #ifndef USHER_SERVE_CONTROL_H
 #define USHER_SERVE_CONTROL_H
 
@@ -15,7 +17,7 @@
 enum {
     CONTROL_CLIENTS_MAX = 16,
     CONTROL_POLLS_MAX = CONTROL_CLIENTS_MAX + 1,
-    CONTROL_REQUEST_MS = 5 * 1000, /* for the one line, and for taking an answer */
+    CONTROL_REQUEST_MS = 5 * 1000, /* time limit for sending the request, and for reading the response */
 };
 
 struct control;
@@ -27,19 +29,21 @@ struct control_parts { /* borrowed */
     int64_t leave_limit_ms; /* as http_server's prestop_limit_ms */
 };
 
-/* Replaces a socket file that an earlier life left behind. */
+/* Opens the control socket in `plan_dir`, replacing a stale socket file. Fails if another process listens on it. */
 USHER_MUST_CHECK bool control_new(const struct control_parts *parts, const char *plan_dir, struct control **out_control,
                                   struct usher_error *err);
-/* Whoever still waits is told that no verdict came. Removes the socket file. NULL is fine. */
+/* Tells waiting clients that there is no result, removes the socket file, and frees the server. Accepts NULL. */
 void control_free(struct control *control);
 
-size_t control_polls(const struct control *control,
-                     struct pollfd out_polls[CONTROL_POLLS_MAX]); /* how many were filled */
-int control_wait_ms(const struct control *control);               /* -1 = only when a descriptor is ready */
-/* Call after each poll, and when the leave request gave notice: takes lines, answers, ends what is overdue. */
+size_t control_polls(const struct control *control, struct pollfd out_polls[CONTROL_POLLS_MAX]); /* returns the count */
+int control_wait_ms(const struct control *control); /* -1 = only when a descriptor is ready */
+/*
+ * Reads requests, sends responses and closes overdue connections. Call it after each poll(), and after a notification
+ * from the leave request.
+ */
 void control_run(struct control *control);
 
-/* -- the client's end -- */
+/* -- the client -- */
 struct control_verdict {
     enum usher_exit exit;
     char reason[64]; /* short name */
@@ -47,9 +51,11 @@ struct control_verdict {
 
 typedef void (*control_on_progress)(void *self, const char *text);
 
-/* Sends one line (without its newline) and waits for `done`. out_text_or_null gets the text of `done`. False: no
- * sidecar listens there, it went away, or the deadline came (err->exit = USHER_EXIT_TIMEOUT); for a leave the outcome
- * is then not known. */
+/*
+ * Sends `line`, which has no newline, and waits for `done`, whose text is appended to out_text_or_null. Returns false
+ * if no sidecar listens, the connection closes, or the deadline passes (err->exit = USHER_EXIT_TIMEOUT). The outcome of
+ * a leave is then unknown.
+ */
 USHER_MUST_CHECK bool control_ask(const char *plan_dir, const char *line, struct deadline deadline,
                                   control_on_progress on_progress_or_null, void *progress_self,
                                   struct control_verdict *out_verdict, struct bounded_text *out_text_or_null,

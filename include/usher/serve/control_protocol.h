@@ -1,14 +1,24 @@
-/* The control socket: a UNIX stream socket in the plan directory, mode 0660. Whoever reaches it stands in this pod; an
- * order to leave comes over it, so it is never offered over the network.
+/*
+ * The control socket: a UNIX stream socket in the plan directory, mode 0660. Only processes in this pod can reach it.
+ * It accepts the admin command to leave, so it is never exposed on the network.
  *
- * The client sends ONE line, keeps its writing side open (its end means that the client is gone), and reads lines until
- * `done`; then the socket is closed: leave asked                an order (`etcd-usher leave`) leave evaluate exec-hook
- * the same evaluation as GET /prestop, asked by an exec hook or by --leave-first status                     what the
- * sidecar knows Answers: progress <text>                  any number of times done <exit> <reason> <text>      the exit
- * code of the command (0 to 4), the reason's short name, one line for people; for `status` the text is a JSON object No
- * answer line holds a control character. A line that is not understood is answered with `done 2 unknown <text>`.
+ * The client sends one line, keeps its write side open (EOF means that the client is gone), and reads lines until
+ * `done`. The socket is then closed.
  *
- * Freestanding on purpose: the launcher, which links nothing but libc, includes this, too. */
+ * Requests:
+ * - `leave asked`: the admin command `etcd-usher leave`.
+ * - `leave evaluate exec-hook`: the same evaluation as GET /prestop, for an exec hook or --leave-first.
+ * - `status`: the sidecar's status.
+ *
+ * Responses:
+ * - `progress <text>`: any number of times.
+ * - `done <exit> <reason> <text>`: the command's exit code (0 to 4), the reason's short name, and a one-line message.
+ * For `status` the text is a JSON object.
+ *
+ * Responses contain no control characters. An unknown request is answered with `done 2 unknown <text>`.
+ *
+ * This header must stay self-contained: the launcher, which links only libc, includes it too.
+ */
 #ifndef USHER_SERVE_CONTROL_PROTOCOL_H
 #define USHER_SERVE_CONTROL_PROTOCOL_H
 
@@ -20,7 +30,7 @@
 #define CONTROL_DONE "done "
 
 enum {
-    CONTROL_REQUEST_BYTES = 256,           /* with the newline */
+    CONTROL_REQUEST_BYTES = 256,           /* including the newline */
     CONTROL_ANSWER_BYTES = 256 * 1024,     /* the longest line: the status */
     CONTROL_LEAVE_ANSWER_BYTES = 2 * 1024, /* the longest line for anything but the status */
 };

@@ -1,14 +1,16 @@
-/* Probes, status and metrics over HTTP (libmicrohttpd), without a thread of its own: whoever polls its descriptor runs
- * it (serve.h). GET and HEAD only, bodies are thrown away, every connection has a share of memory, of time and of the
- * places that there are.
+/*
+ * Serves probes, status and metrics over HTTP (libmicrohttpd). The server has no thread of its own: the caller polls
+ * its descriptor and runs it (serve.h). It accepts only GET and HEAD, and discards request bodies.
  *
  * Limits:
- * - HTTP_CONNECTIONS_MAX places, HTTP_PER_ADDRESS_MAX for one address, 8 KiB each. From HTTP_CROWDED_AT on each
- * newcomer takes the place of whoever waits for longest, so that thousands of slow clients do not keep a probe out
- * (`make bench`, row n);
- * - HTTP_REQUEST_MS from the last answer (or the connect) to the next complete answer, whatever trickles in meanwhile:
- * one byte a second renews an idle timeout for ever. /prestop is out of both while it waits, with HTTP_PRESTOPS_MAX
- * places of its own. */
+ * - HTTP_CONNECTIONS_MAX connections of 8 KiB each, and HTTP_PER_ADDRESS_MAX per address. From HTTP_CROWDED_AT
+ * connections on, each new one evicts the one that has waited longest, so that thousands of slow clients cannot block a
+ * probe (`make bench`, row n).
+ * - HTTP_REQUEST_MS from the connect or the last response to the next complete response, regardless of input: one byte
+ * a second would renew an idle timeout forever.
+ *
+ * A waiting /prestop request is exempt from both, and has its own limit of HTTP_PRESTOPS_MAX.
+ */
 #ifndef USHER_SERVE_HTTP_SERVER_H
 #define USHER_SERVE_HTTP_SERVER_H
 
@@ -26,22 +28,22 @@ enum {
 
 struct http_server;
 
-struct http_server_parts { /* all borrowed, and outlive the server */
+struct http_server_parts { /* all borrowed; they must outlive the server */
     struct snapshot_board *board;
     struct leave_request *leave;
     const char *version;
-    int64_t prestop_limit_ms; /* /prestop is answered after this even if the loop never gave a verdict */
+    int64_t prestop_limit_ms; /* /prestop is answered after this time even without a result from the loop */
 };
 
-/* Takes the listening socket over, also on failure. */
+/* Creates the server. Takes ownership of `listen_socket`, even on failure. */
 USHER_MUST_CHECK bool http_server_new(const struct http_server_parts *parts, int listen_socket,
                                       struct http_server **out_server, struct usher_error *err);
-/* Callers of /prestop that still wait are answered first: this sidecar ends, the member stays as it is. */
-void http_server_free(struct http_server *server); /* NULL is fine */
+/* Tells waiting /prestop callers that the sidecar is exiting, and frees the server. The membership does not change. */
+void http_server_free(struct http_server *server); /* accepts NULL */
 
-int http_server_fd(const struct http_server *server);    /* readable: call http_server_run() */
-int http_server_wait_ms(struct http_server *server);     /* when to run it at the latest; -1 = only when readable */
-void http_server_run(struct http_server *server);        /* what came, and what is overdue */
-void http_server_leave_news(struct http_server *server); /* leave_request has news: answers who waits */
+int http_server_fd(const struct http_server *server);    /* when readable, call http_server_run() */
+int http_server_wait_ms(struct http_server *server);     /* timeout until the next run; -1 = none */
+void http_server_run(struct http_server *server);        /* handles input and timeouts */
+void http_server_leave_news(struct http_server *server); /* resumes /prestop requests that have a result */
 
 #endif

@@ -1,14 +1,16 @@
-/* Requests to leave, shared by everyone who asks (GET /prestop, the control socket): ONE evaluation answers all who
- * asked before it last looked. The callers' side runs on the serving thread, the loop's side on the member loop's
- * thread; both are safe from any thread.
+/*
+ * Leave requests from all callers (GET /prestop, the control socket). One evaluation answers every request that arrived
+ * before its last poll. The callers' functions run on the server thread, and the loop's on the main loop's thread; all
+ * are thread-safe.
  *
- * A caller is answered only by an evaluation that looked after he asked: a hook that comes one moment after the pod got
- * its deletionTimestamp must not get the STAY of an evaluation that read the pod one moment before. So the loop calls
- * leave_request_pending() at the start of each turn, BEFORE it observes, and leave_request_done() answers those who
- * were there at the last such call.
+ * A request is answered only by an evaluation that polled after it arrived: a hook that runs just after the pod got its
+ * deletionTimestamp must not get the STAY of an evaluation that read the pod just before. So the loop calls
+ * leave_request_pending() at the start of each iteration, before it polls, and leave_request_done() answers the
+ * requests that were pending at the last such call.
  *
- * A final verdict, "we have left", answers all later callers without a new evaluation. A STAY never does: the pod may
- * be dying by then. */
+ * A final result (the member has left) answers all later requests without a new evaluation. A STAY never does, because
+ * the pod may be terminating by then.
+ */
 #ifndef USHER_SERVE_LEAVE_REQUEST_H
 #define USHER_SERVE_LEAVE_REQUEST_H
 
@@ -24,31 +26,36 @@ enum { LEAVE_TEXT_BYTES = 1024 };
 struct leave_verdict {
     enum usher_exit exit;
     enum reason reason;
-    char text[LEAVE_TEXT_BYTES]; /* one line, for people */
+    char text[LEAVE_TEXT_BYTES]; /* a one-line message */
     bool is_final;
 };
 
 struct leave_request;
 
-/* `wake_or_null` is borrowed: poked when somebody asks. */
+/* Creates the request queue. `wake_or_null` is borrowed, and is signalled when a request arrives. */
 USHER_MUST_CHECK bool leave_request_new(struct wake *wake_or_null, struct leave_request **out_request,
                                         struct usher_error *err);
-void leave_request_free(struct leave_request *request); /* NULL is fine */
+void leave_request_free(struct leave_request *request); /* accepts NULL */
 
 /* -- the callers' side -- */
-/* Asks. The ticket is what the answer is asked for with; it costs nothing and need not be given back. */
+/* Submits a request, and returns a ticket for fetching its result. Tickets need not be released. */
 uint64_t leave_request_ask(struct leave_request *request, enum leave_asked how);
-/* True when the ticket's verdict is there. */
+/* Returns true, and fills *out_verdict, if the ticket's result is available. */
 bool leave_request_verdict(struct leave_request *request, uint64_t ticket, struct leave_verdict *out_verdict);
-/* The number of the last progress line and its text (cut to `text_bytes`); 0 = none in this evaluation. */
+/* Copies the last progress line, truncated to `text_bytes`, and returns its number; 0 = none in this evaluation. */
 uint64_t leave_request_progress(struct leave_request *request, char *out_text, size_t text_bytes);
-/* Readable when a verdict or a progress line came; leave_request_clear_notice() before looking. */
+/*
+ * Returns a descriptor that becomes readable on a new result or progress line. Call leave_request_clear_notice() before
+ * fetching them.
+ */
 int leave_request_notice_fd(const struct leave_request *request);
 void leave_request_clear_notice(struct leave_request *request);
 
 /* -- the loop's side -- */
-/* Does anyone wait? out_how = the strongest way it was asked. Whoever is there now is answered by the next
- * leave_request_done(). */
+/*
+ * Returns true if a request is pending, and sets *out_how to the strongest kind. The next leave_request_done() answers
+ * the requests that are pending now.
+ */
 bool leave_request_pending(struct leave_request *request, enum leave_asked *out_how);
 void leave_request_say(struct leave_request *request, const char *text);
 void leave_request_done(struct leave_request *request, enum usher_exit exit, enum reason reason, const char *text,

@@ -1,20 +1,22 @@
-/* GET /metrics: the snapshot as Prometheus text (version 0.0.4). Prefix etcd_usher_, base units, counters end in
- * _total, labels of a fixed set of values (reasons, verbs, outcomes, states): no label holds a member, an address or a
- * free text, so the number of series is bounded. `promtool check metrics` finds nothing to say about it. */
+/*
+ * GET /metrics: the published status in Prometheus text format 0.0.4, which passes `promtool check metrics`. Names have
+ * the prefix etcd_usher_ and use base units, and counters end in _total. Labels have fixed sets of values (reasons,
+ * verbs, outcomes, states), except for versions and the ID of one other learner. None holds an address or free text, so
+ * the number of series is bounded.
+ */
 #ifndef USHER_SERVE_METRICS_TEXT_H
 #define USHER_SERVE_METRICS_TEXT_H
 
 #include "usher/serve/published_status.h"
 #include "usher/util/bounded_text.h"
 
-/* What the server counts about itself. */
+/* The HTTP server's own counters. */
 struct http_counters {
-    uint64_t requests, not_found, bad_methods,
-        cut_off; /* cut off = connections that took too long over one request, or made room */
+    uint64_t requests, not_found, bad_methods, cut_off; /* cut_off: connections closed as too slow, or evicted */
     unsigned connections;
 };
 
-/* False: the text's maximum, or no memory. */
+/* Appends the metrics to `out_text`. Returns false if that exceeds its maximum size, or if out of memory. */
 USHER_MUST_CHECK bool metrics_text_write(const struct snapshot *snapshot, const struct http_counters *http,
                                          const char *version, int64_t now_ms, struct bounded_text *out_text);
 

@@ -1,5 +1,7 @@
-/* `etcd-usher preflight` holds the port of an etcd to come open, so that the other side can try the way to it. Whoever
- * asks there by HTTP gets one fixed answer; nothing that is sent has any effect. */
+/*
+ * A temporary listener on the port of a future etcd, with which `etcd-usher preflight` lets the other site test
+ * reachability. Every HTTP request gets the same response, and has no effect.
+ */
 #ifndef USHER_SERVE_PORT_HOLDER_H
 #define USHER_SERVE_PORT_HOLDER_H
 
@@ -11,16 +13,21 @@
 
 struct port_holder;
 
-/* `url`: http(s)://HOST:PORT; `place`: where it leads. Listens at that address if it is one, and this machine's; else
- * at all. `answer`: JSON, copied. Answers from a thread of its own. False: *out_is_taken says whether something else
- * has the port. */
+/*
+ * Listens on the port of `url` (http(s)://HOST:PORT). Binds to its resolved address, `place`, if that is a single local
+ * address, and otherwise to all addresses. A separate thread responds with `answer`, which is JSON and is copied. On
+ * failure, *out_is_taken tells whether the port is in use.
+ */
 USHER_MUST_CHECK bool port_holder_new(const char *url, const struct url_place *place, const char *answer,
                                       struct port_holder **out_holder, bool *out_is_taken, struct usher_error *err);
-void port_holder_free(struct port_holder *holder); /* NULL is fine */
-/* Who asked since the last time, each address once: "10.0.0.1". */
+void port_holder_free(struct port_holder *holder); /* accepts NULL */
+/* Copies the distinct client addresses since the last call, such as "10.0.0.1", and returns their number. */
 size_t port_holder_callers(struct port_holder *holder, char (*out_addresses)[PLACE_BYTES], size_t max);
 
-/* Holds it until somebody connects, for `wait_ms` at most, and answers nobody. UNKNOWN: it cannot be had. */
+/*
+ * Listens on the port for at most `wait_ms`, without responding, and returns whether a client connected. Returns
+ * UNKNOWN if the port cannot be bound.
+ */
 enum tri port_is_called(const char *url, const struct url_place *place, int wait_ms);
 
 #endif

@@ -1,4 +1,4 @@
-/* The answers to probes, worked out from the last snapshot at the moment of the request. */
+/* Probe results, computed from the last published status at the time of the request. */
 #ifndef USHER_SERVE_PROBE_VERDICT_H
 #define USHER_SERVE_PROBE_VERDICT_H
 
@@ -7,17 +7,23 @@
 
 enum probe { PROBE_UNKNOWN = 0, PROBE_LIVE, PROBE_READY, PROBE_STARTUP, PROBE_ETCD_LIVE, PROBES };
 
-/* The parts of a verdict as a bit each: bit n is set when part n FAILED; 0 = passed. So two verdicts are compared at
- * the cost of one comparison. The judge is health_judge(): a part is what it says when everything else is well. */
+/*
+ * Evaluates a probe. Returns a bit mask in which bit n is set if check n failed, so 0 means success, and results are
+ * cheap to compare. Each check is evaluated by health_judge(), with all other facts set to healthy.
+ */
 uint32_t probe_judge(const struct snapshot *snapshot, enum probe probe, int64_t now_ms);
 
-/* The n-th part: its name, and why it fails when it fails. False past the last one. Both texts live as long as the
- * snapshot. */
+/*
+ * Gets the name and failure message of the check with index `part`. Returns false past the last check. Both strings
+ * live as long as the status.
+ */
 bool probe_part(const struct snapshot *snapshot, enum probe probe, unsigned part, const char **out_name,
                 const char **out_why_failed);
 
-/* As Kubernetes writes it: "ok\n" when passed and not verbose; else a line a part, "[+]name ok" or "[-]name failed:
- * why", and "readyz check passed" or "readyz check failed". */
+/*
+ * Formats the result as Kubernetes does: "ok\n" on success unless verbose. Otherwise one line per check, "[+]name ok"
+ * or "[-]name failed: why", followed by "readyz check passed" or "readyz check failed".
+ */
 void probe_text(const struct snapshot *snapshot, enum probe probe, uint32_t failed_parts, bool is_verbose,
                 struct bounded_text *out_text);
 

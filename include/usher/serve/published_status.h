@@ -1,12 +1,14 @@
-/* What the sidecar publishes, as ONE value: the member loop builds it at the end of each turn and publishes it; HTTP
- * and the control socket read the last one and nothing else. So a probe costs no call to etcd, and a reader can never
- * see half a turn.
+/*
+ * The status that the sidecar publishes, as a single value. The main loop builds and publishes it at the end of each
+ * iteration. The HTTP server and the control socket read only the latest value, so a probe makes no request to etcd,
+ * and a reader never sees a partial iteration.
  *
- * The struct holds facts and times, no verdict that ages: "live" and "ready" are worked out at the moment of the
- * request (probe_verdict.h), because a loop that hangs publishes nothing and must still turn not ready.
+ * It holds facts and timestamps, but no results that can go stale. Liveness and readiness are computed at the time of
+ * the request (probe_verdict.h), because a hung loop publishes nothing and must still become unready.
  *
- * Times are monotonic milliseconds (deadline.h), -1 = never. A zeroed snapshot is "nothing is known": neither live nor
- * ready. Text is cut at the field's size. */
+ * Times are monotonic milliseconds (deadline.h); -1 = never. A zeroed status means that nothing is known, and is
+ * neither live nor ready. Text is truncated to the size of its field.
+ */
 #ifndef USHER_SERVE_PUBLISHED_STATUS_H
 #define USHER_SERVE_PUBLISHED_STATUS_H
 
@@ -43,16 +45,16 @@ enum snapshot_membership {
     SNAPSHOT_VOTER,
 };
 
-/* Since the start of the process. Only ever grow. */
+/* Monotonic counters since the start of the process. */
 struct snapshot_counters {
     uint64_t turns, promotions, removals, adds, url_updates, leader_moves, archives, record_writes, waits, errors;
-    uint64_t leaves_done, leaves_stayed, leaves_failed; /* evaluations, by how they ended */
+    uint64_t leaves_done, leaves_stayed, leaves_failed; /* leave evaluations, by outcome */
 };
 
-/* How far a learner is. */
+/* A learner's progress. */
 struct snapshot_learner {
     bool is_known;
-    bool is_measured; /* the next three are known, as last seen */
+    bool is_measured; /* the next three fields hold the last measurement */
     double fraction;  /* 0 to 1 */
     uint64_t entries_to_go;
     int64_t bytes_to_go;
@@ -62,62 +64,62 @@ struct snapshot_learner {
     int64_t learner_since_ms;
 };
 
-/* Snapshots by a schedule: copies of all keys, and not of this struct. */
+/* The state of scheduled etcd snapshots (backups). */
 struct snapshot_schedule {
     int64_t every_ms; /* 0 = off */
     char to[PLACE_TEXT_BYTES];
-    struct taken_snapshot last;        /* the newest good one that is known, whoever took it */
-    bool is_taking, is_late;           /* our own sidecar does, now; the last one is older than twice the schedule */
+    struct taken_snapshot last;        /* the newest known successful snapshot, by any member */
+    bool is_taking, is_late;           /* this sidecar is taking one; the last is older than twice the interval */
     uint64_t taken, failures;          /* by our own sidecar, since it started */
-    int64_t failed_at_ms;              /* its last failure, */
-    char failure[SNAPSHOT_TEXT_BYTES]; /* until one goes well; "" = there is none */
+    int64_t failed_at_ms;              /* time of its last failure */
+    char failure[SNAPSHOT_TEXT_BYTES]; /* the message, until a snapshot succeeds; "" = none */
 };
 
 struct snapshot_member {
     struct member_id id;
     char name[NAME_BYTES];
     bool is_learner, is_started, is_leader;
-    enum tri is_healthy;         /* TRI_UNKNOWN = not asked, or no answer yet */
-    bool has_no_quorum;          /* it runs and answers, and that is why it is not healthy */
-    bool is_asked_by_grpc;       /* and not at etcd's JSON gateway */
+    enum tri is_healthy;         /* TRI_UNKNOWN = not queried, or no response yet */
+    bool has_no_quorum;          /* it responds, and is unhealthy only for lack of a quorum */
+    bool is_asked_by_grpc;       /* instead of through etcd's JSON gateway */
     char version[VERSION_BYTES]; /* "" = unknown */
     int64_t db_size_bytes;       /* -1 = unknown */
     int64_t db_in_use_bytes;     /* 0 = unknown */
     uint64_t raft_index, raft_applied_index;
-    bool has_no_space, is_corrupt; /* alarms about it */
-    char slot[NAME_BYTES];         /* by the set record; "" = it stands for none, or the record is not known */
+    bool has_no_space, is_corrupt; /* alarms that name it */
+    char slot[NAME_BYTES];         /* from the set record; "" = not in it, or the record is unknown */
     char client_url[URL_BYTES];    /* the first; "" = never started */
     char peer_url[URL_BYTES];      /* the first */
-    int64_t heard_at_ms; /* when it was last asked: what stands above but for its entry in the list is of then; -1 =
-                            never */
+    /* When it was last queried; -1 = never. The fields above date from then, except those from the member list. */
+    int64_t heard_at_ms;
 
-    /* -- by the last round (below); unknown when none was made lately -- */
+    /* -- from the last round (see below); unknown if there was no recent round -- */
     bool has_lag, has_connections;
-    uint64_t lag;                    /* entries that it had not applied yet, and another member had */
-    uint64_t connections;            /* of clients from elsewhere */
-    struct snapshot_learner learner; /* by its own sidecar */
-    bool snapshot_failed;            /* likewise: it could not take the last one that was due */
-    enum tri reaches[MEMBERS_MAX];   /* the others at their peer URLs, by their index here */
+    uint64_t lag;                    /* entries that another member had applied, and this one had not */
+    uint64_t connections;            /* from remote clients */
+    struct snapshot_learner learner; /* as reported by its own sidecar */
+    bool snapshot_failed;            /* likewise: it failed to take the last snapshot that was due */
+    enum tri reaches[MEMBERS_MAX];   /* whether it reaches each member's peer URL, indexed like `members` */
 };
 
 struct snapshot {
-    /* -- who -- */
+    /* -- identity -- */
     char name[NAME_BYTES], slot[NAME_BYTES];
     struct member_id member;
     struct cluster_id cluster;
-    enum snapshot_membership membership; /* by the last barrier read */
+    enum snapshot_membership membership; /* from the last linearizable member list */
     bool is_leader;
     bool wants_to_lead;         /* --leader-side=ours */
     struct tcp_ports ports;     /* of our etcd */
-    uint16_t listen_port;       /* of this sidecar's HTTP; 0 = none */
-    char client_url[URL_BYTES]; /* of our etcd, as --client-url has it; "" = not told */
-    enum wal_state volume;      /* what it holds; a founder elsewhere asks */
+    uint16_t listen_port;       /* of this sidecar's HTTP server; 0 = none */
+    char client_url[URL_BYTES]; /* of our etcd, from --client-url; "" = not set */
+    enum wal_state volume;      /* what the volume holds; read by an agent that is about to bootstrap */
     bool has_free_bytes;
-    uint64_t free_bytes;   /* on the data volume; `shrink` asks */
-    enum tri stands_first; /* nobody stands before us in --endpoints; unknown: not looked yet, or nobody has to know */
-    char reader[READER_BYTES]; /* how we signed beside the set record by which we may found; "" = we did not */
+    uint64_t free_bytes;       /* on the data volume; read by `shrink` */
+    enum tri stands_first;     /* we are first in --endpoints; unknown = not checked yet, or not needed */
+    char reader[READER_BYTES]; /* Our signature beside the set record that allows us to bootstrap; "" = none. */
 
-    /* -- what the verdicts are made from (its now_ms is filled at the request) -- */
+    /* -- input of the probes (its now_ms is set at the time of the request) -- */
     struct health_facts health;
     int64_t published_at_ms; /* set by snapshot_board_publish() */
     int64_t started_at_ms;
@@ -131,31 +133,31 @@ struct snapshot {
     int64_t waiting_since_ms;
     char waiting_text[SNAPSHOT_TEXT_BYTES];
 
-    /* -- the cluster, by the last barrier read -- */
+    /* -- the cluster, from the last linearizable member list -- */
     int64_t list_read_at_ms; /* -1 = never */
     size_t member_count;
     struct snapshot_member members[MEMBERS_MAX];
 
-    int64_t asked_at_ms; /* when all of them were asked, in a round; -1 = never */
+    int64_t asked_at_ms; /* time of the last round; -1 = never */
 
-    struct snapshot_learner learner; /* while we are one */
+    struct snapshot_learner learner; /* while our member is a learner */
 
-    /* -- a learner that is not ours: the next joiner waits for it -- */
+    /* -- another member that is a learner, and so blocks the next join -- */
     struct {
         struct member_id id; /* 0 = none */
         bool is_started;
-        int64_t since_ms; /* when we saw it first */
+        int64_t since_ms; /* when we first saw it */
         char text[SNAPSHOT_TEXT_BYTES];
     } other_learner;
 
-    /* -- who talks to our etcd: read when somebody asks, not by the loop (util/net_clients.h) -- */
+    /* -- clients of our etcd: read on request, not by the loop (util/net_clients.h) -- */
     struct tcp_clients clients;
 
     /* -- leaving -- */
-    bool is_stopping; /* SIGTERM came */
-    bool is_leaving;  /* an evaluation runs */
+    bool is_stopping; /* SIGTERM was received */
+    bool is_leaving;  /* a leave request is being evaluated */
     char leave_text[SNAPSHOT_TEXT_BYTES];
-    struct pod_end end; /* of our pod, for the members of other sets */
+    struct pod_end end; /* our pod's termination, for the members of other sets */
 
     struct snapshot_schedule schedule;
     struct last_data last_data; /* of our volume, while there is no quorum */
@@ -175,50 +177,54 @@ struct snapshot {
         struct cluster_id replaced[FORGOTTEN_MAX];
     } restore;
 
-    int64_t certificate_until_s; /* when the first one ends; since 1970, 0 = not known */
+    int64_t certificate_until_s; /* earliest expiry, in Unix seconds; 0 = unknown */
     size_t warning_count;
     char warnings[SNAPSHOT_WARNINGS_MAX][SNAPSHOT_TEXT_BYTES];
 
     struct snapshot_counters counters;
 };
 
-/* Every time "never", the rest unknown. */
+/* Sets all timestamps to "never", and everything else to unknown. */
 void snapshot_init(struct snapshot *snapshot);
-/* What does not fit is left out. */
+/* Appends a warning. Long text is truncated, and warnings beyond SNAPSHOT_WARNINGS_MAX are dropped. */
 void snapshot_add_warning(struct snapshot *snapshot, const char *format, ...) USHER_PRINTF(2, 3);
 
-/* Healthy = TRI_YES; unknown is not healthy. */
+/* Counts voters, learners and healthy voters. A voter whose health is unknown does not count as healthy. */
 void snapshot_count_members(const struct snapshot *snapshot, size_t *out_voters, size_t *out_learners,
                             size_t *out_healthy_voters);
 
 const char *
 snapshot_membership_word(enum snapshot_membership membership); /* "voter", "learner", "not-listed", "unknown" */
 
-/* Where the last snapshot hangs. One writer, any readers; the lock is held for one copy. */
+/* Holds the latest status, for one writer and any number of readers. The lock is held only for a copy. */
 struct snapshot_board;
 
 USHER_MUST_CHECK bool snapshot_board_new(struct snapshot_board **out_board, struct usher_error *err);
-void snapshot_board_free(struct snapshot_board *board); /* NULL is fine */
-/* Copies `snapshot`; published_at_ms becomes now, and so does a health.loop_turned_at_ms of -1. */
+void snapshot_board_free(struct snapshot_board *board); /* accepts NULL */
+/* Publishes a copy of the status. Sets its published_at_ms to now, and also health.loop_turned_at_ms if that is -1. */
 void snapshot_board_publish(struct snapshot_board *board, const struct snapshot *snapshot);
-/* The number of the last published value; 0 = none yet. Cheap: no lock. */
+/* Returns the version of the latest status, without locking; 0 = none yet. */
 uint64_t snapshot_board_version(const struct snapshot_board *board);
-/* Copies the last value (a zeroed and inited one before the first publish) and returns its number. */
+/* Copies the latest status, or an initialized empty one before the first publication, and returns its version. */
 uint64_t snapshot_board_read(struct snapshot_board *board, struct snapshot *out_snapshot);
 
-/* Asks the loop to read the set record in its next iteration. Anyone may ask: the record alone says what is to be done.
+/*
+ * Asks the loop to read the set record in its next iteration. Any client may ask, because only the record determines
+ * what is done.
  */
 void snapshot_board_prompt(struct snapshot_board *board);
 /* True if that was asked since the last call. */
 bool snapshot_board_take_prompt(struct snapshot_board *board);
 
-/* -- rounds: all members are asked about themselves, and only while somebody looks at the cluster as a whole -- */
-/* Somebody looks. Every ROUND_EVERY_MS at most this makes the descriptor below readable, and else costs nothing. */
+/* -- rounds: polls of all members, made only while a client is viewing the status of the whole cluster -- */
+/* Requests a round by making the descriptor below readable, at most once per ROUND_EVERY_MS. Other calls are no-ops. */
 void snapshot_board_look(struct snapshot_board *board);
-/* Whoever makes the rounds polls it, and clears it by reading (an eventfd). */
+/* Returns an eventfd, which the thread that runs the rounds polls, and clears by reading. */
 int snapshot_board_look_fd(const struct snapshot_board *board);
-/* What a round brought: a snapshot that was read before it, with more in its members. For ROUND_KEPT_MS all who read
- * the board see it, beside what the loop has published since. */
+/*
+ * Stores the result of a round: a status that was read before it, with details added to its members. For ROUND_KEPT_MS,
+ * reads merge those details into the latest status.
+ */
 void snapshot_board_take_round(struct snapshot_board *board, const struct snapshot *round);
 
 #endif

@@ -1,5 +1,7 @@
-/* The one thread that serves: HTTP (http_server.h) and the control socket (control.h), on one poll. The member loop and
- * this thread meet only in the snapshot board and in the leave request. */
+/*
+ * The server thread, which runs the HTTP server (http_server.h) and the control socket (control.h) in one poll() loop.
+ * It shares only the published status and the leave request with the main loop.
+ */
 #ifndef USHER_SERVE_SERVE_H
 #define USHER_SERVE_SERVE_H
 
@@ -7,22 +9,24 @@
 #include "usher/serve/http_server.h"
 #include "usher/serve/listen_address.h"
 
-struct serve_parts {      /* borrowed; board and leave outlive the thread */
+struct serve_parts {      /* borrowed; `board` and `leave` must outlive the thread */
     const char *listen;   /* --listen; "" = no HTTP */
     const char *plan_dir; /* "" = no control socket */
     const char *version;
     struct snapshot_board *board;
     struct leave_request *leave;
-    int64_t leave_limit_ms; /* the longest that a caller waits for a verdict: --leave-timeout and a few seconds */
+    int64_t leave_limit_ms; /* longest wait for a leave result: --leave-timeout plus a few seconds */
 };
 
 struct serve;
 
-/* Opens both sockets, then starts the thread (all signals blocked in it). With glibc it also confines malloc to one
- * arena, so that the second thread does not cost a heap of its own: call it before other threads exist. */
+/*
+ * Opens both sockets, and starts the thread with all signals blocked. With glibc it also limits malloc to one arena, so
+ * that the thread needs no heap of its own. Call it before any other thread exists.
+ */
 USHER_MUST_CHECK bool serve_start(const struct serve_parts *parts, struct serve **out_serve, struct usher_error *err);
-uint16_t serve_port(const struct serve *serve); /* of HTTP; 0 = none */
-/* Answers whoever still waits, ends the thread, closes everything. NULL is fine. */
+uint16_t serve_port(const struct serve *serve); /* the HTTP port; 0 = none */
+/* Answers waiting callers, stops the thread, and closes everything. Accepts NULL. */
 void serve_stop(struct serve *serve);
 
 #endif

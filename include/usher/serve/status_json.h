@@ -1,5 +1,7 @@
-/* GET /status and `etcd-usher status`: everything that the snapshot holds, as JSON for people and scripts. IDs are hex
- * texts as etcdctl shows them; what is not known is null. */
+/*
+ * GET /status and `etcd-usher status`: the published status as JSON. IDs are hex strings, as in etcdctl, and unknown
+ * values are null.
+ */
 #ifndef USHER_SERVE_STATUS_JSON_H
 #define USHER_SERVE_STATUS_JSON_H
 
@@ -8,10 +10,13 @@
 #include "usher/serve/published_status.h"
 #include "usher/util/bounded_text.h"
 
-/* The document; NULL = no memory. The caller owns it. */
+/* Returns the document, which the caller owns, or NULL if out of memory. */
 json_t *status_json_new(const struct snapshot *snapshot, const char *version, int64_t now_ms);
 
-/* `is_pretty`: indented, with a final newline; else one line without one. False: no memory, or the text's maximum. */
+/*
+ * Appends the document to `out_text`: indented and with a final newline if `is_pretty`, else as one line without one.
+ * Returns false if out of memory, or if the text exceeds its maximum size.
+ */
 USHER_MUST_CHECK bool status_json_write(const struct snapshot *snapshot, const char *version, int64_t now_ms,
                                         bool is_pretty, struct bounded_text *out_text, struct usher_error *err);
 

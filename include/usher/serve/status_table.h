@@ -1,6 +1,8 @@
-/* `etcd-usher status` for people: the cluster as a table, what may fail now, what this pod waits for and what comes
- * next. Made from the JSON that a script gets (status_json.h), so that the two cannot disagree, and another pod's
- * answer serves as well. */
+/*
+ * The text output of `etcd-usher status`: a table of members, the fault tolerance, what this pod waits for, and the
+ * next step. It is built from the JSON document (status_json.h), so the two cannot disagree, and it works for another
+ * pod's status too.
+ */
 #ifndef USHER_SERVE_STATUS_TABLE_H
 #define USHER_SERVE_STATUS_TABLE_H
 
@@ -9,10 +11,13 @@
 #include "usher/util/bounded_text.h"
 #include "usher/util/terminal_text.h"
 
-enum { TABLE_COLUMNS = 100 }; /* where a terminal does not say how wide it is */
+enum { TABLE_COLUMNS = 100 }; /* if the terminal's width is unknown */
 
-/* Each line takes at most terminal->columns, from 60 on: names are shortened, then columns left out, never an ID. A
- * value that is missing or of a wrong kind is "-". False: no memory, or the text's maximum. */
+/*
+ * Renders `status`. Lines fit into terminal->columns if that is at least 60: first names are shortened, then columns
+ * are dropped, but never the ID. Missing or mistyped values are shown as "-". Returns false if out of memory, or if
+ * `out` exceeds its maximum size.
+ */
 USHER_MUST_CHECK bool status_table_write(const json_t *status, const struct terminal *terminal,
                                          struct bounded_text *out);
 

@@ -1,5 +1,7 @@
-/* What a turn of the sidecar's loop saw: `const` for every duty. The look (agent/sidecar/poll.c) and the loop alone
- * write it. */
+/*
+ * What one iteration of the sidecar's loop observed. Tasks get it read-only: it is written by the poll
+ * (agent/sidecar/poll.c), the loop, and the functions of task.h.
+ */
 #ifndef USHER_SIDECAR_ITERATION_H
 #define USHER_SIDECAR_ITERATION_H
 
@@ -10,17 +12,17 @@
 
 enum membership {
     MEMBERSHIP_UNKNOWN = 0,
-    MEMBERSHIP_NONE, /* a barrier read does not list us */
+    MEMBERSHIP_NONE, /* a linearizable member list does not contain our member */
     MEMBERSHIP_LEARNER,
     MEMBERSHIP_VOTER,
 };
 
-/* What our own etcd showed in this turn. */
+/* The state of the local etcd in this iteration. */
 struct own_etcd {
-    bool answered;   /* it said who it is (serving, or a learner) */
-    bool has_quorum; /* a quorum read through it was answered in this turn */
+    bool answered;   /* it reported its member and cluster IDs */
+    bool has_quorum; /* a linearizable read through it succeeded in this iteration */
     enum tri port_accepts;
-    bool is_learner; /* its own word; valid when answered */
+    bool is_learner; /* as it reports itself; valid only if `answered` */
     struct member_id leader;
     uint64_t raft_term;
 };
@@ -28,44 +30,50 @@ struct own_etcd {
 struct sidecar;
 
 struct turn {
-    struct usher
-        *usher; /* our way to etcd, the notes, the set record and the API; `view` is what this turn's look brought */
+    /*
+     * Access to etcd, usher.json, the set record and the Kubernetes API. Its `view` is the result of this
+     * iteration's poll.
+     */
+    struct usher *usher;
     struct sidecar *sidecar; /* for the functions of task.h */
 
     /* -- our member -- */
     struct own_etcd own;
-    struct cluster_id cluster; /* ours: the WAL's, before there is one the join record's */
+    struct cluster_id cluster; /* from the WAL, or from the join record until there is a WAL */
     struct member_id id;
-    enum membership membership;      /* by the last barrier read; keeps its last known value */
-    bool is_last_voter;              /* by the last barrier read */
-    bool is_corrupt;                 /* our etcd last told of an alarm CORRUPT */
-    struct member_id corrupt_member; /* about whom; 0 = nobody in particular */
-    enum reason access;              /* what keeps us out of a cluster that lives, for two turns; UNKNOWN = nothing */
+    enum membership membership;      /* from the last linearizable list; keeps its last known value */
+    bool is_last_voter;              /* from the last linearizable list */
+    bool is_corrupt;                 /* our etcd last reported a CORRUPT alarm */
+    struct member_id corrupt_member; /* the member that the alarm names; 0 = none in particular */
+    enum reason access; /* Why a running cluster has denied us access for two iterations; UNKNOWN = it has not. */
     struct standing standing;
 
-    /* -- the start plan, as it lies in --plan-dir -- */
+    /* -- the start plan in --plan-dir -- */
     enum plan_state plan;
-    bool plan_founds; /* it says `new`: the launcher starts it once */
+    bool plan_founds; /* the plan says `new`, and the launcher runs it only once */
 
-    bool is_prompted; /* since the last turn, another agent or a command has asked us to read the set record */
+    bool is_prompted; /* Since the last iteration, another agent or a command has asked us to read the set record. */
 
-    /* -- who wants us to leave, or to stop -- */
-    enum leave_asked asked; /* the strongest way */
-    bool is_stopping;       /* a stop signal came */
-    int64_t leave_limit_ms; /* --leave-timeout, or what the grace period leaves */
+    /* -- requests to leave or stop -- */
+    enum leave_asked asked; /* the strongest kind of pending request */
+    bool is_stopping;       /* a stop signal was received */
+    int64_t leave_limit_ms; /* --leave-timeout, or what the grace period allows */
 
-    /* -- since when, or when last (monotonic, -1 = never) -- */
+    /* -- timestamps (monotonic; -1 = never) -- */
     int64_t started_at_ms, turned_at_ms, port_accepted_at_ms, quorum_read_at_ms, list_read_at_ms;
-    int64_t three_voters_at_ms;     /* the member list last had three voters or more */
-    int64_t etcd_expected_since_ms; /* the plan says `start` */
+    int64_t three_voters_at_ms;     /* when the member list last had three or more voters */
+    int64_t etcd_expected_since_ms; /* since when the plan says `start` */
     int64_t stopping_since_ms;
-    int64_t leaving_since_ms;   /* somebody waits for a verdict: the time that it may take is counted from here */
-    int64_t end_since_ms;       /* the last hook, or a stop signal without one: its pod ends, for all that we know */
-    int64_t record_again_at_ms; /* when the set record is brought up to date (reconcile.c) */
+    int64_t leaving_since_ms; /* start of the pending leave request, from which its time limit counts */
+    /* Presumed start of the pod's termination: the last preStop hook, or a stop signal without one. */
+    int64_t end_since_ms;
+    int64_t record_again_at_ms; /* when the set record is next updated (reconcile.c) */
 };
 
-/* A barrier read of our cluster lists our member, and our etcd answers: what is kept true outside of etcd may follow
- * it. */
+/*
+ * Returns true if a linearizable member list of our cluster contains our member, and our etcd responds. State outside
+ * of etcd may then be updated from that list.
+ */
 bool turn_is_listed(const struct turn *turn);
 
 #endif

@@ -1,4 +1,7 @@
-/* What the duties have to show on pages, probes and metrics: each fills its own lines, after every turn. */
+/*
+ * What the sidecar's tasks expose in status pages, probes and metrics. Each task fills its own fields after every
+ * iteration.
+ */
 #ifndef USHER_SIDECAR_REPORT_H
 #define USHER_SIDECAR_REPORT_H
 
@@ -11,30 +14,30 @@
 #include "usher/core/sidecar/promote_decision.h"
 
 struct snapshots_report {
-    const struct taken_snapshot *last; /* the newest good one that is known; NULL or zeroed = none */
-    bool is_taking;                    /* our own sidecar does, now */
-    bool is_late;                      /* the last one is older than twice the schedule */
+    const struct taken_snapshot *last; /* the newest known successful snapshot; NULL or zeroed = none */
+    bool is_taking;                    /* this sidecar is taking a snapshot */
+    bool is_late;                      /* the last snapshot is older than twice the interval */
     uint64_t taken_count, failed_count;
-    int64_t failed_at_ms; /* our last failure, */
-    const char *failure;  /* until one goes well; "" or NULL = there is none */
+    int64_t failed_at_ms; /* time of our last failure */
+    const char *failure;  /* its message, until a snapshot succeeds; "" or NULL = none */
 };
 
 struct report {
     /* -- promote.c -- */
-    struct promote_decision promote; /* the last one */
-    int64_t learner_since_ms;        /* -1 = our member is none */
-    bool is_reached; /* the others reach our member at its peer URL, as was shown since its etcd's start */
+    struct promote_decision promote; /* the last decision */
+    int64_t learner_since_ms;        /* -1 = our member is not a learner */
+    bool is_reached;                 /* since our etcd started, the voters were shown to reach its peer URL */
 
     /* -- peers.c -- */
     bool peers_are_not_created;
     int64_t peers_asked_at_ms; /* -1 = never */
 
     /* -- urls.c -- */
-    enum reason urls_lead_nowhere; /* our new peer URLs: a typo, say; UNKNOWN = they do not */
-    bool has_moved;                /* no quorum, and the others look for us where we no longer are */
+    enum reason urls_lead_nowhere; /* why our new peer URLs are unusable (a typo, for example); UNKNOWN = no problem */
+    bool has_moved;                /* there is no quorum, and the other members still use our former peer URLs */
 
     /* -- clusters.c -- */
-    bool may_found_again; /* --bootstrap=once: nothing but its volume keeps our member from a second founding */
+    bool may_found_again; /* --bootstrap=once: only its volume prevents our member from bootstrapping again */
 
     /* -- split_brain.c -- */
     struct other_cluster other_cluster;
@@ -52,21 +55,21 @@ struct report {
     const char *auth_warning; /* "" or NULL = none */
 
     /* -- certificates.c -- */
-    int64_t certificate_until_s;  /* when the first one ends, of those that were seen; since 1970, 0 = none was */
-    const char *certificate_ends; /* a sentence when it is time to renew one, else "" or NULL */
+    int64_t certificate_until_s;  /* earliest known expiry, in Unix seconds; 0 = unknown */
+    const char *certificate_ends; /* a warning once a certificate is due for renewal, else "" or NULL */
 
     struct snapshots_report snapshots; /* snapshot.c */
-    const struct last_data *last_data; /* last_data.c; NULL or zeroed = there is a quorum, or was a moment ago */
+    const struct last_data *last_data; /* last_data.c; NULL or zeroed unless the quorum has been lost for a while */
 
-    /* -- defrag_schedule.c and quota.c: a sentence while it is so, else "" or NULL -- */
-    const char *database_is_full; /* why its alarm stays; by the leader's sidecar alone, and with --shrink-at */
-    const char *quota_is_near;    /* our own member's */
+    /* -- defrag_schedule.c and quota.c: a warning while the condition lasts, else "" or NULL -- */
+    const char *database_is_full; /* why NOSPACE stays active; only on the leader, with --shrink-at */
+    const char *quota_is_near;    /* for the local member */
 
     const char *restore_advice; /* restore.c: during an outage, the best source and its command; else "" or NULL */
 
     /* -- leave.c -- */
-    enum reason leave;  /* the last decision about a leave */
-    struct pod_end end; /* our pod's */
+    enum reason leave;  /* reason of the last leave decision */
+    struct pod_end end; /* our pod's termination */
 };
 
 #endif

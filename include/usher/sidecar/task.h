@@ -1,10 +1,12 @@
-/* A duty is one thing that the sidecar looks after, turn by turn. Each has a file of its own in agent/sidecar/, and a
- * line in the table of loop.c.
+/*
+ * A task is one job that the sidecar does in each iteration of its loop. Each task has its own file in agent/sidecar/,
+ * and an entry in the table in loop.c.
  *
- * What it remembers is a struct that its own file alone can name. What it sees is `struct turn`. What it asks of etcd
- * and of the API, and does there, goes through `turn->usher->world` (io/world.h; usher_address_of() has a member's
- * address), the notes and the set record through `turn->usher`. A warning is log_warn() and, for who looks at the pod,
- * usher_event(): once, until it is over. A decision is told, and the loop steered, by the functions below. */
+ * A task keeps its state in a struct that is private to its file, and gets its input from `struct turn`. It calls etcd
+ * and the Kubernetes API through `turn->usher->world` (io/world.h; usher_address_of() returns a member's address), and
+ * accesses usher.json and the set record through `turn->usher`. It reports a problem with log_warn() and, as a
+ * Kubernetes event, with usher_event(), once per occurrence. The functions below report decisions and control the loop.
+ */
 #ifndef USHER_SIDECAR_TASK_H
 #define USHER_SIDECAR_TASK_H
 
@@ -13,9 +15,8 @@
 
 struct duty {
     void (*take_turn)(void *memory, const struct turn *turn);
-    void (*report)(const void *memory,
-                   struct report *out); /* its own lines of the report; NULL = it has nothing to show */
-    size_t memory_bytes;                /* zeroed when the sidecar starts */
+    void (*report)(const void *memory, struct report *out); /* fills the task's fields of the report; may be NULL */
+    size_t memory_bytes; /* size of the task's state, which is zeroed when the sidecar starts */
 };
 
 extern const struct duty duty_restore, duty_join, duty_keep, duty_clusters, duty_promote, duty_peers, duty_last_data,
@@ -24,39 +25,47 @@ extern const struct duty duty_restore, duty_join, duty_keep, duty_clusters, duty
 extern const struct duty duty_archives, duty_inherited_alarms, duty_alarms, duty_split_brain, duty_auth,
     duty_missed_publish;
 
-/* -- what any duty may say and ask for (agent/sidecar/iteration.c) -- */
-/* A decision, for /status and the log (as INFO); "" = the reason's own sentence. turn_note() only remembers one that
- * was logged already. */
+/* -- available to all tasks (agent/sidecar/iteration.c) -- */
+/*
+ * Records a decision for /status, and logs it at INFO level if it is new. An empty `text` selects the reason's default
+ * message. turn_note() only records a decision that was already logged.
+ */
 void turn_say(const struct turn *turn, const char *action, enum reason reason, const char *text);
 void turn_note(const struct turn *turn, const char *action, enum reason reason, const char *text);
-/* When the next turn comes: the soonest that anybody wants; a second where nobody does. */
+/* Requests the next iteration in `again_in_ms`. The earliest request wins; the default is one second. */
 void turn_again_in(const struct turn *turn, int64_t again_in_ms);
-/* This duty alone goes on, by what this turn's look showed: for a second, then comes the next turn. One at a time. */
+/*
+ * Runs the calling task again at `at_ms` without a new poll. One second after the poll, a full iteration runs instead.
+ * Only one task at a time can use this.
+ */
 void turn_go_on_alone(const struct turn *turn, int64_t at_ms);
-/* Until the same duty takes it back, each turn looks at all members, not at our own etcd alone. */
+/* Makes every poll query all members instead of only the local etcd, until the same task resets it. */
 void turn_look_wide(const struct turn *turn, bool looks_wide);
-/* The next turn comes at once, and asks our own etcd alone. */
+/* Starts the next iteration immediately, with a poll of only the local etcd. */
 void turn_ask_ourselves(const struct turn *turn);
-/* Right before a removal: everything that `turn` and the view hold is read once more. */
+/* Polls again, which refreshes `turn` and the cluster view. Call it right before a removal. */
 void turn_look_again(const struct turn *turn);
-/* The same of all members, be they far away: a second where one keeps silent, so not often. */
+/*
+ * Polls again, and waits for all members, including distant ones. Use it sparingly: an unresponsive member costs a
+ * second.
+ */
 void turn_look_at_all(const struct turn *turn);
-/* How our member stands from now on. */
+/* Applies a transition to our member's state. */
 void turn_change(const struct turn *turn, enum standing_change change);
 
 /* -- the set record -- */
-/* Reads it at this moment. False: it cannot be read, and what was known stays, for all who look at it. */
+/* Reads the set record now. Returns false if it is unreadable; the previous copy then remains, for all tasks. */
 bool turn_read_record(const struct turn *turn);
-/* reconcile.c brings it up to date at `at_ms`, and not before. */
+/* Makes reconcile.c update the set record at `at_ms`, and no earlier. */
 void turn_keep_record_at(const struct turn *turn, int64_t at_ms);
-/* It was tried just now: who only looks for addresses in it waits until `at_ms`, too. */
+/* Keeps the poll from reading the set record for its addresses until `at_ms`. Call it when a read is attempted. */
 void turn_rest_record_until(const struct turn *turn, int64_t at_ms);
 
-/* -- for leave.c alone: who asked us to leave (turn->asked) -- */
+/* -- for the leave task only: responses to the pending request (turn->asked) -- */
 void turn_tell_asker(const struct turn *turn, const char *text);
-/* The verdict for all who wait. `is_final`: later callers get the same (we have left). */
+/* Answers all waiting callers. With `is_final` (the member has left), later callers get the same result. */
 void turn_answer(const struct turn *turn, enum usher_exit exit, enum reason reason, const char *text, bool is_final);
-/* How long a leave may take, and a sidecar that was told to stop. */
+/* Sets the time limit for a leave, and for the sidecar's exit after a stop signal. */
 void turn_limit_leave(const struct turn *turn, int64_t limit_ms);
 
 #endif
