@@ -47,8 +47,8 @@ void etcd_flags_take(struct etcd_flags *flags, const char *word, const char *nex
     }
 }
 
-/* "ETCD_HEARTBEAT_INTERVAL=150" as "--heartbeat-interval=150", cut where it is too long. False: it is none of etcd's.
- */
+/* Converts "ETCD_HEARTBEAT_INTERVAL=150" to "--heartbeat-interval=150", truncated to fit. Returns false if the variable
+ * is not etcd's. */
 static bool make_word(const char *variable, char out[WORD_BYTES])
 {
     size_t at = 2, rest;
@@ -74,7 +74,7 @@ void etcd_flags_take_variable(struct etcd_flags *flags, const char *variable)
         etcd_flags_take(flags, word, NULL);
 }
 
-/* As Go reads a switch. */
+/* The false values of a Go boolean flag, plus "" and "off". */
 static bool is_off(const char *value)
 {
     static const char *const words[] = {"", "0", "f", "F", "false", "FALSE", "False", "off"};

@@ -3,8 +3,8 @@
 #include "usher/core/cluster/etcd_releases.h"
 #include "usher/core/cluster/version.h"
 
-/* All that stands below is mended there, and etcd's guides want no newer one before the next minor version: nobody
- * shall upgrade twice. */
+/* These releases fix every bug below, and also satisfy etcd's guides for the next minor upgrade, so one upgrade is
+ * enough. */
 #define USE_3_4 ". Next: use " ETCD_3_4 " or later"
 #define USE_3_5 ". Next: use " ETCD_3_5 " or later"
 #define USE_3_6 ". Next: use " ETCD_3_6 " or later"
@@ -18,11 +18,11 @@
     "a linearizable read may return stale data after a process pause or a leader change (etcd issue 20418)"
 
 struct range {
-    unsigned minor, last; /* from its first release to this one, which is included */
+    unsigned minor, last; /* affects 3.minor.0 to 3.minor.last, inclusive */
     const char *sentence;
 };
 
-/* From etcd's changelogs. The first that fits is said: what loses data comes first. */
+/* From etcd's changelogs. The first match is reported, so bugs that lose data come first. */
 static const struct range ranges[] = {
     {5, 2, "members may have inconsistent data after a crash (etcd issue 13766)" USE_3_5},
     {4, 20, LOST_WRITE USE_3_4},

@@ -14,7 +14,7 @@ enum versions_told member_versions(const struct cluster_view *view, struct versi
         else if (member_is_started(member) && told != VERSIONS_UNKNOWN)
             told = member->was_asked_version ? VERSIONS_SOME_TOLD : VERSIONS_UNKNOWN;
     }
-    if (told == VERSIONS_SOME_TOLD) /* as old as that a silent one may be, and no older */
+    if (told == VERSIONS_SOME_TOLD) /* an unresponsive member is at least as new as the cluster version */
         version_range_add(out, version_parse(view->version));
     return told;
 }

@@ -66,7 +66,6 @@ int64_t retry_delay_ms(enum retry_class class, unsigned attempts, uint64_t rando
 {
     int64_t base = base_ms(class, attempts);
 
-    /* 100 % to 150 %: never earlier than the base, so that waiting into the next second holds, and apart from the
-     * others' tries. */
+    /* 100% to 150% of the base: never less, so that a wait for the next second holds, and spread out between agents. */
     return base + (int64_t)(random % (uint64_t)(base / 2 + 1));
 }

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* False when it does not fit: then nothing was copied. */
+/* Returns false, and copies nothing, if the text does not fit. */
 static bool copy_text(char *out, size_t out_bytes, const char *text)
 {
     size_t length = strnlen(text, out_bytes);
@@ -65,7 +65,7 @@ static bool has_cluster(const struct cluster_id *list, size_t count, struct clus
     return false;
 }
 
-/* The oldest gives way. */
+/* A full list drops its oldest entry. */
 static void add_cluster(struct cluster_id list[FORGOTTEN_MAX], size_t *count, struct cluster_id cluster)
 {
     if (!cluster_id_is_known(cluster) || has_cluster(list, *count, cluster))
@@ -92,7 +92,7 @@ bool set_record_awaits_restore(const struct set_record *record)
            set_record_replaced(record, record->forgotten[record->forgotten_count - 1]);
 }
 
-/* As far as the record knows. */
+/* According to the record. */
 static bool may_hold_data(const struct record_slot *slot) { return !slot->has_left && !slot->is_empty; }
 
 static bool is_permitted(const struct set_record *record, const struct permit_list *file_permits, enum permit_kind kind,
@@ -124,8 +124,7 @@ bool set_record_is_orphaned(const struct set_record *record, const char *our_slo
 
     for (size_t i = 0; i < record->slot_count; i++)
         members += !record->slots[i].has_left && member_id_is_known(record->slots[i].id) ? 1 : 0;
-    /* More client URLs than members of our own: somebody outside the set, too, in a record that does not say so itself.
-     */
+    /* More client URLs than members of our own imply a member outside the set, even in a record without has_others. */
     return members > 0 && set_record_names_all(record) && record->endpoint_count <= members &&
            set_record_next_holder(record, our_slot, file_permits, &at) == NULL;
 }
@@ -148,7 +147,7 @@ static void remove_slot_at(struct set_record *record, size_t at)
     record->slot_count--;
 }
 
-/* Where a slot that is not there yet is written; NULL: 64 members live. */
+/* Allocates an entry for a new slot. Returns NULL if all 64 are in use by members, or the name does not fit. */
 static struct record_slot *new_slot(struct set_record *record, const char *slot_name)
 {
     struct record_slot *slot = NULL;
@@ -189,8 +188,8 @@ static bool adopt_slot(struct set_record *record, const char *slot_name, struct 
     return true;
 }
 
-/* IDs never come back, so who is off the list stays off. One that was added a moment after the list was read says so
- * itself, as ours does. */
+/* IDs are never reused, so an unlisted member has left for good. A member that was added just after the list was read
+ * corrects its own slot, as ours does. */
 static bool note_who_left(struct set_record *record, const char *our_slot, const struct member_list *list)
 {
     bool is_changed = false;
@@ -219,14 +218,15 @@ static bool adopt_endpoints(struct set_record *record, const struct member_list 
             is_changed = true;
         }
     }
-    if (count == 0) /* nobody is started: what is remembered is better than nothing */
+    if (count == 0) /* no member has started: keep the remembered URLs */
         return false;
     is_changed |= count != record->endpoint_count;
     record->endpoint_count = count;
     return is_changed;
 }
 
-/* Those may have the data when no volume of the set ever had it: it was only about to join them. */
+/* Members outside the set may hold the data even if no volume of the set ever did, because it was only about to
+ * join. */
 static bool note_others(struct set_record *record, const struct member_list *list)
 {
     bool had_others = record->has_others;
@@ -243,7 +243,7 @@ static void remove_permit_at(struct permit_list *list, size_t at)
     list->count--;
 }
 
-/* For that cluster; where it is not known, for any. */
+/* Drops the permits of this kind for `cluster`, or for any cluster if that is 0. */
 static bool drop_permits(struct set_record *record, enum permit_kind kind, struct cluster_id cluster)
 {
     size_t before = record->permits.count;
@@ -272,7 +272,7 @@ bool set_record_adopt(struct set_record *record, struct cluster_id cluster, cons
     is_changed |= record->has_moved_away;
     record->has_moved_away = false;
     is_changed |= drop_permits(record, PERMIT_FORGET, cluster);
-    if (is_told) { /* by a quorum; without one the restore may be what is waited for */
+    if (is_told) { /* the list proves a quorum; without one, the restore may still be needed */
         is_changed |= drop_permits(record, PERMIT_RESTORE, cluster);
         is_changed |= note_who_left(record, slot_name, list_or_null);
     }
@@ -336,7 +336,7 @@ bool set_record_note_empty(struct set_record *record, const char *slot_name)
     return true;
 }
 
-/* In a record that names another cluster, or none yet, it would speak for the wrong keys. */
+/* A record that names another cluster, or none yet, must not advertise this cluster's snapshot. */
 bool set_record_note_snapshot(struct set_record *record, const struct taken_snapshot *snapshot)
 {
     if (record->state != RECORD_CLUSTER || !cluster_id_equals(record->cluster, snapshot->cluster))

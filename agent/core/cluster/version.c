@@ -15,7 +15,7 @@ static bool number(const char **at, unsigned *out)
     return is_number && value < NUMBER_MAX;
 }
 
-/* An image's digest is no version, and what stands before the last colon is its name. */
+/* In an image reference, skips the name before the last colon, and ignores the digest. */
 static const char *where_it_begins(const char *text)
 {
     const char *begin = text;
@@ -46,7 +46,7 @@ struct etcd_version version_parse(const char *text)
 
 bool version_is_known(struct etcd_version version) { return version.major != 0; }
 
-/* By minor, from 3.2 on, which stands for all before it: the first patch release that has it. */
+/* The first patch release with each feature, per minor version from 3.2, which also stands for older ones. */
 enum { FIRST_MINOR = 2, MINORS = 6, NEVER = NUMBER_MAX };
 static const unsigned skills[][MINORS] = {
     [ETCD_MOVES_LEADER] = {NEVER, 0, 0, 0, 0, 0},
@@ -102,7 +102,7 @@ void version_text(struct etcd_version version, char *out, size_t out_bytes)
         out[length < out_bytes ? length : 0] = '\0';
 }
 
-/* By the minor; within one, a patch that was not said says nothing about the order. */
+/* Compares the minor versions, then the patch numbers if both are known. */
 static bool is_before(struct etcd_version a, struct etcd_version b)
 {
     if (a.minor != b.minor)

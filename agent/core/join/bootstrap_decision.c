@@ -1,5 +1,5 @@
-/* J16: nobody answers and this volume is empty. Who may found a cluster? A second founding destroys data, so every
- * doubt waits. */
+/* J16: no endpoint responds and this volume is empty. Decides whether this member may bootstrap a cluster. A second
+ * bootstrap destroys data, so any doubt leads to WAIT. */
 #include <string.h>
 
 #include "join_rows.h"
@@ -7,8 +7,8 @@
 
 static struct join_decision wait_here(enum reason reason) { return join_wait(reason, JOIN_AGAIN_MS); }
 
-/* Every endpoint was asked and nothing at all lives there. An endpoint that was not asked to its end, or that refuses
- * us (TLS, authentication, a web server), is not "nobody". */
+/* False only if every endpoint is certainly unreachable. An endpoint whose query did not finish, or that rejects us
+ * (TLS, authentication, a web server), may be a member. */
 static bool somebody_may_live(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
@@ -17,8 +17,8 @@ static bool somebody_may_live(const struct cluster_view *view)
     return false;
 }
 
-/* Silence is no absence: a network may be cut, a machine off. Only who refuses the connection, or has no name, is not
- * there. */
+/* A timeout does not prove absence: the network may be partitioned, or the machine off. Only a refused connection or a
+ * nonexistent name does. */
 static bool somebody_is_silent(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
@@ -27,9 +27,8 @@ static bool somebody_is_silent(const struct cluster_view *view)
     return false;
 }
 
-/* One founds, and who that is does not hang on who comes up first: the pod with the first wanted ordinal; on machines
- * the one that stands first in
- * --endpoints. once:NAME names it, and where several have that name, again the first. */
+/* The bootstrap member does not depend on start order. It is the pod with the first desired ordinal or, on machines,
+ * the first in --endpoints. once:NAME selects it by name; if several have that name, again the first. */
 static bool another_founds(const struct join_facts *facts)
 {
     const struct join_settings *settings = &facts->settings;
@@ -45,9 +44,9 @@ static bool another_founds(const struct join_facts *facts)
     return facts->founding.founder[0] != '\0';
 }
 
-/* What is outside this pod speaks against founding: REASON_UNKNOWN when nothing does. In Kubernetes the pods of a fresh
- * set have no names yet, or packets to them vanish; there the API's word counts, which comes another way: no pod of the
- * set is ready. */
+/* Returns the evidence from outside this pod against a bootstrap, or REASON_UNKNOWN. The pods of a new StatefulSet have
+ * no DNS names yet, or packets to them are dropped. So in Kubernetes the API, an independent source, must show that no
+ * pod of the set is ready. */
 static enum reason outside_objection(const struct join_facts *facts)
 {
     if (cluster_id_is_known(facts->founding.remembered))
@@ -68,8 +67,8 @@ static enum reason outside_objection(const struct join_facts *facts)
     return somebody_is_silent(facts->view) ? REASON_SILENT_ENDPOINTS : REASON_UNKNOWN;
 }
 
-/* `is_sure`: nobody could regret it; only then is the permit offered. One that a person gave counts in any case
- * (join_permits.c). */
+/* The permit is suggested only if `is_sure`, which means that it cannot lose data. A permit that an operator has given
+ * applies in any case (join_permits.c). */
 static struct join_decision forget_or_wait(enum reason reason, uint64_t id, const char *nonce, bool is_sure)
 {
     struct join_decision decision = wait_here(reason);
@@ -80,8 +79,8 @@ static struct join_decision forget_or_wait(enum reason reason, uint64_t id, cons
     return decision;
 }
 
-/* The recorded cluster is away. Whoever comes up first after a power cut must not be told to give up what the others
- * still have; nor does a permit that was given in another hour do so. */
+/* The recorded cluster is down. The first pod to start after a power failure must not advise forgetting data that the
+ * others still have, and a leftover permit must not do that either. */
 static struct join_decision wait_for_recorded(const struct join_facts *facts)
 {
     const struct set_record *record = facts->record;
@@ -95,7 +94,7 @@ static struct join_decision wait_for_recorded(const struct join_facts *facts)
                               set_record_is_orphaned(record, facts->settings.slot_name, &facts->file_permits));
 }
 
-/* The record's claim is this volume's own: it was about to found when it was stopped. */
+/* The record's claim belongs to this volume: its agent was stopped just before the bootstrap. */
 static bool holds_our_claim(const struct join_facts *facts)
 {
     const struct set_record *record = facts->record;
@@ -105,7 +104,7 @@ static bool holds_our_claim(const struct join_facts *facts)
            strcmp(record->claim.nonce, facts->volume.nonce) == 0;
 }
 
-/* What this volume remembers speaks against founding: REASON_UNKNOWN when nothing does. */
+/* Returns the evidence on this volume against a bootstrap, or REASON_UNKNOWN. */
 static enum reason volume_objection(const struct join_facts *facts)
 {
     if (facts->volume.is_readable != TRI_YES)
@@ -117,8 +116,7 @@ static enum reason volume_objection(const struct join_facts *facts)
     return REASON_UNKNOWN;
 }
 
-/* A record that is empty, or claimed by this very volume, lets us go on; any other one waits. False: *out says for
- * what. */
+/* Returns true if the record is empty, or claimed by this volume. Otherwise stores a WAIT in *out. */
 static bool record_lets_us_found(const struct join_facts *facts, struct join_decision *out)
 {
     const struct set_record *record = facts->record;
@@ -130,8 +128,8 @@ static bool record_lets_us_found(const struct join_facts *facts, struct join_dec
         return true;
     if (state == RECORD_CLUSTER)
         *out = wait_for_recorded(facts);
-    else if (state == RECORD_CLAIMED) /* whoever did so may be founding at this moment; ours knows that its volume is
-                                         another one */
+    else if (state == RECORD_CLAIMED)
+        /* The claimant may be bootstrapping right now. Only its own slot can tell that the volume has changed. */
         *out = forget_or_wait(REASON_CLAIMED_BY_OTHER, 0, record->claim.nonce,
                               strcmp(record->claim.slot, facts->settings.slot_name) == 0 &&
                                   outside_objection(facts) == REASON_UNKNOWN);
@@ -148,8 +146,8 @@ bool founding_may_claim(const struct join_facts *facts)
     return may_found && is_free && !another_founds(facts);
 }
 
-/* All else says that this one founds. A cluster that was to hold a snapshot's keys is never founded without them, also
- * not by a sidecar that was told less than init. */
+/* All other checks allow the bootstrap. A cluster that is meant to start from a snapshot is never bootstrapped empty,
+ * even by a sidecar that has fewer settings than init. */
 static struct join_decision found_now(const struct join_facts *facts)
 {
     if (!facts->settings.restores && facts->plan_restores)
@@ -178,7 +176,7 @@ static struct join_decision found(const struct join_facts *facts)
 
     if (!record_lets_us_found(facts, &decision))
         return decision;
-    if (!holds_our_claim(facts) && another_founds(facts)) /* programs up to 0.1 let any pod claim: who did founds */
+    if (!holds_our_claim(facts) && another_founds(facts)) /* up to 0.1 any pod could claim; the claim wins */
         objection = REASON_NOT_THE_ONE;
     if (objection == REASON_UNKNOWN)
         objection = volume_objection(facts);
@@ -187,8 +185,8 @@ static struct join_decision found(const struct join_facts *facts)
     return objection != REASON_UNKNOWN ? wait_here(objection) : found_now(facts);
 }
 
-/* A sidecar may have been told less than init was (no --bootstrap): a founding that init planned, and that nothing
- * speaks against, stands. */
+/* The sidecar may have fewer settings than init (no --bootstrap). It keeps a bootstrap that init planned, unless there
+ * is evidence against it. */
 static bool founding_is_planned(const struct join_facts *facts)
 {
     const struct set_record *record = facts->record;
@@ -199,14 +197,14 @@ static bool founding_is_planned(const struct join_facts *facts)
            record_agrees;
 }
 
-/* We write members only beside their cluster. A key that was misspelt or taken out leaves them behind, and is no word
- * that nobody ever founded. */
+/* The agent records members only together with their cluster ID. Members without one mean that the key was misspelt or
+ * deleted, not that no cluster was ever bootstrapped. */
 static bool record_lacks_cluster(const struct set_record *record)
 {
     bool names_members = record != NULL && record->endpoint_count > 0;
 
     for (size_t i = 0; record != NULL && i < record->slot_count; i++)
-        names_members |= member_id_is_known(record->slots[i].id); /* of one that came up empty there is none */
+        names_members |= member_id_is_known(record->slots[i].id); /* an empty slot may have no ID */
     return names_members && (record->state == RECORD_EMPTY || record->state == RECORD_CLAIMED);
 }
 
@@ -216,7 +214,7 @@ struct join_decision founding_decide(const struct join_facts *facts)
         return wait_here(REASON_FACTS_INCOMPLETE);
     if (somebody_may_live(facts->view))
         return wait_here(REASON_SOMETHING_ANSWERS);
-    if (cluster_id_is_known(facts->settings.expected_cluster)) /* it exists already, says the operator */
+    if (cluster_id_is_known(facts->settings.expected_cluster)) /* the operator says that it already exists */
         return wait_here(REASON_WAIT_FOR_CLUSTER);
     if (record_lacks_cluster(facts->record) && facts->settings.bootstrap != BOOTSTRAP_NEVER)
         return wait_here(REASON_RECORD_LACKS_CLUSTER);

@@ -31,7 +31,8 @@ static bool is_called(const struct neighbour *neighbour, const char *name)
     return strcmp(neighbour->name, name) == 0 || strcmp(neighbour->slot, name) == 0;
 }
 
-/* Would it found as we do, whatever its list says of us? A set record that both read lets one of them, and no more. */
+/* Returns whether that agent would also bootstrap, wherever its --endpoints list us. A set record that both share lets
+ * only one of them proceed. */
 static enum tri is_rival(const struct join_facts *facts, const struct record_readers *readers,
                          const struct neighbour *neighbour)
 {
@@ -50,7 +51,7 @@ static enum tri is_rival(const struct join_facts *facts, const struct record_rea
     return TRI_NO;
 }
 
-/* once:NAME names the founder, and the machine at this address has said that it is another one. */
+/* Returns true if once:NAME names the bootstrap member, and the agent at `url` has reported another name. */
 static bool has_another_name(const struct join_facts *facts, const struct neighbour *neighbours, const char *url)
 {
     const struct cluster_view *view = facts->view;

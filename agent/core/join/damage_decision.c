@@ -2,15 +2,15 @@
 
 #include "join_versions.h"
 
-/* Its etcd is down, and a quorum answers without it. */
+/* Our etcd is down, and a quorum responds without it. */
 static bool others_can_spare_it(const struct join_facts *facts)
 {
     return join_live(facts) == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, facts->wal.cluster) &&
            member_list_find(&facts->view->list, facts->wal.member) != NULL;
 }
 
-/* A copy of this volume that runs elsewhere is the member; whose data is thrown away then is for the join table to say.
- */
+/* If a copy of this volume runs elsewhere, that copy is the member, and the join table decides which data to
+ * discard. */
 static bool is_ours_to_judge(const struct join_facts *facts)
 {
     return facts->etcd_lives_here == TRI_NO && facts->wal.state == WAL_IDS &&
@@ -29,8 +29,8 @@ struct join_decision damage_decide(const struct join_facts *facts, enum data_hea
                                       : (struct join_decision){0};
     if (health == DATA_DAMAGED && facts->settings.lost_data == DATA_POLICY_ACT)
         decision = join_set_aside(facts, REASON_ARCHIVE_DAMAGED);
-    else if (health == DATA_SOUND &&
-             join_cluster_is_older(facts)) /* raft ends such an etcd; what it has is the newest that there is */
+    else if (health == DATA_SOUND && join_cluster_is_older(facts))
+        /* Raft makes such an etcd exit, but its data is the newest that exists. */
         decision = join_refuse(REASON_CLUSTER_IS_OLDER);
     else if (health == DATA_SOUND && join_log_problem(facts) != REASON_UNKNOWN)
         decision = join_refuse(join_log_problem(facts));
@@ -39,6 +39,6 @@ struct join_decision damage_decide(const struct join_facts *facts, enum data_hea
                                   PERMIT_ARCHIVE, facts->wal.member.value, NULL);
     decision = join_ask_permits(facts, join_about(decision, facts->wal.member, facts->wal.cluster));
     if (health == DATA_HEALTH_UNKNOWN && decision.action == JOIN_REFUSE)
-        return (struct join_decision){0}; /* a person may know what could not be read; we have nothing to say */
+        return (struct join_decision){0}; /* the data was unreadable: only an operator's permit can decide */
     return decision;
 }

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-/* The set record's permits are read by every pod: only what names our data, our slot or what this decision speaks of is
- * ours to answer for. */
+/* Every pod reads the set record's permits. We report only those that name our data, our slot or the subject of this
+ * decision. */
 static bool is_about_us(const struct join_facts *facts, const struct join_decision *decision,
                         const struct permit *permit)
 {
@@ -33,7 +33,7 @@ const struct permit *idle_permit(const struct join_facts *facts, const struct jo
 {
     const struct permit *idle;
 
-    /* Anything else is a step on the way, or waits for what may need the permit. */
+    /* Any other decision is an intermediate step, or waits for something that may need the permit. */
     if (decision->action != JOIN_START && decision->action != JOIN_START_JOINING && decision->action != JOIN_REFUSE &&
         decision->reason != REASON_RECORD_HAS_CLUSTER)
         return NULL;

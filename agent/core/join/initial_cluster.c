@@ -24,7 +24,7 @@ static void add_urls(struct text *text, const char *key_prefix, const char *key,
 {
     for (size_t i = 0; i < urls->count; i++) {
         if (strchr(urls->url[i], ',') != NULL)
-            text->is_unusable = true; /* etcd would read two members there */
+            text->is_unusable = true; /* etcd would parse it as two members */
         if (text->length > 0)
             add(text, ",");
         add(text, key_prefix);
@@ -43,7 +43,7 @@ static bool finish(struct text *text)
     return false;
 }
 
-/* No hex key with this prefix can be our own name: the name would have to start with it. */
+/* Returns a key prefix that our own name does not start with, so that no generated key can equal it. */
 static const char *prefix_beside(const char *our_name) { return strncmp(our_name, "m-", 2) == 0 ? "member-" : "m-"; }
 
 bool initial_cluster_render(const struct member_list *list, struct member_id ours, const char *our_name, char *out_text,

@@ -1,5 +1,5 @@
-/* What speaks against an ADD: a list, read from the top. Whoever waits here has no entry in the member list yet, so
- * others pass. */
+/* The checks before a member add, evaluated in order. A pod that waits here is not in the member list yet, so it does
+ * not block others. */
 #include "join_versions.h"
 #include "usher/core/cluster/member_versions.h"
 #include "usher/core/sidecar/member_owner.h"
@@ -15,20 +15,19 @@ static bool wait_for(const struct join_facts *facts, const struct member *member
     return true;
 }
 
-/* The join record could not be kept: the next start would not know its own entry. */
+/* The join record could not be stored, so the next start would not recognize its own entry. */
 static bool notes_are_unreadable(const struct join_facts *facts, struct join_decision *out)
 {
     return facts->volume.is_readable != TRI_YES && wait_for(facts, NULL, REASON_NOTES_UNREADABLE, JOIN_AGAIN_MS, out);
 }
 
-/* We can read the list, and not change it. */
+/* We can read the member list, but not change it. */
 static bool we_may_not_add(const struct join_facts *facts, struct join_decision *out)
 {
     return facts->view->access != REASON_UNKNOWN && wait_for(facts, NULL, facts->view->access, JOIN_AGAIN_MS, out);
 }
 
-/* etcd sets aside a file of 64 MB for its log (wal.SegmentSizeBytes) before anything else, and a second one where there
- * is room. */
+/* etcd first preallocates a 64 MB WAL segment (wal.SegmentSizeBytes), and a second one if there is space. */
 int64_t join_room_for_database(const struct join_facts *facts)
 {
     const int64_t segment_bytes = 64 * 1000 * 1000;
@@ -40,7 +39,7 @@ int64_t join_room_for_database(const struct join_facts *facts)
     return room_bytes > segment_bytes ? room_bytes - segment_bytes : room_bytes;
 }
 
-/* Added all the same, its etcd would end again and again, and keep the one place for a learner. */
+/* If the member were added anyway, its etcd would crash-loop and block other learners. */
 static bool volume_is_too_small(const struct join_facts *facts, struct join_decision *out)
 {
     int64_t needed_bytes = join_size_to_come(facts->view);
@@ -57,8 +56,8 @@ bool join_may_stop_writes(const struct cluster_view *view)
     return view->live == LIVE_REACHABLE;
 }
 
-/* The first write that its etcd applies would raise the alarm NOSPACE, which stops the writes of the whole cluster
- * (etcd compares the size of the file, storage/quota.go). Where it stands already, one more member changes nothing. */
+/* The first write that our etcd applies would raise NOSPACE, which stops writes in the whole cluster (etcd compares the
+ * file size, storage/quota.go). If the alarm is already active, one more member changes nothing. */
 static bool quota_is_too_small(const struct join_facts *facts, struct join_decision *out)
 {
     return facts->quota_bytes > 0 && facts->quota_bytes <= join_size_to_come(facts->view) &&
@@ -71,7 +70,7 @@ static bool we_removed_just_now(const struct join_facts *facts, struct join_deci
            wait_for(facts, NULL, REASON_REMOVAL_SPACING, JOIN_AFTER_REMOVAL_MS - facts->since_our_removal_ms, out);
 }
 
-/* Whom 3.6 and newer call a learner may be a voter that 3.5 promoted. */
+/* A member that 3.6 or later lists as a learner may be a voter that 3.5 promoted. */
 static bool is_surely_learner(const struct join_facts *facts, const struct member *learner)
 {
     const struct member *told_by = member_list_find(&facts->view->list, facts->view->list_from);
@@ -80,9 +79,10 @@ static bool is_surely_learner(const struct join_facts *facts, const struct membe
     return !member_is_started(learner) || (version_is_known(version) && !etcd_has(version, ETCD_NEEDS_V3));
 }
 
-/* Added for a pod of our own set, whose etcd never came up, or ends on what it gets: the roll-out that would mend it
- * waits for us. It has no vote, and its pod joins anew by itself. That it refuses us alone is no proof: the voters must
- * not hear of it either. A learner of anybody else is a person's affair. */
+/* Detects a learner of our own set whose etcd never started, or exits on the data that it receives. The rollout that
+ * would fix it is waiting for us. Removing it is safe: it has no vote, and its pod rejoins by itself. A refused
+ * connection from here is no proof, so the voters must also see it as disconnected. Learners of other sets are left to
+ * the operator. */
 static bool is_left_behind(const struct join_facts *facts, const struct member *learner)
 {
     const struct stateful_set_facts set = stateful_set_named(facts->settings.slot_name);
@@ -92,7 +92,7 @@ static bool is_left_behind(const struct join_facts *facts, const struct member *
            facts->learner_gauge == GAUGE_DOWN && seat_is_ours(&book, learner);
 }
 
-/* Each refused add is an entry in raft's log and an error in etcd's: the list tells when it is our turn. */
+/* Each rejected add costs a Raft entry and an error in etcd's log, so watch the member list instead of retrying. */
 static bool a_learner_is_before_us(const struct join_facts *facts, struct join_decision *out)
 {
     const struct member *learner = member_list_find_learner(&facts->view->list, (struct member_id){0});
@@ -140,15 +140,15 @@ static bool some_are(const enum reach *ways, size_t count, enum reach reach)
     return false;
 }
 
-/* Nobody could dial it. That nothing listens there yet is as it should be, and a way that only others can go is theirs.
- */
+/* No peer could dial our URL. Only a missing name counts: nothing should listen there yet, and the peers may have a
+ * route that we lack. */
 static bool own_url_is_unknown(const struct join_facts *facts, struct join_decision *out)
 {
     return facts->ways.is_asked && some_are(facts->ways.ours, facts->settings.peer_urls.count, REACH_NO_NAME) &&
            wait_for(facts, NULL, REASON_OWN_URL_UNKNOWN, JOIN_AGAIN_MS, out);
 }
 
-/* It is not our etcd that lives there: that one does not run yet. */
+/* Whatever runs at that address is not our etcd, which has not started yet. */
 bool join_own_url_is_held(const struct join_facts *facts, struct join_decision *out)
 {
     const struct url_holder *holder = &facts->ways.holder;
@@ -157,8 +157,7 @@ bool join_own_url_is_held(const struct join_facts *facts, struct join_decision *
                                        JOIN_AGAIN_SOON_MS, out);
 }
 
-/* etcd resolves the names of --initial-cluster to compare them, and spends its 30 s on one that does not exist: again
- * at each start. */
+/* etcd resolves the names in --initial-cluster to compare them, and spends 30 s on a nonexistent one at every start. */
 static bool a_name_is_unknown(const struct join_facts *facts, struct join_decision *out)
 {
     const struct member_list *list = &facts->view->list;
@@ -169,9 +168,9 @@ static bool a_name_is_unknown(const struct join_facts *facts, struct join_decisi
     return false;
 }
 
-/* It answers clients, and no registered peer URL of it takes a connection: it has moved, and corrects its entry while
- * it has a quorum. A joiner's etcd would look for it there and end, and its entry would take that quorum away. Whoever
- * is down is etcd's own affair. */
+/* Detects a member that serves clients but accepts no connection at any listed peer URL. Its address has changed, and
+ * it updates its entry as long as it has a quorum. A joining etcd would dial the old URL and exit, and its entry would
+ * break that quorum. Members that are down are left to etcd's own check. */
 static bool a_member_is_elsewhere(const struct join_facts *facts, struct join_decision *out)
 {
     const struct member_list *list = &facts->view->list;
@@ -197,14 +196,14 @@ static bool something_is_unclear(const struct join_facts *facts)
     return is_unclear;
 }
 
-/* A silent name server is no word about a name. It gets its time, and then a cluster may grow without it. */
+/* A DNS timeout says nothing about a name. Wait for a limited time, then let the cluster grow without an answer. */
 static bool names_are_unclear(const struct join_facts *facts, struct join_decision *out)
 {
     return facts->ways.is_asked && facts->ways.asked_for_ms < JOIN_LOOK_MS && something_is_unclear(facts) &&
            wait_for(facts, NULL, REASON_NAMES_UNCLEAR, JOIN_AGAIN_SOON_MS, out);
 }
 
-/* Whatever keeps it from starting, a learner that never starts would bar the way for all others. */
+/* A learner that never starts, for whatever reason, would block all other joins. */
 bool join_object_to_etcd(const struct join_facts *facts, struct join_decision *out)
 {
     if (facts->etcd_starts == TRI_NO) {

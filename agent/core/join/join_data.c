@@ -21,8 +21,8 @@ static bool was_known(const struct database_facts *database, struct member_id id
     return false;
 }
 
-/* The volume came back from the past: a backup of the days when its member was alone. Started now it takes writes at
- * once, and the others, whose data is newer, would be none of its members. */
+/* Detects a volume restored from a backup of the time when its member was alone. Its etcd would accept writes
+ * immediately, in a cluster that excludes the members with newer data. */
 static bool record_knows_more(const struct join_facts *facts)
 {
     const struct set_record *record = facts->record;
@@ -38,8 +38,8 @@ static bool record_knows_more(const struct join_facts *facts)
     return false;
 }
 
-/* J1, J2. No barrier read to be had. Start never waits for the cluster, or a full outage would never heal; data that a
- * barrier read showed as removed is dead all the same. */
+/* J1, J2: no linearizable list is available. A start never waits for the cluster, or a full outage would never end. The
+ * exception is data whose member a linearizable list has shown as removed. */
 static struct join_decision start_unseen(const struct join_facts *facts)
 {
     if (join_data_is_dead(facts))
@@ -62,7 +62,7 @@ bool join_data_is_dead(const struct join_facts *facts)
            member_id_equals(facts->volume.left.member, facts->wal.member);
 }
 
-/* J4, and the half of G2 that needs the list. */
+/* J4, and the part of G2 that needs the member list. */
 static struct join_decision handle_removed(const struct join_facts *facts)
 {
     if (join_cluster_is_older(facts))
@@ -77,7 +77,7 @@ static struct join_decision handle_removed(const struct join_facts *facts)
     return join_set_aside(facts, REASON_ARCHIVE_STALE);
 }
 
-/* Where the list has our member somebody else answers: it does not live there. */
+/* Another member responds at our member's listed client URL, so ours does not run there. */
 static bool another_answers_there(const struct join_facts *facts, const struct member *ours)
 {
     for (size_t i = 0; i < facts->view->endpoint_count; i++) {
@@ -90,8 +90,8 @@ static bool another_answers_there(const struct join_facts *facts, const struct m
     return false;
 }
 
-/* It has one of our peer URLs, and is not shown to live on another host: our etcd does not run, so it is not ours that
- * answers. */
+/* The member has one of our peer URLs, and was not seen on another host. Our etcd is not running, so a response from
+ * this host is not ours. */
 static bool holds_our_url(const struct join_facts *facts, const struct member *member)
 {
     const struct endpoint_view *answer = cluster_view_who_answers_as(facts->view, facts->wal.cluster, member->id);
@@ -100,8 +100,8 @@ static bool holds_our_url(const struct join_facts *facts, const struct member *m
            (answer == NULL || join_is_on_our_host(facts, answer->address));
 }
 
-/* J3. A permit start= has said whose slot this volume is; that a copy lives, or that the list has the member elsewhere,
- * is another question, and no permit answers it: two etcds of one ID destroy each other. */
+/* J3. A permit start= only settles which slot this volume belongs to. No permit overrides a running copy, or an entry
+ * at another address: two etcds with one ID corrupt each other. */
 static struct join_decision start_listed(const struct join_facts *facts, const struct member *ours)
 {
     const struct member_list *list = &facts->view->list;
@@ -114,21 +114,21 @@ static struct join_decision start_listed(const struct join_facts *facts, const s
         return about_us(facts, join_refuse(REASON_ENTRY_ELSEWHERE));
     if (facts->our_id_is_heard)
         return about_us(facts, join_refuse(REASON_COPY_CONNECTED));
-    if (facts->our_gauge == GAUGE_CONNECTED &&
-        facts->looked_for_ms < JOIN_LOOK_MS) /* it may leak: by then the leader has heard, or not */
+    /* The gauge can leak. After this wait, the leader's traffic counter decides. */
+    if (facts->our_gauge == GAUGE_CONNECTED && facts->looked_for_ms < JOIN_LOOK_MS)
         return about_us(facts, join_wait(REASON_COPY_CONNECTED_WAIT, JOIN_AGAIN_SOON_MS));
     for (size_t i = 0; i < list->count; i++)
         if (!member_id_equals(list->members[i].id, ours->id) && holds_our_url(facts, &list->members[i]))
             return join_about(join_refuse(REASON_URL_HELD_BY_OTHER), list->members[i].id, facts->wal.cluster);
-    /* A voter corrects its entry itself once its new address takes connections (url_decision.h). etcd's update drops
-     * the learner flag (fixed in 3.5.31 and 3.6.12 only), so a learner is taken out and joins again. */
+    /* A voter updates its own entry once its new address accepts connections (url_decision.h). etcd's member update
+     * drops the learner flag (fixed only in 3.5.31 and 3.6.12), so a learner is removed and rejoins. */
     if (is_elsewhere && ours->is_learner)
         return about_us(facts, join_act(JOIN_REMOVE, REASON_LEARNER_URLS_CHANGED));
-    /* Volumes came back from a backup and are a quorum again. Where the terms of both logs agree, raft would go on
-     * behind what we have, and this member would serve other keys than the rest. */
+    /* Volumes restored from a backup have formed a quorum. If the terms of both logs match, Raft would append after our
+     * last entry, and this member would serve different keys than the rest. */
     if (join_cluster_is_older(facts))
         return about_us(facts, join_wait(REASON_CLUSTER_IS_OLDER, JOIN_AGAIN_MS));
-    /* The others are a quorum without us, which this data has never heard of. */
+    /* The others have a quorum without us, and this data knows none of them. */
     if (join_would_lead_alone(facts) && member_list_voter_count(list) > 2)
         return about_us(facts, join_act(JOIN_REMOVE, REASON_OLDER_THAN_CLUSTER));
     return join_object_to_start(facts, &objection) ? objection
@@ -139,7 +139,7 @@ struct join_decision join_with_ids(const struct join_facts *facts)
 {
     const struct member *ours;
 
-    /* A barrier read of another cluster says nothing about our ids (the guards let it pass only as a stray). */
+    /* Another cluster's member list says nothing about our IDs (the guards only let it pass as a stray endpoint). */
     if (join_live(facts) != LIVE_REACHABLE || !cluster_id_equals(facts->view->cluster, facts->wal.cluster))
         return start_unseen(facts);
     ours = member_list_find(&facts->view->list, facts->wal.member);

@@ -1,4 +1,4 @@
-/* The join table (docs/design.md, Join): the guards G1 to G5, then the rows by what lies in the data directory. */
+/* The join table (docs/design.md, Join): the guards G1 to G5, then the rows for the data directory's contents. */
 #include "join_rows.h"
 
 bool join_action_mutates(enum join_action action)
@@ -71,7 +71,7 @@ const char *join_action_name(enum join_action action)
     return "unknown";
 }
 
-/* G1. Zero decisions about data while an etcd may be writing it. */
+/* G1. Decide nothing about the data while an etcd may be writing it. */
 static bool guard_etcd_lives(const struct join_facts *facts, struct join_decision *out)
 {
     if (facts->etcd_lives_here == TRI_NO)
@@ -85,8 +85,8 @@ static bool guard_etcd_lives(const struct join_facts *facts, struct join_decisio
     return true;
 }
 
-/* G2, the half that needs no look: this very pod was removed while it ran. (The other half stands at J4, after the left
- * mark.) */
+/* G2, the part that needs no poll: our member was removed while this pod ran. The other part is at J4, after the left
+ * mark. */
 static bool guard_pod_was_removed(const struct join_facts *facts, struct join_decision *out)
 {
     if (!facts->pod_turned_removed || facts->settings.rejoin == REJOIN_ALWAYS)
@@ -120,7 +120,7 @@ static bool guard_data_place(const struct join_facts *facts, struct join_decisio
     return true;
 }
 
-/* Two given endpoints name different clusters and nothing tells which one is ours. */
+/* Two configured endpoints report different clusters, and nothing shows which one is ours. */
 static bool endpoints_disagree(const struct cluster_view *view)
 {
     struct cluster_id first = {0};
@@ -135,9 +135,9 @@ static bool endpoints_disagree(const struct cluster_view *view)
     return false;
 }
 
-/* G5. The observer has left out what may be dropped; whatever still answers another cluster's ID is a reason to stop.
- * To forget the recorded cluster, and join another one, is offered only where nobody is left who could bring it back.
- */
+/* G5. The poll has already dropped the endpoints that may be skipped, so any remaining one with another cluster's ID
+ * stops the join. Forgetting the recorded cluster to join another is suggested only if no member could bring it
+ * back. */
 static bool guard_clusters(const struct join_facts *facts, struct join_decision *out)
 {
     const struct cluster_view *view = facts->view;
@@ -153,7 +153,7 @@ static bool guard_clusters(const struct join_facts *facts, struct join_decision 
         refuses = endpoints_disagree(view);
     if (!refuses)
         return false;
-    /* The cure is `restore --join`, which needs a container that keeps running. */
+    /* The remedy is `restore --join`, which needs a container that keeps running. */
     if (reason == REASON_CLUSTERS_DISAGREE && cluster_id_is_known(facts->restored.cluster)) {
         *out = join_about(join_wait(reason, JOIN_AGAIN_MS), facts->wal.member, facts->restored.cluster);
         return true;
@@ -166,9 +166,9 @@ static bool guard_clusters(const struct join_facts *facts, struct join_decision 
     return true;
 }
 
-/* J5. Neither started nor taken as lost; a person names the slot, because such data has no ID. Of a removed member,
- * whose data was being moved aside when the power failed, its ID may be left: that is dead with a database or without.
- */
+/* J5. Such data is neither started nor treated as lost. It has no ID, so a permit names the slot. If the power failed
+ * while a removed member's data was being archived, its ID may remain: that data is stale, with or without a
+ * database. */
 static struct join_decision join_with_unreadable(const struct join_facts *facts)
 {
     bool is_torn = facts->wal.state == WAL_TORN;
@@ -179,8 +179,8 @@ static struct join_decision join_with_unreadable(const struct join_facts *facts)
         return join_with_ids(facts);
     if (is_torn && facts->settings.unreadable_data == DATA_POLICY_ACT)
         return join_act(JOIN_ARCHIVE, REASON_ARCHIVE_UNREADABLE);
-    /* Where no quorum lives without it, this data may be what is missing to one: the disk can perhaps be mended. And
-     * another user can read it. */
+    /* Suggest no permit without a quorum, which may need this data once the disk is repaired, nor if another user can
+     * read the data. */
     return join_live(facts) != LIVE_REACHABLE || facts->wal.is_denied
                ? decision
                : join_with_help(decision, PERMIT_ARCHIVE, 0, facts->settings.slot_name);
@@ -192,8 +192,8 @@ static struct join_decision join_with_remains(const struct join_facts *facts)
     struct our_entry entry = our_entry_find(facts);
     bool is_own_join =
         entry.state == OUR_ENTRY_NOT_STARTED && member_id_equals(entry.member->id, facts->volume.join_record.member);
-    /* That the nonce is unused may only mean that nobody could write it down: a database with keys was a cluster's, and
-     * can be restored. */
+    /* The nonce may look unused only because its use could not be recorded. A database with keys belonged to a cluster,
+     * and can be restored. */
     bool is_own_founding =
         facts->volume.nonce[0] != '\0' && !facts->volume.nonce_was_used && facts->remains_hold_keys == TRI_NO;
 

@@ -1,13 +1,13 @@
-/* G4 and the strays of G5: whose is this data, and whose are the answers? The word of the data's own cluster, read from
- * a quorum, counts for more than the set record's. No command is offered that moves data which a quorum may be missing.
- */
+/* G4, and the stray endpoints of G5: which cluster does this data belong to, and which do the responses? A linearizable
+ * list from the data's own cluster overrides the set record. No permit is suggested that would archive data that a
+ * quorum may need. */
 #include <string.h>
 
 #include "join_rows.h"
 
-/* What a quorum of the data's own cluster says about its member. */
+/* The member's state according to a quorum of the data's own cluster. */
 enum standing {
-    STANDING_UNKNOWN = 0, /* none was read, or the data has no ids */
+    STANDING_UNKNOWN = 0, /* no such list was read, or the data has no IDs */
     STANDING_REMOVED,
     STANDING_ELSEWHERE, /* listed, at other addresses than ours */
     STANDING_HERE,
@@ -26,8 +26,8 @@ static enum standing standing_of(const struct join_facts *facts)
     return join_is_here(facts, ours) ? STANDING_HERE : STANDING_ELSEWHERE;
 }
 
-/* Why this data is not ours to start, REASON_UNKNOWN when nothing speaks against it. A member that its own quorum lists
- * at our address is no stranger, whatever somebody wrote into the record since. */
+/* Returns why we may not start this data, or REASON_UNKNOWN. A member that its own quorum lists at our address is not
+ * foreign, whatever was written into the record since. */
 static enum reason foreign_reason(const struct join_facts *facts)
 {
     const struct set_record *record = facts->record;
@@ -45,7 +45,7 @@ static enum reason foreign_reason(const struct join_facts *facts)
     return facts->volume.is_another_slots == TRI_YES ? REASON_FOREIGN_SLOT : REASON_UNKNOWN;
 }
 
-/* What can be done here and regretted by nobody; what is not known offers nothing. */
+/* Suggests a permit only if it is known to be safe. */
 static struct join_decision refuse_foreign(const struct join_facts *facts, enum reason reason)
 {
     struct join_decision decision = join_refuse(reason);
@@ -54,10 +54,10 @@ static struct join_decision refuse_foreign(const struct join_facts *facts, enum 
     if (facts->wal.state == WAL_NONE)
         return join_with_help(decision, PERMIT_ARCHIVE, 0,
                               facts->settings.slot_name); /* data without an ID is named by the slot */
-    /* A quorum has removed its member, and where the pod goes on is known. */
+    /* A quorum has removed its member, and the cluster that the pod should join is known. */
     if (standing_of(facts) == STANDING_REMOVED && cluster_id_is_known(join_anchor(facts)))
         return join_with_help(decision, PERMIT_ARCHIVE, id, NULL);
-    /* Only the slot's name changed, and nothing is seen of the member elsewhere. */
+    /* Only the slot's name changed, and there is no sign of the member elsewhere. */
     if (reason == REASON_FOREIGN_SLOT && standing_of(facts) == STANDING_HERE && !join_copy_answers(facts) &&
         facts->our_gauge != GAUGE_CONNECTED)
         return join_with_help(decision, PERMIT_START, id, NULL);
@@ -74,14 +74,14 @@ bool join_object_to_foreign(const struct join_facts *facts, struct join_decision
     return true;
 }
 
-/* The list of the data's own cluster says more about it than any other's. */
+/* The data's own cluster knows more about it than any other. */
 struct cluster_id join_wanted_cluster(const struct join_facts *facts)
 {
     return facts->wal.state == WAL_IDS ? facts->wal.cluster : join_anchor(facts);
 }
 
-/* With data of a cluster that the operator, the record or this very volume names as ours, or that its own quorum lists,
- * an outage must heal whatever else answers. */
+/* The data is certainly ours if the operator, the record or this volume names its cluster, or its own quorum lists it.
+ * It must then recover from an outage, whichever other clusters respond. */
 static bool data_is_surely_ours(const struct join_facts *facts)
 {
     struct cluster_id anchor = join_anchor(facts);
@@ -108,9 +108,9 @@ enum stray_verdict stray_judge(const struct join_facts *facts, const struct endp
     if (facts->record != NULL && facts->record->state == RECORD_CLUSTER && facts->record->restore.id[0] != '\0' &&
         set_record_replaced(facts->record, endpoint->cluster))
         return STRAY_DROP;
+    /* Even if our cluster is unknown, it is not a forgotten one. */
     if (facts->record != NULL && facts->record->state != RECORD_UNREADABLE &&
-        set_record_forgot(facts->record, endpoint->cluster) &&
-        !cluster_id_equals(endpoint->cluster, ours)) /* also while nothing says which one is ours: it is not that one */
+        set_record_forgot(facts->record, endpoint->cluster) && !cluster_id_equals(endpoint->cluster, ours))
         return endpoint->is_remembered ? STRAY_DROP : STRAY_REFUSE;
     if (!cluster_id_differs(endpoint->cluster, ours))
         return STRAY_NONE;

@@ -1,9 +1,9 @@
-/* A permit answers a question that was asked: no row looks for one, and only where a row says REFUSE or WAIT is the one
- * asked that would let it pass. So a permit that is left over from another day holds nothing up, and is not used up by
- * what needs none (docs/design.md, Permits). */
+/* Applies permits. The table rows never look for a permit: only after a REFUSE or WAIT is the permit that overrides it
+ * looked up. So a leftover permit blocks nothing, and is not consumed by a step that needs none (docs/design.md,
+ * Permits). */
 #include "join_rows.h"
 
-/* The first that fits and was given. `needs_room`: for the new data, beside what is moved aside. */
+/* The first matching row whose permit exists applies. `needs_space`: the new data must fit next to the archive. */
 static const struct answer {
     enum reason question;
     enum permit_kind kind;
@@ -47,17 +47,17 @@ static const struct permit *given(const struct join_facts *facts, enum permit_ki
     return found;
 }
 
-/* The permit of that kind that names what the decision is about. */
+/* Returns the permit of this kind that names the decision's subject, or NULL. */
 static const struct permit *find(const struct join_facts *facts, const struct join_decision *no, enum permit_kind kind)
 {
     const struct set_record *record = facts->record;
 
-    if (kind ==
-        PERMIT_REPLACE) /* it stands for a missing record and for unreadable gauges, never against a sign of life */
+    /* It substitutes for a missing record or unreadable peer metrics, but never overrides a sign of life. */
+    if (kind == PERMIT_REPLACE)
         return facts->our_gauge != GAUGE_CONNECTED ? given(facts, kind, no->target.value, NULL) : NULL;
     if (kind == PERMIT_START && facts->wal.state != WAL_IDS)
         return NULL;
-    if (kind != PERMIT_FORGET) /* data without an ID, or of which an ID is all that can be read, is named by the slot */
+    if (kind != PERMIT_FORGET) /* data without an ID, or with nothing else readable, is named by the slot */
         return given(facts, kind, facts->wal.member.value,
                      facts->wal.state == WAL_IDS ? NULL : facts->settings.slot_name);
     if (no->reason == REASON_CLAIMED_BY_OTHER)
@@ -72,16 +72,16 @@ static struct join_decision carry_out(const struct join_facts *facts, const stru
     struct join_decision objection;
     struct join_facts answered;
 
-    if (answer->action ==
-        JOIN_START) { /* it says whose data this is, and that it may lead: the rows may refuse for another reason */
+    /* It confirms that the data is ours and may become leader. The rows may still refuse for another reason. */
+    if (answer->action == JOIN_START) {
         answered = *facts;
         answered.is_start_permitted = true;
         return join_decide_by_rows(&answered);
     }
     if (answer->needs_room)
         return join_set_aside(facts, answer->then);
-    if (answer->action == JOIN_REMOVE &&
-        join_object_to_etcd(facts, &objection)) /* else a voter fewer, and nobody in its place */
+    /* Otherwise the cluster would lose a voter and get no replacement. */
+    if (answer->action == JOIN_REMOVE && join_object_to_etcd(facts, &objection))
         return objection;
     if (answer->action == JOIN_REMOVE)
         return join_about(join_act(JOIN_REMOVE, answer->then), no->target, no->cluster);
@@ -92,7 +92,7 @@ static struct join_decision carry_out(const struct join_facts *facts, const stru
 
 struct join_decision join_ask_permits(const struct join_facts *facts, struct join_decision decision)
 {
-    /* One question may lead to the next: what is moved aside by a permit may find no room. Each row is asked once. */
+    /* One override may need another: a permitted archive may lack space. Each row is tried once. */
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
         bool is_no = decision.action == JOIN_REFUSE || decision.action == JOIN_WAIT;
         const struct permit *permit =

@@ -1,10 +1,10 @@
-/* B1. A set gives its cluster up for a snapshot: the permit restore=CLUSTER_ID in the set record, where --restore-from
- * is given; a permit that is left over alone holds nobody up. It is the one that is looked for, since it stops what
- * would start by itself. Nothing is given up before the snapshot is here, and who founds by the rows of an empty set
- * begins. */
+/* B1: a set replaces its cluster with a snapshot. This needs both the permit restore=CLUSTER_ID in the set record and
+ * --restore-from, so a leftover permit alone blocks nothing. It is the only permit that a row looks for, because it
+ * stops members that would otherwise start. The cluster is not abandoned until the snapshot is on the volume. The
+ * member that would bootstrap an empty set begins the restore. */
 #include "join_rows.h"
 
-/* What the volume holds, or held when it could still be read. */
+/* Returns the cluster of the volume's data or, if that is unreadable, the one last stored in usher.json. */
 static struct cluster_id cluster_of_data(const struct join_facts *facts)
 {
     if (facts->wal.state == WAL_NONE)
@@ -12,8 +12,8 @@ static struct cluster_id cluster_of_data(const struct join_facts *facts)
     return facts->wal.state == WAL_IDS ? facts->wal.cluster : facts->volume.cluster;
 }
 
-/* Data goes aside, and what the volume remembers with it. Who has none keeps its memories, but for those of a cluster
- * that `record` forgot: they may speak against founding. */
+/* Returns the volume's state after an archive, which clears it. A volume without data keeps its state, which may forbid
+ * a bootstrap, unless that state is of a cluster that `record` has forgotten. */
 static struct volume_facts volume_upon(const struct join_facts *facts, const struct set_record *record)
 {
     struct volume_facts volume = facts->volume;
@@ -23,7 +23,7 @@ static struct volume_facts volume_upon(const struct join_facts *facts, const str
     return volume;
 }
 
-/* Would this one found, if `record` were all that is remembered, and the volume empty? */
+/* Returns the bootstrap decision for an empty volume and the given `record`. */
 static struct join_decision found_upon(const struct join_facts *facts, const struct set_record *record)
 {
     struct join_facts empty = *facts;
@@ -36,7 +36,7 @@ static struct join_decision found_upon(const struct join_facts *facts, const str
     return founding_decide(&empty);
 }
 
-/* Not before nobody of the old cluster runs: what clients still write there would be lost with it. */
+/* Wait until no member of the old cluster runs: writes that it still accepts would be lost. */
 static struct join_decision wait_with(const struct join_facts *facts, const struct join_decision *founding)
 {
     enum reason reason = REASON_RESTORE_HELD_UP;
@@ -69,7 +69,7 @@ static struct join_decision begin(const struct join_facts *facts, const struct p
     return decision;
 }
 
-/* The restored one runs, and the record does not name it yet. */
+/* The restored cluster is running, but is not recorded yet. */
 static bool new_cluster_answers(const struct join_facts *facts)
 {
     for (size_t i = 0; i < facts->view->endpoint_count; i++)
@@ -78,8 +78,8 @@ static bool new_cluster_answers(const struct join_facts *facts)
     return false;
 }
 
-/* The cluster of this data has been given up. Whoever founds moves it aside first, the others when the new cluster
- * stands. */
+/* This data's cluster has been replaced. The bootstrap member archives its data first, and the others once the new
+ * cluster exists. */
 static struct join_decision make_way(const struct join_facts *facts)
 {
     struct join_decision founding = {.reason = REASON_FOUND_FROM_SNAPSHOT};
@@ -98,7 +98,7 @@ bool join_is_given_up(const struct join_facts *facts, struct join_decision *out)
     struct cluster_id ours = cluster_of_data(facts);
     const struct permit *permit;
 
-    /* Data that this user may not read could not make way, and nothing is given up for that. */
+    /* Data that this user may not read could not be archived, so do not abandon the cluster. */
     if (record == NULL || record->state < RECORD_EMPTY || facts->wal.is_denied)
         return false;
     permit = record->state == RECORD_CLUSTER && facts->settings.restores
@@ -110,8 +110,8 @@ bool join_is_given_up(const struct join_facts *facts, struct join_decision *out)
     }
     if (!set_record_replaced(record, ours))
         return false;
-    /* A quorum of that cluster lives, whatever the record says. After a request, that quorum is another site's half of
-     * a split brain. */
+    /* That cluster has a quorum, whatever the record says. After a restore request, that quorum is another site's half
+     * of a split brain. */
     if (join_live(facts) == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, ours) &&
         record->restore.id[0] == '\0')
         return false;

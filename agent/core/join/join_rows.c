@@ -1,4 +1,4 @@
-/* What the rows of the join table are made of: decisions as values, and the few questions that several rows ask. */
+/* Helpers for the rows of the join table: constructors for decisions, and predicates that several rows share. */
 #include "join_rows.h"
 
 #include <string.h>
@@ -43,7 +43,7 @@ struct cluster_id join_anchor(const struct join_facts *facts)
     return (struct cluster_id){0};
 }
 
-/* Does one of our peer URLs have that URL's host? */
+/* Returns true if one of our peer URLs has the same host as `url`. */
 bool join_is_on_our_host(const struct join_facts *facts, const char *url)
 {
     for (size_t i = 0; i < facts->settings.peer_urls.count; i++)
@@ -52,7 +52,7 @@ bool join_is_on_our_host(const struct join_facts *facts, const char *url)
     return false;
 }
 
-/* How many members other than ours the record remembers by address. The observer asks everybody but ourselves. */
+/* Counts the other members whose addresses the record remembers. The poll covers every address except ours. */
 static size_t others_remembered(const struct join_facts *facts)
 {
     size_t others = 0;
@@ -66,8 +66,8 @@ static size_t others_remembered(const struct join_facts *facts)
     return others;
 }
 
-/* Whoever is remembered and is no slot that came up empty may hold the data: one that founded or joined and could not
- * tell the record its slot, or a member of another set. */
+/* Any remembered address beyond the slots with empty volumes may hold the data: a member that bootstrapped or joined
+ * but could not record its slot, or a member of another set. */
 bool join_may_forget(const struct join_facts *facts)
 {
     const struct set_record *record = facts->record;

@@ -1,4 +1,5 @@
-/* Shared by the files of the join decision only: how a row says what it decided. */
+/* Declarations shared by the files of the join decision. A function with an `out` parameter returns true if it has
+ * stored a decision there. */
 #ifndef USHER_CORE_JOIN_ROWS_H
 #define USHER_CORE_JOIN_ROWS_H
 
@@ -12,61 +13,60 @@ struct join_decision join_with_help(struct join_decision decision, enum permit_k
                                     const char *name);
 struct join_decision join_about(struct join_decision decision, struct member_id target, struct cluster_id cluster);
 
-/* The table without permits. */
+/* Evaluates the join table without permits. */
 struct join_decision join_decide_by_rows(const struct join_facts *facts);
-/* After any row: where it says REFUSE or WAIT, the permit is asked that would let it pass (join_permits.c). */
+/* If `decision` is a REFUSE or WAIT, applies the permit that overrides it, if there is one (join_permits.c). */
 struct join_decision join_ask_permits(const struct join_facts *facts, struct join_decision decision);
 
-/* The cluster that this set belongs to, as far as the record or the operator said; unknown otherwise. */
+/* Returns this set's cluster according to --expect-cluster-id, else the record; 0 if neither names one. */
 struct cluster_id join_anchor(const struct join_facts *facts);
 
-/* Does the record name members of our set? In Kubernetes all have its name; machines have names of their own, and then
- * ours has to be there. */
+/* Returns true if the record's members are of our set. In Kubernetes their slots have the StatefulSet's name. Machines
+ * have arbitrary names, so there our own must be recorded. */
 bool join_record_knows_our_set(const struct join_facts *facts);
 
-/* Of the recorded cluster, with an empty volume: does no other slot of the record hold its data, as far as that is
- * known? */
+/* Returns true if our volume is empty and no other member is known to hold the recorded cluster's data. */
 bool join_may_forget(const struct join_facts *facts);
 
 enum live_cluster join_live(const struct join_facts *facts);
 
 bool join_is_on_our_host(const struct join_facts *facts, const char *url);
 
-/* The left mark names the member that the WAL names. */
+/* Returns true if the WAL's member is marked as removed in usher.json. */
 bool join_data_is_dead(const struct join_facts *facts);
 
-/* Is that member registered where our peer URLs lead? */
+/* Returns true if the member's peer URLs equal ours, or resolve to the same address. */
 bool join_is_here(const struct join_facts *facts, const struct member *member);
 
-/* Somebody else answers with our WAL's identity: one of the two volumes is a copy. Two copies under one ID corrupt the
- * cluster (measured: the real member's streams drop, the clone dies in a tocommit panic). Needs a view. */
+/* Returns true if an endpoint responds with our WAL's IDs, so that one of the two volumes is a copy. Two etcds with one
+ * ID corrupt the cluster (measured: the real member's streams drop, and the clone dies in a tocommit panic).
+ * facts->view must not be NULL. */
 bool join_copy_answers(const struct join_facts *facts);
 
-/* G4: data of another cluster or slot, neither started nor moved without a person's word (join_foreign.c). True: *out
- * says what happens. */
+/* G4: data of another cluster or slot is neither started nor archived without a permit (join_foreign.c). */
 bool join_object_to_foreign(const struct join_facts *facts, struct join_decision *out);
-/* A restore request is in progress (join_restore.c). True: *out says what this member does for it. */
+/* Decides this member's part in a restore request that is in progress (join_restore.c). */
 bool join_follows_restore(const struct join_facts *facts, struct join_decision *out);
-/* A set that gives its cluster up for a snapshot (join_restore_permit.c). True: *out says what happens to this volume.
- */
+/* B1: decides what happens to this volume when the set replaces its cluster with a snapshot (join_restore_permit.c). */
 bool join_is_given_up(const struct join_facts *facts, struct join_decision *out);
-/* An empty volume in a set that moved away: does it begin anew, or return? A person says (join_return.c). */
+/* D4: an empty volume in a set that has migrated away. An operator decides whether it bootstraps or rejoins
+ * (join_return.c). */
 bool join_object_to_return(const struct join_facts *facts, struct join_decision *out);
 
-/* J1 to J4: the data directory holds a WAL with ids. */
+/* J1 to J4: the data directory holds a WAL with IDs. */
 struct join_decision join_with_ids(const struct join_facts *facts);
 /* J9 to J16: the data directory is empty. */
 struct join_decision join_without_data(const struct join_facts *facts);
-/* Before an ADD: what speaks against it, versions aside (join_before_add.c). True: *out says what is waited for. */
+/* Runs the checks before an ADD, except those of versions (join_before_add.c). */
 bool join_object_to_add(const struct join_facts *facts, struct join_decision *out);
-/* Some member is older than etcd 3.4, which knows no learners: whoever is added has a vote at once. */
+/* Returns true if a member is older than etcd 3.4 and so has no learners: a new member votes immediately. */
 bool join_adds_a_voter(const struct join_facts *facts);
-/* Its last part, which is also asked before a lost member's entry is taken out: was this etcd seen to start? */
+/* Objects while etcd's trial start is pending or has failed. Checked before an ADD, and before a lost member is
+ * removed. */
 bool join_object_to_etcd(const struct join_facts *facts, struct join_decision *out);
-/* Another member lives where our URL leads: neither is it registered, nor does an etcd start with it. True: *out waits.
- */
+/* Objects with a WAIT if our peer URL resolves to another member. Such a URL is never registered or given to etcd. */
 bool join_own_url_is_held(const struct join_facts *facts, struct join_decision *out);
-/* ARCHIVE, or REFUSE for want of space. */
+/* Returns ARCHIVE, or REFUSE if the new data would not fit next to the archive. */
 struct join_decision join_set_aside(const struct join_facts *facts, enum reason reason);
 
 #endif

@@ -35,10 +35,10 @@ bool join_object_to_versions(const struct join_facts *facts, struct join_decisio
     enum version_conflict conflict;
     enum versions_told told;
 
-    if (join_live(facts) != LIVE_REACHABLE &&
-        !facts->has_own_list) /* without a quorum one member's own list may have to do */
+    /* Without a quorum, one member's local list may have to do. */
+    if (join_live(facts) != LIVE_REACHABLE && !facts->has_own_list)
         return false;
-    if (facts->downgrade_to[0] != '\0') { /* nobody is taken out either for whom nobody could come */
+    if (facts->downgrade_to[0] != '\0') { /* also prevents removing a member that could not be replaced */
         *out =
             join_about(join_wait(REASON_DOWNGRADE_IS_ON, JOIN_AGAIN_MS), (struct member_id){0}, facts->view->cluster);
         return true;
@@ -49,7 +49,7 @@ bool join_object_to_versions(const struct join_facts *facts, struct join_decisio
         *out = join_wait(REASON_FACTS_INCOMPLETE, JOIN_AGAIN_SOON_MS);
         return true;
     }
-    /* Added already, when more of them answered: only who is heard speaks against it, not who keeps silent. */
+    /* We were added when more members responded. Only reported versions count against us now, not missing ones. */
     if (conflict == VERSION_TOO_OLD && told != VERSIONS_ALL_TOLD &&
         member_list_find(&facts->view->list, facts->volume.join_record.member) != NULL)
         return false;

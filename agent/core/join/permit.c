@@ -19,7 +19,7 @@ static enum permit_kind kind_of(const char *word, size_t length)
 
 static bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
 
-/* One entry without blanks around it: KIND=WHAT. */
+/* Parses one trimmed entry of the form KIND=TARGET. */
 static bool parse_entry(const char *entry, size_t length, enum permit_source source, struct permit *out)
 {
     const char *equals = memchr(entry, '=', length);

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* http://a:2380 and https://a:2380 are one port. NULL = no URL. */
+/* Returns the URL from its port's colon on, so that the scheme is ignored. Returns NULL if there is no port. */
 static const char *port_of(const char *url)
 {
     const char *colon = strrchr(url, ':');
@@ -15,7 +15,7 @@ static bool is_same_port(const char *a, const char *b)
     return port_a != NULL && port_b != NULL && url_equals(port_a, port_b);
 }
 
-/* As it is written, not as it resolves: a machine's own name may well lead to 127.0.1.1 on that machine alone. */
+/* Tests the literal URL, not its addresses: a machine's own name may resolve to 127.0.1.1 on that machine only. */
 static bool is_local(const char *url)
 {
     static const char *const hosts[] = {"://localhost:", "://127.", "://[::1]:", "://0.0.0.0:", "://[::]:"};
@@ -71,7 +71,7 @@ struct members_here url_find_here(const struct url_list *urls, const struct memb
     return here;
 }
 
-/* Through which address our URL leads to that member; "" = through localhost, NULL = it does not. */
+/* Returns the address through which our URL reaches that member: "" for localhost, NULL if it does not. */
 static const char *way_to(const char *url, const struct url_place *ours, const struct member *member,
                           const struct url_place *theirs)
 {

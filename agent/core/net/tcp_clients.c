@@ -7,13 +7,13 @@
 static bool is_of_this_machine(const struct tcp_line *line)
 {
     static const uint8_t loopback[] = {
-        [10] = 0xff, [11] = 0xff, [12] = 127}; /* of IPv6 there is one address, which both ends have */
+        [10] = 0xff, [11] = 0xff, [12] = 127}; /* IPv6 has a single loopback address, which both ends then have */
 
     return memcmp(line->ours.address, line->theirs.address, TCP_ADDRESS_BYTES) == 0 ||
            memcmp(line->theirs.address, loopback, sizeof loopback) == 0;
 }
 
-/* NULL: there is no place left. */
+/* Finds or adds the entry for `address`. Returns NULL if the array is full. */
 static struct tcp_client *place_of(struct tcp_clients *clients, const uint8_t address[TCP_ADDRESS_BYTES])
 {
     for (size_t i = 0; i < clients->count; i++)
@@ -34,7 +34,7 @@ static void take_line(struct tcp_clients *clients, const struct tcp_ports *ports
 
     if (!tcp_line_read(text, &line) || is_of_this_machine(&line))
         return;
-    is_client = line.ours.port == ports->client; /* 0 is nobody's */
+    is_client = line.ours.port == ports->client; /* no connection has port 0 */
     is_member = line.ours.port == ports->peer || line.theirs.port == ports->peer;
     if (!is_client && !is_member)
         return;

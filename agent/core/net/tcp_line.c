@@ -6,7 +6,7 @@ enum { ESTABLISHED = 1, IPV4_DIGITS = 8, FIELDS_TO_INODE = 5 };
 
 static const char hex_digits[] = "0123456789ABCDEF";
 
-/* A line ends with a newline, which is neither a digit nor what is skipped: nobody reads beyond it. */
+/* A line ends with a newline, which is neither a digit nor a skipped character, so parsing never passes it. */
 static bool skip(const char **at, char what)
 {
     if (**at != what)
@@ -15,7 +15,7 @@ static bool skip(const char **at, char what)
     return true;
 }
 
-/* So many digits. False: something else stands there. */
+/* Reads exactly `digits` hex digits. Returns false on any other character. */
 static bool read_hex(const char **at, size_t digits, uint32_t *out)
 {
     *out = 0;
@@ -28,8 +28,7 @@ static bool read_hex(const char **at, size_t digits, uint32_t *out)
     return true;
 }
 
-/* The kernel prints each 32 bits of an address as a number of this machine, whose bytes in memory are in network order.
- */
+/* The kernel prints each 32 bits of an address as a host-order integer, whose bytes in memory are in network order. */
 static bool read_end(const char **at, struct tcp_end *out)
 {
     static const uint8_t mapped[TCP_ADDRESS_BYTES] = {[10] = 0xff, [11] = 0xff};
@@ -44,7 +43,7 @@ static bool read_end(const char **at, struct tcp_end *out)
     return skip(at, ':') && read_hex(at, 4, &out->port);
 }
 
-/* The socket's inode, which it gets with the program that accepts it. */
+/* A socket gets an inode only when a process accepts it. */
 static bool has_inode(const char *at)
 {
     for (int field = 0; field < FIELDS_TO_INODE; field++) {

@@ -1,4 +1,4 @@
-/* One connection in the text of /proc/net/tcp and tcp6, for what reads those. */
+/* Parses one line of /proc/net/tcp or /proc/net/tcp6. */
 #ifndef USHER_CORE_TCP_LINE_H
 #define USHER_CORE_TCP_LINE_H
 
@@ -12,10 +12,10 @@ struct tcp_end {
 
 struct tcp_line {
     struct tcp_end ours, theirs;
-    bool is_taken; /* by a program: until it accepts, the kernel alone holds the connection */
+    bool is_taken; /* a process has accepted it; until then only the kernel holds the connection */
 };
 
-/* `line` ends with a newline. False: it is no connection that is open. */
+/* `line` must end with a newline. Returns false unless it describes an established connection. */
 USHER_MUST_CHECK bool tcp_line_read(const char *line, struct tcp_line *out);
 
 #endif

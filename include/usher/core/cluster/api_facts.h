@@ -1,4 +1,5 @@
-/* What the Kubernetes API said about our pod and its StatefulSet, as far as decisions need it. Zeroed = not asked. */
+/* The fields of our pod and its StatefulSet that decisions need, as read from the Kubernetes API. A zeroed struct means
+ * that the API was not queried. */
 #ifndef USHER_CORE_API_FACTS_H
 #define USHER_CORE_API_FACTS_H
 
@@ -9,14 +10,14 @@
 enum { UID_BYTES = 64, WAITING_REASON_BYTES = 64 };
 
 enum api_answer {
-    API_UNKNOWN = 0, /* not asked, refused, no answer, or an answer that makes no sense */
+    API_UNKNOWN = 0, /* not queried, access denied, no response, or an invalid response */
     API_FOUND,
     API_NOT_FOUND, /* 404 from the API server itself */
 };
 
 enum volume_life {
     VOLUME_UNKNOWN = 0,
-    VOLUME_LASTS,         /* a claim, a host path, anything that outlives the pod */
+    VOLUME_LASTS,         /* a PersistentVolumeClaim, a hostPath, or anything else that outlives the pod */
     VOLUME_GOES_WITH_POD, /* emptyDir, or a generic ephemeral volume */
 };
 
@@ -28,32 +29,32 @@ struct pod_facts {
     bool is_unscheduled;                       /* it is Pending, and has no node */
     char node[NAME_BYTES];                     /* spec.nodeName; "" = none */
     char waiting_reason[WAITING_REASON_BYTES]; /* of its first waiting container, such as ImagePullBackOff; "" = none */
-    int64_t grace_left_ms;                     /* until the kubelet kills; -1 = not deleted, or not known */
-    int64_t grace_ms;                          /* what an end gets, by the pod's spec; 0 = not known */
+    int64_t grace_left_ms;                     /* time until the kubelet sends SIGKILL; -1 = not deleted, or unknown */
+    int64_t grace_ms;                          /* the termination grace period in the pod's spec; 0 = unknown */
     char set_name[NAME_BYTES], set_uid[UID_BYTES]; /* the StatefulSet that controls it; "" = none */
-    int64_t ordinal;                               /* the pod-index label's, else the name's; -1 = none */
-    enum volume_life data_volume, wal_volume;      /* what holds the data and the WAL directory */
-    char data_claim[NAME_BYTES]; /* the PersistentVolumeClaim of the data directory; "" = it has none, or it is not
-                                    known */
-    bool is_forbidden;           /* UNKNOWN because the API server refuses us (401, 403) */
-    int64_t again_in_ms;         /* UNKNOWN, and the API server said when to ask again (Retry-After); 0 = it did not */
+    int64_t ordinal;                               /* from the pod-index label, else from the name; -1 = none */
+    enum volume_life data_volume, wal_volume;      /* the volumes of the data and WAL directories */
+    char data_claim[NAME_BYTES]; /* the PersistentVolumeClaim of the data directory; "" = none, or unknown */
+    bool is_forbidden;           /* API_UNKNOWN because the API server denied access (401, 403) */
+    int64_t again_in_ms;         /* with API_UNKNOWN: the API server's Retry-After; 0 = none */
 };
 
 struct stateful_set_facts {
     enum api_answer answer;
     char name[NAME_BYTES], uid[UID_BYTES];
     bool is_deleted;         /* it has a deletionTimestamp, or its namespace is known to be terminating */
-    int64_t start, replicas; /* wanted: [start, start + replicas); replicas -1 = not known */
+    int64_t start, replicas; /* the desired ordinals are [start, start + replicas); replicas -1 = unknown */
     int64_t created;         /* status.replicas: pods that exist; -1 = not known */
     int64_t ready;           /* status.readyReplicas; -1 = not known */
-    bool is_ordered; /* podManagementPolicy OrderedReady: each pod is made when those below are ready; false = Parallel,
-                        or not known */
-    bool is_forbidden; /* both as above */
+    /* podManagementPolicy is OrderedReady: a pod is created once those with lower ordinals are ready. False = Parallel,
+     * or unknown. */
+    bool is_ordered;
+    bool is_forbidden; /* this field and the next: as in struct pod_facts */
     int64_t again_in_ms;
 };
 
-/* Pods that our StatefulSet wants, other than ours, whose volumes are older than ours: they were in use before, and may
- * hold a cluster. */
+/* The other desired pods of our StatefulSet whose volumes are older than ours. Those volumes were in use before, and
+ * may hold a cluster's data. */
 struct elder_volumes {
     size_t count;
     int64_t ordinals[MEMBERS_MAX];

@@ -1,18 +1,18 @@
-/* How long a certificate holds, and when it is time to say that it ends. */
+/* A certificate's validity period, and when to warn about its expiry. */
 #ifndef USHER_CORE_CERTIFICATE_TIMES_H
 #define USHER_CORE_CERTIFICATE_TIMES_H
 
 #include <stdint.h>
 
-/* Seconds since 1970. Zeroed = nothing is known. */
+/* Seconds since the Unix epoch. Zeroed = unknown. */
 struct certificate_times {
     int64_t from_s, until_s;
 };
 
 enum { CERTIFICATE_WARN_S = 14 * 24 * 3600 };
 
-/* From then on whoever renews it should have: two weeks before its end, or in the last tenth of a short life. 0 =
- * nothing is known. */
+/* Returns the time by which the certificate should have been renewed: two weeks before it expires, or a tenth of its
+ * lifetime before, if that is shorter. Returns 0 if the times are unknown. */
 int64_t certificate_warn_from_s(const struct certificate_times *times);
 
 #endif

@@ -1,20 +1,21 @@
-/* How a call that writes (add, promote, remove, update, move leader) ended. */
+/* The result of a mutating etcd call: member add, promote, remove or update, or a leadership transfer. */
 #ifndef USHER_CORE_ETCD_ANSWER_H
 #define USHER_CORE_ETCD_ANSWER_H
 
 #include "usher/core/cluster/cluster_view.h"
 
 enum call_outcome {
-    CALL_UNKNOWN = 0, /* sent, no usable answer: it may be applied later. Read again before any next write (measured: a
-                         remove given up after 2 s was applied 3 times of 3) */
-    CALL_NOT_SENT,    /* certain: nothing reached etcd */
-    CALL_OK,          /* answered with success by the member that was meant */
-    CALL_REFUSED,     /* etcd said no, and `refusal` says which no */
+    /* Sent, but without a usable response, so it may still be applied. Read the state again before the next write
+     * (measured: a removal that was abandoned after 2 s was applied in 3 of 3 trials). */
+    CALL_UNKNOWN = 0,
+    CALL_NOT_SENT, /* the request certainly did not reach etcd */
+    CALL_OK,       /* the intended member reported success */
+    CALL_REFUSED,  /* etcd rejected the request; see `refusal` */
 };
 
-/* etcd's refusals, told apart by message text, never by HTTP status (builds differ). */
+/* etcd's errors. They are identified by message text, because the HTTP status differs between builds. */
 enum etcd_refusal {
-    REFUSAL_UNKNOWN = 0, /* a message that we do not know */
+    REFUSAL_UNKNOWN = 0, /* an unrecognized message */
     REFUSAL_NOT_FOR_LEARNER,
     REFUSAL_TOO_MANY_LEARNERS,
     REFUSAL_ID_EXISTS,
@@ -27,7 +28,7 @@ enum etcd_refusal {
     REFUSAL_BAD_URLS,
     REFUSAL_NO_LEADER,
     REFUSAL_LEADER_CHANGED,
-    REFUSAL_TIMED_OUT, /* etcd's own time-outs: the outcome of a write is UNKNOWN */
+    REFUSAL_TIMED_OUT, /* a timeout inside etcd: the outcome of a write is CALL_UNKNOWN */
     REFUSAL_STOPPED,
     REFUSAL_NOT_LEADER,
     REFUSAL_BAD_TRANSFEREE,
@@ -40,7 +41,7 @@ enum etcd_refusal {
     REFUSAL_NO_SPACE,
     REFUSAL_CORRUPT,
     REFUSAL_GATEWAY,     /* the gateway could not reach its own etcd (EKU of the server certificate, dial, TLS) */
-    REFUSAL_NO_REVISION, /* it is compacted, or not reached yet */
+    REFUSAL_NO_REVISION, /* the revision is compacted, or is a future revision */
     REFUSAL_CN_GATEWAY,  /* client certificate with a CN while etcd auth is on */
 };
 
@@ -49,7 +50,7 @@ struct etcd_answer {
     enum etcd_refusal refusal;
     struct cluster_id cluster;   /* header of the reply, when there was one */
     struct member_id added;      /* member add: the new ID */
-    char message[PROBLEM_BYTES]; /* etcd's or curl's own words */
+    char message[PROBLEM_BYTES]; /* the error text from etcd or libcurl */
 };
 
 #endif

@@ -1,5 +1,4 @@
-/* The flags of an etcd that matter to others in its cluster, or to a join; read from a command line and from ETCD_
- * variables. */
+/* The etcd flags that affect other members or a join, parsed from a command line and from ETCD_* variables. */
 #ifndef USHER_CORE_ETCD_FLAGS_H
 #define USHER_CORE_ETCD_FLAGS_H
 
@@ -12,7 +11,7 @@ enum { FLAG_VALUE_BYTES = 256 };
 #define ETCD_USUAL_QUOTA_BYTES (INT64_C(2) * 1024 * 1024 * 1024)
 
 enum etcd_flag {
-    /* members should agree on these */
+    /* Members should agree on these. */
     FLAG_HEARTBEAT = 0,
     FLAG_ELECTION,
     FLAG_MAX_REQUEST,
@@ -21,7 +20,7 @@ enum etcd_flag {
     FLAG_COMPACTION_RETENTION,
     FLAG_AUTH_TOKEN,
     FLAGS_SHARED,
-    /* and these are looked at one by one */
+    /* These are checked individually. */
     FLAG_QUOTA = FLAGS_SHARED,
     FLAG_PEER_CERTIFICATE,
     FLAG_PEER_KEY,
@@ -31,38 +30,38 @@ enum etcd_flag {
 };
 
 struct etcd_flags {
-    bool is_whole;     /* what has no value here has etcd's default; false: it may have been given in another way */
-    bool has_file;     /* --config-file: etcd heeds nothing else, so no value here counts */
-    bool has_launcher; /* our pod's: etcd-usher-exec starts it */
+    bool is_whole; /* all settings were seen, so an unset flag has etcd's default; false = it may be set elsewhere */
+    bool has_file; /* --config-file is set: etcd ignores all other flags, so `value` does not apply */
+    bool has_launcher;                   /* for our own pod: etcd-usher-exec starts this etcd */
     char value[FLAGS][FLAG_VALUE_BYTES]; /* "" = not given */
 };
 
 const char *etcd_flag_name(enum etcd_flag flag);  /* "heartbeat-interval" */
 const char *etcd_flag_usual(enum etcd_flag flag); /* etcd's default; "" = none */
 
-/* One word of a command line, and the next one (NULL at its end), which is the value in "--flag value". Words that mean
- * nothing here are passed over, a value that is too long is cut. */
+/* Parses one command-line argument. `next_or_null` is the following argument (NULL after the last), which is the value
+ * in "--flag value". Unknown arguments are ignored, and overlong values are truncated. */
 void etcd_flags_take(struct etcd_flags *flags, const char *word, const char *next_or_null);
-/* "ETCD_HEARTBEAT_INTERVAL=150" is --heartbeat-interval=150. To be taken before the command line: a flag goes before
- * its variable. */
+/* Parses an environment entry: "ETCD_HEARTBEAT_INTERVAL=150" sets --heartbeat-interval=150. Call it before parsing the
+ * command line, because a flag overrides its variable. */
 void etcd_flags_take_variable(struct etcd_flags *flags, const char *variable);
-/* A whole command line as one text, with blanks between its words. */
+/* Parses a whole command line whose arguments are separated by spaces or tabs. */
 void etcd_flags_take_text(struct etcd_flags *flags, const char *text);
-/* What holds: the value given, or the default where all that was given is known; "" = not known. */
+/* Returns the effective value: the one given, or the default if all settings were seen. Returns "" if unknown. */
 const char *etcd_flags_value(const struct etcd_flags *flags, enum etcd_flag flag);
-/* As a number; `otherwise` when it is none, or not known. */
+/* Returns the effective value as a number, or `otherwise` if it is unknown or not a number. */
 long long etcd_flags_number(const struct etcd_flags *flags, enum etcd_flag flag, long long otherwise);
-/* How large the database may become: INT64_MAX = as large as it likes, 0 = not known. At its quota a member stops all
- * writes of its cluster. */
+/* Returns the backend quota in bytes: INT64_MAX = unlimited, 0 = unknown. A member that reaches its quota stops all
+ * writes in its cluster. */
 int64_t etcd_flags_quota(const struct etcd_flags *flags);
-/* This word of a command line (`next_or_null` as above), or this variable, makes etcd found or find a cluster beside
- * the start plan, or start no member at all: the launcher refuses such an etcd, so nobody joins with it. What is empty
- * or off means nothing, as to etcd. */
+/* Return true if this argument (`next_or_null` as above) or variable makes etcd bootstrap or discover a cluster
+ * regardless of the start plan, or start no member at all. The launcher refuses to run such an etcd, so no member may
+ * be added for it. As in etcd, an empty or false value has no effect. */
 bool etcd_flag_misleads(const char *word, const char *next_or_null);
 bool etcd_variable_misleads(const char *variable);
-/* With a config file etcd ignores all flags and variables: is it the one of this plan directory? */
+/* Returns true if `path` is the config file in `plan_dir`. With a config file, etcd ignores all flags and variables. */
 bool etcd_config_is_planned(const char *path, const char *plan_dir);
-/* Both known, and different. */
+/* Returns true if both values are known and differ. */
 bool etcd_flags_differ(const struct etcd_flags *a, const struct etcd_flags *b, enum etcd_flag flag);
 
 #endif

@@ -1,6 +1,5 @@
-/* The newest patch release of each etcd that we speak of. This is the one place that says so: the tests build them from
- * here, messages advise them, and tests/lint tells where the charts, manifests and docs name another one, and when
- * there is a newer one. */
+/* The newest patch release of each supported etcd version, defined only here. The tests build these releases and
+ * messages recommend them. tests/lint reports charts, manifests and docs that name another one, and newer releases. */
 #ifndef USHER_CORE_ETCD_RELEASES_H
 #define USHER_CORE_ETCD_RELEASES_H
 

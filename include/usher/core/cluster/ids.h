@@ -1,6 +1,6 @@
-/* Identities. A member's identity is (cluster ID, member ID), never its name: two clusters often use the same
- * pod names, and a re-added member keeps its name and its URL but gets another ID. 0 means "not known"; etcd's
- * own "no leader" is 0 too. The two are wrapped so that one can never be passed for the other. */
+/* Member and cluster IDs. A member is identified by (cluster ID, member ID), never by name: two clusters often use the
+ * same pod names, and a re-added member keeps its name and URL but gets a new ID. 0 means unknown; etcd also uses 0 for
+ * "no leader". The IDs are distinct struct types, so that one cannot be passed for the other. */
 #ifndef USHER_CORE_IDS_H
 #define USHER_CORE_IDS_H
 
@@ -15,7 +15,7 @@ struct cluster_id {
     uint64_t value;
 };
 
-/* An answer to a yes/no question that may not have been answered. Unknown is never "no". */
+/* A boolean that may be unknown. Never treat TRI_UNKNOWN as TRI_NO. */
 enum tri {
     TRI_UNKNOWN = 0,
     TRI_NO,
@@ -35,19 +35,19 @@ static inline bool cluster_id_equals(struct cluster_id a, struct cluster_id b)
     return a.value != 0 && a.value == b.value;
 }
 
-/* Both known, and different: the only ground on which data may be called foreign. */
+/* Both known, and different. Only this justifies treating data as another cluster's. */
 static inline bool cluster_id_differs(struct cluster_id a, struct cluster_id b)
 {
     return a.value != 0 && b.value != 0 && a.value != b.value;
 }
 
-enum { ID_TEXT_BYTES = 17 }; /* 16 hex digits and the final zero */
+enum { ID_TEXT_BYTES = 17 }; /* 16 hex digits and the terminating NUL */
 
 /* Lower-case hex without padding, as etcd's own log, `etcdctl member list` and metrics labels show it. */
 void id_to_hex(uint64_t value, char out_text[ID_TEXT_BYTES]);
 
-/* Hex, leading zeros optional, upper or lower case, 1 to 16 digits, nothing else. False (out untouched) otherwise, and
- * for 0. */
+/* Parses 1 to 16 hex digits in either case; leading zeros are optional. Returns false and leaves *out_value unchanged
+ * for any other text, and for 0. */
 bool id_from_hex(const char *text, uint64_t *out_value);
 
 #endif

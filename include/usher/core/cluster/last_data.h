@@ -1,6 +1,6 @@
-/* What a member's own volume holds, for who has to choose among the volumes of a lost quorum
- * (core/operate/rescue_decision.h). Its etcd-usher tells it in /status once its etcd has had no quorum for
- * LAST_DATA_AFTER_MS: an election is no lost quorum. Zeroed = not told. */
+/* A summary of the data on a member's volume, used to choose a volume after a quorum loss
+ * (core/operate/rescue_decision.h). The agent publishes it in /status once its etcd has had no quorum for
+ * LAST_DATA_AFTER_MS, so that an election does not count as a quorum loss. Zeroed = not reported. */
 #ifndef USHER_CORE_LAST_DATA_H
 #define USHER_CORE_LAST_DATA_H
 
@@ -15,9 +15,9 @@ struct last_member {
 };
 
 struct last_data {
-    uint64_t applied_index; /* the last entry of raft's log whose change it has */
+    uint64_t applied_index; /* the last Raft entry applied to this data */
     uint64_t revision;      /* of the newest key */
-    size_t member_count;    /* of the cluster, as this volume has it */
+    size_t member_count;    /* the cluster's members, as stored on this volume */
     struct last_member members[MEMBERS_MAX];
 };
 

@@ -1,6 +1,6 @@
-/* etcd's member list as a value. Fixed size: a list that does not fit is not read at all (the wire reader reports
- * it), it is never cut short, because a list with a member missing makes a joiner's etcd exit with
- * "member count is unequal" and can make a living member look absent. */
+/* etcd's member list, as a fixed-size value. The parser rejects a list that does not fit instead of truncating it: a
+ * missing member makes a joining etcd exit with "member count is unequal", and can make a running member look
+ * absent. */
 #ifndef USHER_CORE_MEMBER_LIST_H
 #define USHER_CORE_MEMBER_LIST_H
 
@@ -29,9 +29,9 @@ struct member {
     char name[NAME_BYTES]; /* empty until the member has published; not an identity */
     struct url_list peer_urls;
     struct url_list client_urls; /* empty = never started (etcd publishes them when it first serves) */
-    /* Not of etcd's list: what is known from this look and those before it (join/observe_version.h). */
+    /* The next two fields come from this and earlier polls, not from etcd's list (join/observe_version.h). */
     bool was_asked_version;
-    char version[VERSION_BYTES]; /* of its etcd, as it last said; "" = it never did */
+    char version[VERSION_BYTES]; /* the etcd version that it last reported; "" = none */
 };
 
 struct member_list {
@@ -39,25 +39,26 @@ struct member_list {
     struct member members[MEMBERS_MAX];
 };
 
-/* Started = its client URLs are known. A name alone proves nothing: members of an initial bootstrap have one before
- * they ever ran. */
+/* Returns true if the member has client URLs. A name is no proof of a start: the members of a static bootstrap have one
+ * before they first run. */
 bool member_is_started(const struct member *member);
 
 /* NULL when absent. The result points into the list. */
 const struct member *member_list_find(const struct member_list *list, struct member_id id);
 
-/* Any peer URL in common with `urls`, as etcd's own check (it refuses an add on overlap, not on equality): capitals and
- * one trailing slash aside, to the letter. NULL when nobody has one. */
+/* Returns the first member that shares a peer URL with `urls`, or NULL. This matches etcd, which rejects a member add
+ * on any overlap. URLs are compared as text, ignoring case and one trailing slash. */
 const struct member *member_list_find_by_peer_url(const struct member_list *list, const struct url_list *urls);
 
-/* The learner other than `except` that takes the place that the next joiner waits for: one that never started first.
- * NULL = none. */
+/* Returns a learner other than `except` that the next joining member has to wait for, preferring one that has never
+ * started. Returns NULL if there is none. */
 const struct member *member_list_find_learner(const struct member_list *list, struct member_id except);
 
 bool url_equals(const char *a, const char *b);
-/* Have both the same host, by its letters? False for an IPv6 address, of which there are many spellings. */
+/* Returns true if both URLs have the same host, compared as text. Always false for IPv6 addresses, which have many
+ * spellings. */
 bool url_has_host_of(const char *a, const char *b);
-/* 0 = it names none. */
+/* Returns the URL's port, or 0 if it has none. */
 uint16_t url_port(const char *url);
 bool url_list_contains(const struct url_list *list, const char *url);
 bool url_list_overlaps(const struct url_list *a, const struct url_list *b);

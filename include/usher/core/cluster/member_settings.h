@@ -1,12 +1,12 @@
-/* What a member's own etcd tells of itself to whoever prepares a join, beside its status. */
+/* What a member's etcd reports in addition to its status, for the checks before a join. */
 #ifndef USHER_CORE_MEMBER_SETTINGS_H
 #define USHER_CORE_MEMBER_SETTINGS_H
 
 #include "usher/core/cluster/etcd_flags.h"
 #include "usher/core/cluster/member_list.h"
 
-/* How far the others are from it, as it measures them itself at their peer URLs: the way alone, no disk. An average
- * since it started; in its first minutes it says less than it is. Those whom it no longer has may be among them. */
+/* The round-trip times that the member measures to its peers' URLs: network only, without disk latency. Each is an
+ * average since the member started, and is too low in the first minutes. Removed members may be included. */
 struct member_ways {
     size_t count;
     struct {
@@ -18,8 +18,8 @@ struct member_ways {
 struct started_how {
     int64_t quota_bytes; /* 0 = not known */
     struct etcd_flags flags;
-    bool is_of_bitnami; /* its program is that of bitnami's image, by its path: the image's scripts started it, not our
-                           launcher */
+    /* The executable's path is that of Bitnami's image, so the image's scripts started it, not our launcher. */
+    bool is_of_bitnami;
     struct member_ways ways;
 };
 

@@ -1,4 +1,4 @@
-/* Which versions of etcd the members run, as far as they ever said (struct member). */
+/* The range of etcd versions that the members have reported (see struct member). */
 #ifndef USHER_CORE_MEMBER_VERSIONS_H
 #define USHER_CORE_MEMBER_VERSIONS_H
 
@@ -7,18 +7,19 @@
 
 enum { VERSIONS_BYTES = 2 * VERSION_BYTES };
 
-/* Of the members that have started. */
+/* How many of the started members have reported their version. */
 enum versions_told {
-    VERSIONS_UNKNOWN = 0, /* some were never asked: nothing may be concluded */
-    VERSIONS_SOME_TOLD,   /* some were asked in vain */
+    VERSIONS_UNKNOWN = 0, /* some were never queried: draw no conclusion */
+    VERSIONS_SOME_TOLD,   /* some were queried, but did not respond */
     VERSIONS_ALL_TOLD,
 };
 
-/* *out is zeroed where nobody told. Where some were asked in vain, the cluster's own version stands for theirs. */
+/* Stores the members' version range in *out, which is zeroed if no version is known. The cluster version substitutes
+ * for members that did not respond. */
 enum versions_told member_versions(const struct cluster_view *view, struct version_range *out);
-/* The first one that runs so low a version; NULL = none. */
+/* Returns the first member that runs `version`, or NULL. */
 const struct member *member_versions_find(const struct cluster_view *view, struct etcd_version version);
-/* For the start plan: "LOWEST,HIGHEST", such as "3.4.23,3.5.36"; "" when nobody told. */
+/* Formats the range for the start plan as "LOWEST,HIGHEST", such as "3.4.23,3.5.36"; "" if it is unknown. */
 void member_versions_text(const struct cluster_view *view, char out[VERSIONS_BYTES]);
 
 #endif

@@ -1,5 +1,5 @@
-/* What an etcd-usher tells those beside other members (/status): that its pod ends, since their Kubernetes API may not
- * know it, and that its side wants to lead. Zeroed = it says nothing of either. */
+/* What an agent reports to the other members' agents in /status: that its pod is terminating, which their Kubernetes
+ * API may not know, and that its site should have the leader. Zeroed = it reports neither. */
 #ifndef USHER_CORE_POD_END_H
 #define USHER_CORE_POD_END_H
 
@@ -10,11 +10,11 @@
 
 struct pod_end {
     bool is_ending;
-    char set_uid[UID_BYTES]; /* of its StatefulSet: no two in the world have the same */
+    char set_uid[UID_BYTES]; /* its StatefulSet's UID, which is globally unique */
     int64_t ordinal;
 };
 
-/* What was heard of one; `was_heard` false = nobody answered. */
+/* One agent's report. `was_heard` is false if it did not respond. */
 struct told_end {
     bool was_heard;
     struct pod_end end;

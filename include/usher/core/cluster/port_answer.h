@@ -1,5 +1,5 @@
-/* What answers an HTTP request at a URL, whoever listens there: a peer port, a client port, or a preflight that holds
- * the port of an etcd to come. */
+/* The result of an HTTP probe of a URL. The listener may be etcd's peer or client port, or a preflight that occupies
+ * the port of a future etcd. */
 #ifndef USHER_CORE_PORT_ANSWER_H
 #define USHER_CORE_PORT_ANSWER_H
 
@@ -8,21 +8,20 @@
 #include "usher/core/cluster/cluster_view.h"
 
 enum port_word {
-    PORT_UNKNOWN = 0,  /* not asked, or this machine could not even try */
-    PORT_SILENT,       /* no connection, or one on which nothing was said */
-    PORT_OTHER,        /* an answer that is neither of the next two: a proxy, a TLS port that was asked in plain HTTP */
-    PORT_ETCD,         /* it tells a version of etcd */
+    PORT_UNKNOWN = 0,  /* not probed, or a local error prevented the probe */
+    PORT_SILENT,       /* no connection, or no response on it */
+    PORT_OTHER,        /* any other response, such as from a proxy, or from a TLS port probed with plain HTTP */
+    PORT_ETCD,         /* it reports an etcd version */
     PORT_PREFLIGHT,    /* `etcd-usher preflight`; `text` has its greeting */
-    PORT_WE_DISTRUST,  /* its certificate is not of our authority, or does not hold the host of the URL */
-    PORT_DISTRUSTS_US, /* it wants a certificate, and not this one or none */
+    PORT_WE_DISTRUST,  /* its certificate is not signed by our CA, or does not cover the URL's host */
+    PORT_DISTRUSTS_US, /* it requires a client certificate, and ours is missing or rejected */
 };
 
 struct port_answer {
     enum port_word word;
-    int64_t took_ms; /* of an answer; on a connection that stood before it is the round trip */
-    int64_t
-        clock_off_ms; /* their clock is ahead of ours by at least so much, or behind (negative); 0 = it may be right */
-    char text[PROBLEM_BYTES]; /* a greeting, or the network's words */
+    int64_t took_ms;      /* the response time; on a reused connection this is the round-trip time */
+    int64_t clock_off_ms; /* the remote clock is ahead by at least this much (negative: behind); 0 = no skew detected */
+    char text[PROBLEM_BYTES]; /* the greeting, or the network error */
 };
 
 #endif

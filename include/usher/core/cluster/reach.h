@@ -1,13 +1,13 @@
-/* How far an address could be reached from here. Only REFUSED and NO_NAME say that nobody lives there. */
+/* The result of a connection attempt. Only REACH_REFUSED and REACH_NO_NAME prove that no server is there. */
 #ifndef USHER_CORE_REACH_H
 #define USHER_CORE_REACH_H
 
 enum reach {
-    REACH_UNKNOWN = 0, /* not asked, no word of a name server, or this machine could not even try */
-    REACH_NO_NAME,     /* a name server says that there is no such name */
-    REACH_REFUSED,     /* its machine answered that nothing listens there */
-    REACH_SILENT,      /* no answer: a cut network, a firewall, a machine that is off */
-    REACH_ACCEPTS,     /* a connection was taken */
+    REACH_UNKNOWN = 0, /* not tried, no response from DNS, or a local error */
+    REACH_NO_NAME,     /* DNS reports that the name does not exist */
+    REACH_REFUSED,     /* the host refused the connection */
+    REACH_SILENT,      /* no response: a network partition, a firewall, or a host that is down */
+    REACH_ACCEPTS,     /* the connection was accepted */
 };
 
 #endif

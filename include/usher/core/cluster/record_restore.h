@@ -1,16 +1,15 @@
-/* The restore request as part of the set record: its phase, and the edits that move it on. Pure. Each edit returns
- * whether it changed the record; the caller writes the result by compare-and-swap, which is what makes a request take
- * effect only once. */
+/* The phase of the set record's restore request, and the pure edits that advance it. Each edit returns whether it
+ * changed the record. The caller writes the result by compare-and-swap, so a request takes effect only once. */
 #ifndef USHER_CORE_RECORD_RESTORE_H
 #define USHER_CORE_RECORD_RESTORE_H
 
 #include "usher/core/cluster/set_record.h"
 
 enum restore_phase {
-    RESTORE_PHASE_NONE =
-        0, /* no request, an unreadable record, or a request about a cluster that is not the recorded one */
+    /* No request, an unreadable record, or a request for a cluster other than the recorded one. */
+    RESTORE_PHASE_NONE = 0,
     RESTORE_PHASE_STOPPING,      /* the members stop; the request can still be withdrawn */
-    RESTORE_PHASE_BOOTSTRAPPING, /* the old cluster is given up, and the new one is not recorded yet */
+    RESTORE_PHASE_BOOTSTRAPPING, /* the old cluster is abandoned, and the new one is not recorded yet */
     RESTORE_PHASE_JOINING,       /* the new cluster is recorded, and the other members join it */
     RESTORE_PHASE_COMPLETE,
     RESTORE_PHASE_WITHDRAWN,
@@ -33,37 +32,37 @@ bool set_record_has_superseded(const struct set_record *record, const char *slot
  * until there is one). */
 struct cluster_id set_record_successor(const struct set_record *record, struct cluster_id expected);
 
-/* Stores `request` as pending. Fails unless it replaces the recorded cluster. A pending request gives way only to one
- * that declares its bootstrap member lost. */
+/* Stores `request` as pending. Fails unless it replaces the recorded cluster. A pending request is superseded only by
+ * one that declares its bootstrap member lost. */
 bool set_record_request_restore(struct set_record *record, const struct restore_request *request);
-/* Stores `request` as started, in a record that gave up its cluster and has no new one: it supersedes a restore that
- * could not finish. */
+/* Stores `request` as started, superseding a restore that could not finish. Fails unless the record has abandoned its
+ * cluster and has no new one. */
 bool set_record_supersede_restore(struct set_record *record, const struct restore_request *request);
-/* STOPPING: this slot's etcd has exited, and its volume holds `revision`. */
+/* STOPPING: records that this slot's etcd has exited, and that its volume holds `revision`. */
 bool set_record_note_stopped(struct set_record *record, const char *slot, uint64_t revision);
-/* Until the request is verified: nothing waits for this slot any more. Not for the one that bootstraps, nor for one
- * that has just stopped. */
+/* Declares this slot lost, so that the restore stops waiting for it. Possible until the request is verified, except for
+ * the bootstrap member and, while STOPPING, for a member that has confirmed its stop. */
 bool set_record_note_lost(struct set_record *record, const char *slot);
-/* STOPPING only. `why` is cut to fit. */
+/* STOPPING: withdraws the request. `why` is truncated to fit. */
 bool set_record_withdraw_restore(struct set_record *record, const char *why);
-/* STOPPING: gives up the cluster and claims the bootstrap for the request's pod, in one write, so that no other pod can
+/* STOPPING: abandons the cluster and claims the bootstrap for the request's pod, in one write, so that no other pod can
  * bootstrap in between. Raises min_revision to `bump` above every stopped member. */
 bool set_record_begin_restore(struct set_record *record, uint64_t bump);
-/* Before set_record_join_restored(): another site has replaced `cluster`, so data of it is archived here too. Nothing
- * is dropped for it from a list that is nearly full. */
+/* Records that another site has replaced `cluster`, so that its data is archived here too. Call it before
+ * set_record_join_restored(). Does nothing if a list is nearly full, rather than evict an entry. */
 bool set_record_note_replaced(struct set_record *record, struct cluster_id cluster);
-/* STOPPING, for a request that joins: gives up the cluster and records `restored`, which answers at the client URL
- * `address`. `min_revision` is that of the other site's record: our next restore starts above it, even if no member of
- * ours has joined by then. */
+/* STOPPING, for a request that joins another site: abandons the cluster and records `restored`, which serves at the
+ * client URL `address`. `min_revision` comes from the other site's record: our next restore starts above it, even if
+ * none of our members has joined by then. */
 bool set_record_join_restored(struct set_record *record, struct cluster_id restored, const char *address,
                               uint64_t min_revision);
 /* For the permit restore=: as set_record_replace(), and raises min_revision to `bump` above `highest_revision` and all
  * that is recorded. */
 bool set_record_begin_permitted_restore(struct set_record *record, uint64_t highest_revision, uint64_t bump);
-/* Keeps min_revision within `bump` / 2 of the running cluster's revision, which takes few writes. So a later restore
- * exceeds it even if every volume is lost, however this cluster came by its revisions. */
+/* Keeps min_revision within `bump` / 2 of the running cluster's revision, which takes few writes. A later restore then
+ * exceeds that revision even if every volume is lost, however the cluster reached it. */
 bool set_record_note_revision(struct set_record *record, uint64_t revision, uint64_t bump);
-/* JOINING only. */
+/* JOINING: marks the request as verified. */
 bool set_record_note_verified(struct set_record *record);
 
 #endif

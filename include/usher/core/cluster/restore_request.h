@@ -12,8 +12,8 @@ enum { NONCE_BYTES = 33, REMEMBERED_MAX = 32, RESTORE_WHY_BYTES = 512 };
 /* As stored. set_record_restore_phase() says what it means for the record's present cluster. */
 enum restore_request_state {
     REQUEST_NONE = 0,
-    REQUEST_PENDING,   /* the members stop; nothing has been given up */
-    REQUEST_STARTED,   /* the old cluster was given up */
+    REQUEST_PENDING,   /* the members are stopping; the old cluster can still continue */
+    REQUEST_STARTED,   /* the old cluster was abandoned */
     REQUEST_VERIFIED,  /* the new cluster was seen to be complete and to accept a write */
     REQUEST_WITHDRAWN, /* while it was pending; the old cluster continues */
 };
@@ -39,12 +39,12 @@ struct restore_request {
     uint64_t revision;     /* of the snapshot */
     uint64_t min_revision; /* the new cluster starts at this revision or higher; never decreases from one request to the
                               next */
-    bool accepts_newer_data; /* the user agreed to give up writes that are newer than the snapshot */
+    bool accepts_newer_data; /* the user agreed to discard writes that are newer than the snapshot */
     size_t member_count;
     struct restore_member members[MEMBERS_MAX];
     size_t old_endpoint_count; /* client URLs of the cluster that was replaced last, to detect a split brain */
     char old_endpoints[REMEMBERED_MAX][URL_BYTES];
-    char why[RESTORE_WHY_BYTES]; /* REQUEST_WITHDRAWN: the cause, for people */
+    char why[RESTORE_WHY_BYTES]; /* REQUEST_WITHDRAWN: the cause, as human-readable text */
 };
 
 /* NULL if the request does not list this slot. */

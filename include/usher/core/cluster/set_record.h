@@ -1,6 +1,6 @@
-/* The set record: what a slot set remembers outside its volumes (docs/design.md, Files), as a value with pure edits.
- * The stores (a file, a ConfigMap) read it, and write the edited value by compare-and-swap. Entries are overwritten,
- * not deleted. */
+/* The set record: the state that a StatefulSet, or a group of machines, keeps outside its volumes (docs/design.md,
+ * Files). This is a value with pure edits. A store (a file or a ConfigMap) reads it, and writes the edited value by
+ * compare-and-swap. Entries are overwritten, not deleted. A slot is the name of a pod or machine. */
 #ifndef USHER_CORE_SET_RECORD_H
 #define USHER_CORE_SET_RECORD_H
 
@@ -14,17 +14,17 @@ enum { SLOTS_MAX = 64, FORGOTTEN_MAX = 16 };
 enum record_state {
     RECORD_UNKNOWN = 0,    /* not read yet */
     RECORD_NOT_CONFIGURED, /* no --set-record */
-    RECORD_UNREADABLE,     /* 403, 404, time-out, bad JSON: never "empty" */
+    RECORD_UNREADABLE,     /* 403, 404, timeout or invalid JSON; never treated as empty */
     RECORD_EMPTY,
-    RECORD_CLAIMED, /* somebody is founding, no cluster ID yet */
-    RECORD_CLUSTER, /* holds a cluster ID: never founds again */
+    RECORD_CLAIMED, /* a member is bootstrapping; no cluster ID yet */
+    RECORD_CLUSTER, /* has a cluster ID, which prevents another bootstrap */
 };
 
 struct record_slot {
     char name[NAME_BYTES];
-    struct member_id id; /* unknown: it never told one; only `is_empty` is known of it */
-    bool has_left;       /* its member is off the list: whatever its volume holds is dead */
-    bool is_empty;       /* its pod came up with an empty volume since, while nobody answered */
+    struct member_id id; /* 0 = the slot never reported one; only `is_empty` is meaningful then */
+    bool has_left;       /* its member was removed, so any data on its volume is stale */
+    bool is_empty;       /* its pod has since started with an empty volume, while no member responded */
 };
 
 struct set_record {
@@ -32,7 +32,7 @@ struct set_record {
     struct {
         char slot[NAME_BYTES]; /* empty = no claim */
         char nonce[NONCE_BYTES];
-        char time[32]; /* RFC 3339, for people only */
+        char time[32]; /* RFC 3339, informational only */
     } claim;
     struct cluster_id cluster;
     size_t slot_count;
@@ -42,60 +42,66 @@ struct set_record {
     size_t forgotten_count;
     struct cluster_id forgotten[FORGOTTEN_MAX];
     size_t replaced_count;
-    struct cluster_id replaced[FORGOTTEN_MAX]; /* those of `forgotten` that gave way to a snapshot: their data is moved
-                                                  aside, and nobody is asked */
+    /* The clusters in `forgotten` that a restore replaced. Their data is archived without a permit. */
+    struct cluster_id replaced[FORGOTTEN_MAX];
     struct permit_list permits;
-    bool has_moved_away; /* its last member left for a cluster that others carry on: an empty volume asks a person
-                            before it joins them */
-    bool has_others;     /* as the list was last told, it held members of no slot here: another set's, or machines */
-    struct taken_snapshot snapshot; /* the last good one by the schedule. It decides nothing about members: what cannot
-                                       be read of it is no snapshot */
-    struct restore_request restore; /* the last one; record_restore.h has its phases and edits */
+    /* The set's last member has left a cluster that continues elsewhere. An empty volume needs an operator's approval
+     * to join it. */
+    bool has_moved_away;
+    bool has_others; /* The last member list had members without a slot here: those of another set, or machines. */
+    /* The last successful scheduled snapshot. It has no effect on membership, so an unreadable entry counts as no
+     * snapshot. */
+    struct taken_snapshot snapshot;
+    struct restore_request restore; /* the last request; see record_restore.h for its phases and edits */
     char version[64];               /* the store's own token for compare-and-swap */
 };
 
 /* Derives `state` from the contents (EMPTY, CLAIMED or CLUSTER). */
 void set_record_settle(struct set_record *record);
-/* Unknown when absent, or when another slot stands for the same member: then nobody knows whose it is. */
+/* Returns the slot's member ID. Returns 0 if the slot is absent, or if another slot has the same ID, which makes the
+ * owner ambiguous. */
 struct member_id set_record_slot(const struct set_record *record, const char *slot_name);
 bool set_record_has_id(const struct set_record *record, struct member_id id);
-/* The slot that names this member, the first of several; NULL: none does. */
+/* Returns the first slot with this member ID, or NULL. */
 const struct record_slot *set_record_find(const struct set_record *record, struct member_id id);
 bool set_record_forgot(const struct set_record *record, struct cluster_id cluster);
-/* Did that one give way to a snapshot? No more, where a person wrote it back into the record. */
+/* Returns true if a restore replaced `cluster`, unless an operator has since written it back into the record. */
 bool set_record_replaced(const struct set_record *record, struct cluster_id cluster);
-/* The last cluster was given up for a snapshot, and none stands yet: an empty one must not be founded. */
+/* Returns true if the last cluster was abandoned for a restore, and no new one is recorded yet. An empty cluster must
+ * not be bootstrapped then. */
 bool set_record_awaits_restore(const struct set_record *record);
-/* For a pod of `our_slot` with an empty volume: which other slot's volume may still hold the recorded cluster, from
- * `*at` on? NULL: none that the record knows of. `*at` begins at 0 and is moved behind the slot. Beside a permit to
- * forget this cluster, replace=ID says that this member's volume is lost for good; alone it is about one member, and
- * may be left over from another day. */
+/* Iterates over the slots other than `our_slot`, whose volume is empty, that may still hold the recorded cluster's
+ * data. Start with *at = 0; each call advances it past the returned slot. Returns NULL after the last one.
+ * A permit replace=ID marks that member's volume as permanently lost, but only together with a permit to forget this
+ * cluster. Alone it concerns a single member, and may be left over from an earlier incident. */
 const struct record_slot *set_record_next_holder(const struct set_record *record, const char *our_slot,
                                                  const struct permit_list *file_permits, size_t *at);
-/* Has every member a slot here? Not where others are in the cluster, nor before a list was told: who starts in an
- * outage, beside a record that was emptied, writes itself down alone. The client URLs come from the list. */
+/* Returns true if every member has a slot in the record. That is false if the cluster has members outside the set, and
+ * before a member list was recorded: a member that starts during an outage writes only itself into an emptied record.
+ * The client URLs come from the list, so they show that one was recorded. */
 bool set_record_names_all(const struct set_record *record);
-/* Nobody is left who could bring the recorded cluster back: every other slot left it or came up empty, and there was no
- * member outside the set. False whenever the record does not know. */
+/* Returns true if no member can bring the recorded cluster back: every other slot has left or has an empty volume, and
+ * there was no member outside the set. Returns false if the record lacks the information. */
 bool set_record_is_orphaned(const struct set_record *record, const char *our_slot,
                             const struct permit_list *file_permits);
 
-/* Edits. Each returns whether anything changed (unchanged = no write). */
+/* Edits. Each returns whether the record changed; if not, no write is needed. */
 bool set_record_claim(struct set_record *record, const char *slot_name, const char *nonce, const char *time_text);
-/* ADOPT: cluster ID (only when none stands there; another one is left alone and false returned), own slot, endpoints,
- * who left. A member has one slot: its ID goes from any other. A full record gives the place of a slot whose member
- * left. The set has not moved away any more, and a permit to forget this cluster, which lives, would only wait for the
- * next outage: it goes; so does one to restore it, where a quorum told the list. */
+/* ADOPT: records the cluster ID, our slot, the endpoints, and which members have left. Returns false without a change
+ * if the record names another cluster.
+ * A member has only one slot, so other slots with its ID are deleted. A full record reuses the entry of a member that
+ * has left. Clears has_moved_away, and drops a permit to forget this running cluster, which would otherwise fire in the
+ * next outage. Given a member list from a quorum, it also drops a permit to restore the cluster. */
 bool set_record_adopt(struct set_record *record, struct cluster_id cluster, const char *slot_name, struct member_id id,
                       const struct member_list *list_or_null);
 /* forget=ID or forget=nonce: drops cluster ID, claim, slots, endpoints and the permit, and remembers the ID under
  * `forgotten`. */
 bool set_record_forget(struct set_record *record);
-/* As set_record_forget(), for a snapshot: the permit for it goes, too. */
+/* Like set_record_forget(), but for a restore: also lists the cluster as replaced, and drops the restore permit. */
 bool set_record_replace(struct set_record *record);
-/* All slots have left, and others carry the cluster on. */
+/* Records that all slots have left, and that the cluster continues elsewhere. */
 bool set_record_note_moved(struct set_record *record);
-/* That slot's pod came up with an empty volume. */
+/* Records that this slot's pod started with an empty volume. */
 bool set_record_note_empty(struct set_record *record, const char *slot_name);
 bool set_record_note_snapshot(struct set_record *record, const struct taken_snapshot *snapshot);
 bool set_record_drop_permit(struct set_record *record, const struct permit *permit);

@@ -1,18 +1,18 @@
-/* A snapshot that lies whole where it belongs: what the set record, /status and `etcd-usher snapshot --output=json`
- * tell of it. Zeroed = none. */
+/* A snapshot that was stored completely, as described in the set record, /status and `etcd-usher snapshot
+ * --output=json`. Zeroed = none. */
 #ifndef USHER_CORE_TAKEN_SNAPSHOT_H
 #define USHER_CORE_TAKEN_SNAPSHOT_H
 
 #include "usher/core/cluster/ids.h"
 
-/* An object's name has 1024 bytes at most, a bucket's 63. */
+/* An S3 object key has at most 1024 bytes, and a bucket name 63. */
 enum { SHA256_TEXT_BYTES = 65, PLACE_TEXT_BYTES = 1152 };
 
 struct taken_snapshot {
-    int64_t at_s; /* by the clock of who took it, since 1970; 0 = there is none */
+    int64_t at_s; /* Unix time, by the clock of the agent that took it; 0 = no snapshot */
     uint64_t revision, bytes;
-    struct cluster_id cluster; /* 0 = not told */
-    struct member_id member;   /* whom it was read from */
+    struct cluster_id cluster; /* 0 = not reported */
+    struct member_id member;   /* the member that it was read from */
     char sha256[SHA256_TEXT_BYTES];
     char place[PLACE_TEXT_BYTES];
 };

@@ -1,18 +1,20 @@
-/* What an empty volume is told by the other machines before it founds a cluster (docs/design.md, Founding). Gathered by
- * join/observe_bootstrap.c, only where everything else says that this one founds. Zeroed = nobody was asked. */
+/* What an agent with an empty volume learns from the other agents before it bootstraps a cluster (docs/design.md,
+ * Bootstrap). join/observe_bootstrap.c collects it only if all other checks allow the bootstrap. Zeroed = no agent was
+ * queried. */
 #ifndef USHER_CORE_BOOTSTRAP_FACTS_H
 #define USHER_CORE_BOOTSTRAP_FACTS_H
 
 #include "usher/core/cluster/ids.h"
 #include "usher/core/cluster/member_list.h"
 
-/* The word of the etcd-usher beside another machine's etcd, whether that etcd runs or not. */
+/* The report of another machine's agent, whether or not its etcd is running. */
 enum neighbour_word {
-    NEIGHBOUR_UNKNOWN = 0, /* it took the connection, and nothing came that one can go by: a cluster may be there */
-    NEIGHBOUR_ABSENT,      /* no etcd-usher listens there */
-    NEIGHBOUR_NO_CLUSTER,  /* it knows of none; an older program says no more */
-    NEIGHBOUR_EMPTY,      /* "my volume is empty, too", from whose etcd has that very URL: behind a balancer anybody may
-                             answer, we too */
+    NEIGHBOUR_UNKNOWN = 0, /* it accepted the connection but gave no usable response: a cluster may exist */
+    NEIGHBOUR_ABSENT,      /* no agent listens there */
+    NEIGHBOUR_NO_CLUSTER,  /* it knows of no cluster; older agents report no more than this */
+    /* Its volume is empty too, and its etcd has exactly the queried URL. Behind a load balancer any agent may respond,
+     * including our own. */
+    NEIGHBOUR_EMPTY,
     NEIGHBOUR_OF_CLUSTER, /* its volume holds a member of `cluster` */
 };
 
@@ -22,28 +24,31 @@ struct neighbour {
     enum neighbour_word word;
     struct cluster_id cluster;
     char client_url[URL_BYTES];              /* of its etcd */
-    char name[NAME_BYTES], slot[NAME_BYTES]; /* as it calls itself; "" = it did not say */
-    enum tri stands_first;     /* nobody stands before it in its own --endpoints; unknown: it has not looked yet; no: an
-                                  older program, which does not say */
-    char reader[READER_BYTES]; /* it may found by its set record, and signed there so; "" = it does not say */
+    char name[NAME_BYTES], slot[NAME_BYTES]; /* as it reports them; "" = not reported */
+    /* It is first in its own --endpoints. Unknown until it has polled; TRI_NO from older agents, which do not report
+     * this. */
+    enum tri stands_first;
+    char reader[READER_BYTES]; /* its signature at the set record that lets it bootstrap; "" = not reported */
 };
 
-/* Who may found by a set record signs beside it: who reads the same one stands there, too. Each process has a signature
- * of its own, so that a copy of that file names nobody who runs. */
+/* The signatures stored with the set record. Each agent that may bootstrap adds its own, so agents that share a record
+ * find each other's. Signatures are per process, so a copy of the file names no running agent. */
 struct record_readers {
-    bool know_ours; /* since an earlier look: the others can have heard of it */
+    bool know_ours; /* ours was written in an earlier poll, so the others may have seen it */
     char ids[READERS_BYTES];
 };
 
 struct founding_facts {
-    struct cluster_id remembered; /* nobody of it answers, and a neighbour's volume is of it; 0 = none is known */
-    char silent[URL_BYTES];  /* beside this one something took our connection that may know of a cluster, and has said
-                                nothing yet; "" = nobody */
-    char founder[URL_BYTES]; /* outside Kubernetes: who stands before us in --endpoints, and may found; "" = nobody */
-    bool has_elder;          /* another pod's volume is older than ours, and nobody has said what it holds */
+    /* A cluster that does not respond, but is on another agent's volume; 0 = none known. */
+    struct cluster_id remembered;
+    /* An endpoint whose agent accepted our connection and may know of a cluster, but has not responded; "" = none. */
+    char silent[URL_BYTES];
+    char founder[URL_BYTES]; /* outside Kubernetes: an earlier entry of --endpoints that may bootstrap; "" = none */
+    bool has_elder;          /* another pod's volume is older than ours, and its contents have not been reported */
     int64_t elder;           /* that pod's ordinal */
-    char rival[URL_BYTES];   /* beside this one is another founder: each stands first in its own --endpoints, and
-                                once:NAME fits both, or they read two set records */
+    /* An endpoint whose agent would also bootstrap: each of us is first in its own --endpoints, and once:NAME matches
+     * both, or we read different set records. */
+    char rival[URL_BYTES];
 };
 
 #endif

@@ -7,12 +7,12 @@
 #include "usher/compiler.h"
 #include "usher/core/cluster/member_list.h"
 
-/* False (out holds an empty text) when it does not fit, `ours` is not in the list, a member has no peer URL, or one
- * with a comma (etcd 3.4 to 3.7 take such a one in a member add by hand). */
+/* Returns false and writes "" if the result does not fit, `ours` is not in the list, or a member has no peer URL or one
+ * with a comma (etcd 3.4 to 3.7 accept that in a manual member add). */
 USHER_MUST_CHECK bool initial_cluster_render(const struct member_list *list, struct member_id ours,
                                              const char *our_name, char *out_text, size_t out_bytes);
 
-/* The founder's: ourselves alone. */
+/* Renders the value for the bootstrap member, which lists only itself. */
 USHER_MUST_CHECK bool initial_cluster_render_alone(const char *our_name, const struct url_list *peer_urls,
                                                    char *out_text, size_t out_bytes);
 

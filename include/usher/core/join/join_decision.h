@@ -1,8 +1,8 @@
-/* May this pod start, join, replace, archive, found (docs/design.md, Join and Permits)? One call, one decision, exactly
- * one row. The caller applies ONE decision, observes again and asks again: no decision rests on what was true before
- * the last change.
+/* The join decision: may this pod start, join, replace a member, archive its data or bootstrap (docs/design.md, Join
+ * and Permits)? Each call returns the decision of exactly one table row. The caller applies that one decision, observes
+ * again and calls again, so no decision relies on facts from before the last change.
  *
- * Pure: same facts, same decision. Zeroed facts lead to WAIT. */
+ * Pure: the same facts give the same decision. Zeroed facts give JOIN_WAIT. */
 #ifndef USHER_CORE_JOIN_DECISION_H
 #define USHER_CORE_JOIN_DECISION_H
 
@@ -11,23 +11,24 @@
 
 enum join_action {
     JOIN_UNKNOWN = 0,
-    JOIN_WAIT,           /* look again after again_in_ms */
-    JOIN_REFUSE,         /* a person must decide: plan `refused`, exit 3 */
+    JOIN_WAIT,           /* poll again after again_in_ms */
+    JOIN_REFUSE,         /* an operator must decide: plan `refused`, exit 3 */
     JOIN_KEEP,           /* G1: the plan stays as it is */
     JOIN_HOLD_REMOVED,   /* G2: plan `removed`, exit 0 */
-    JOIN_START,          /* plan: etcd as it is, on its data */
-    JOIN_START_JOINING,  /* plan: `existing` with our unstarted entry `target` and the list of the look */
-    JOIN_MARK_LEFT,      /* write the left mark with the WAL's ids */
-    JOIN_ARCHIVE,        /* move member/ aside */
+    JOIN_START,          /* plan: start etcd with its existing data */
+    JOIN_START_JOINING,  /* plan: `existing`, with our unstarted entry `target` and the polled member list */
+    JOIN_MARK_LEFT,      /* record in usher.json that the WAL's member was removed (the left mark) */
+    JOIN_ARCHIVE,        /* move member/ to an archive */
     JOIN_DROP,           /* delete member/ (permit drop=) */
-    JOIN_DELETE_REMAINS, /* delete remains that never had a WAL (our own aborted first start) */
-    JOIN_ADD,            /* member add as a learner, join record, set record */
+    JOIN_DELETE_REMAINS, /* delete the files of our own aborted first start, which never had a WAL */
+    JOIN_ADD,            /* add a learner, then write the join record and the set record */
     JOIN_REMOVE,         /* member remove `target` */
-    JOIN_FOUND,  /* nonce beside the data, our claim in the set record, then the plan: `new` with our own entry alone */
-    JOIN_FORGET, /* one compare-and-swap: the record forgets its cluster or claim */
+    /* bootstrap: write a nonce to the volume, our claim to the set record, then the plan `new` with only our entry */
+    JOIN_FOUND,
+    JOIN_FORGET,           /* one compare-and-swap: the record forgets its cluster or claim */
     JOIN_CONFIRM_STOP,     /* tell the restore request that our etcd has exited, and at which revision */
     JOIN_WITHDRAW_RESTORE, /* the request cannot be carried out safely: the old cluster continues */
-    JOIN_BEGIN_RESTORE, /* one compare-and-swap: the record gives up its cluster, and claims or records the new one */
+    JOIN_BEGIN_RESTORE, /* one compare-and-swap: the record abandons its cluster, and claims or records the new one */
 };
 
 /* True when the action changes the member list, the data or the record. */
@@ -37,17 +38,17 @@ const char *join_action_name(enum join_action action); /* "wait", "refuse", "sta
 struct join_decision {
     enum join_action action;
     enum reason reason;
-    struct member_id target;   /* of REMOVE, START_JOINING; the member spoken of otherwise (0 = none) */
-    struct cluster_id cluster; /* the cluster spoken of (0 = none) */
+    struct member_id target;   /* the member to remove or to start as; else the member concerned (0 = none) */
+    struct cluster_id cluster; /* the cluster concerned (0 = none) */
     struct permit used_permit; /* kind UNKNOWN = none was needed */
-    struct permit would_help;  /* the permit that would let this REFUSE or WAIT pass; kind UNKNOWN = none would */
-    int64_t again_in_ms;       /* WAIT: when to look again; 0 otherwise */
+    struct permit would_help;  /* the permit that would override this REFUSE or WAIT; kind UNKNOWN = none */
+    int64_t again_in_ms;       /* WAIT: the delay until the next poll; otherwise 0 */
 };
 
 struct join_decision join_decide(const struct join_facts *facts);
 
-/* Which entry of the list is ours (docs/design.md, Words): by the WAL's ID; without a WAL, the one that shares a peer
- * URL with ours or that the set record gives to our slot. */
+/* Our entry in the member list (docs/design.md, Terms): the member with the WAL's ID or, without a WAL, the one that
+ * shares a peer URL with us or that the set record assigns to our slot. */
 enum our_entry_state {
     OUR_ENTRY_UNKNOWN = 0,
     OUR_ENTRY_ABSENT,
@@ -58,29 +59,30 @@ enum our_entry_state {
 struct our_entry {
     enum our_entry_state state;
     const struct member *member; /* into the view's list; NULL for ABSENT, UNKNOWN, AMBIGUOUS */
-    bool is_in_record;           /* the set record gives our slot to it */
-    bool is_in_join_record;      /* it was given to us for this very volume */
+    bool is_in_record;           /* the set record assigns it to our slot */
+    bool is_in_join_record;      /* it was added for this volume */
 };
 struct our_entry our_entry_find(const struct join_facts *facts);
 
-/* Does our data know no member but our own? An etcd that starts on it leads at once, and needs nobody for its writes.
- */
+/* Returns true if ours is the only member in our data. An etcd that starts with it becomes leader immediately, and
+ * commits writes alone. */
 bool join_would_lead_alone(const struct join_facts *facts);
-/* Do those who answer know less of our cluster's log than our data does? */
+/* Returns true if the responding members have a shorter Raft log than our data. */
 bool join_cluster_is_older(const struct join_facts *facts);
 
-/* What new data will take: the leader sends its database; while it is not seen, the largest that is. -1 = not known. */
+/* Returns the size in bytes of the database that a new member will receive: the leader's or, if the leader did not
+ * respond, the largest reported. Returns -1 if unknown. */
 int64_t join_size_to_come(const struct cluster_view *view);
-/* What our volume has for it, beside etcd's log; -1 = not known. */
+/* Returns the bytes that our volume has free for the database, after allowing for the WAL. Returns -1 if unknown. */
 int64_t join_room_for_database(const struct join_facts *facts);
 
-/* Could an etcd of ours, by a quota below the database, stop writes that others take? Not where there is no quorum
- * without us, nor where an alarm NOSPACE has stopped them already. */
+/* Returns true if our etcd could stop the cluster's writes by having a quota below the database size. That is not so if
+ * there is no quorum without us, or a NOSPACE alarm has already stopped them. */
 bool join_may_stop_writes(const struct cluster_view *view);
 
-/* G5: is this endpoint's answer another cluster's, and may it be dropped (a warning) or must we refuse? */
+/* G5: whether an endpoint belongs to another cluster and, if so, whether to skip it with a warning or to refuse. */
 enum stray_verdict { STRAY_UNKNOWN = 0, STRAY_NONE, STRAY_DROP, STRAY_REFUSE };
-/* The cluster whose answers count: the WAL's, else the expected one, else the recorded one. 0 = any. */
+/* Returns the cluster whose responses count: the WAL's, else the expected one, else the recorded one. 0 = any. */
 struct cluster_id join_wanted_cluster(const struct join_facts *facts);
 enum stray_verdict stray_judge(const struct join_facts *facts, const struct endpoint_view *endpoint);
 
@@ -90,22 +92,23 @@ bool join_bootstraps_restore(const struct join_facts *facts);
 /* True if `decision` waits for a cluster that cannot come back, because too many of its volumes are lost. */
 bool join_needs_restore(const struct join_facts *facts, const struct join_decision *decision);
 
-/* The founding part (J16), called by join_decide; here for its tests. */
+/* The bootstrap rules (J16). Called by join_decide(), and exported for tests. */
 struct join_decision founding_decide(const struct join_facts *facts);
-/* May this one found by its set record, as far as that and the settings tell? Nobody else is asked. */
+/* Returns true if the set record and the settings allow this agent to claim the bootstrap. Queries no other agent. */
 bool founding_may_claim(const struct join_facts *facts);
 
-/* How long J3 and J14 look before they refuse, how long after a removal an ADD waits (etcd makes IDs from the second),
- * how long a learner that never started may keep the place for one while nothing listens at its URL: the image of its
- * etcd may have to be pulled; and how long a machine may take to restart. */
+/* JOIN_LOOK_MS is how long J3 and J14 poll before they refuse. JOIN_AFTER_REMOVAL_MS delays an ADD after a removal,
+ * because etcd derives member IDs from the time in seconds. JOIN_LEARNER_GONE_MS is how long an unstarted learner may
+ * block others while nothing listens at its URL; its etcd image may have to be pulled. JOIN_MACHINE_GONE_MS is how long
+ * a machine may take to restart. */
 enum {
     JOIN_LOOK_MS = 10 * 1000,
-    JOIN_CALL_MS = 60 * 1000, /* a lone voter tries to reach its second one ten times a second */
+    JOIN_CALL_MS = 60 * 1000, /* a single voter dials the second one ten times a second */
     JOIN_AFTER_REMOVAL_MS = 1100,
     JOIN_LEARNER_GONE_MS = 5 * 60 * 1000,
     JOIN_MACHINE_GONE_MS = 5 * 60 * 1000,
     JOIN_AGAIN_SOON_MS = 250,
-    JOIN_TRIED_AGAIN_MS = 10, /* the next look itself waits for the trial's end */
+    JOIN_TRIED_AGAIN_MS = 10, /* the next poll itself waits for the trial start to finish */
     JOIN_AGAIN_MS = 1000
 };
 

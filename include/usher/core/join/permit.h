@@ -1,5 +1,6 @@
-/* A permit: a single-use yes of a person for one unsafe step, naming what it is for (docs/design.md, Permits). From the
- * key `permit` of the set record, or the file `usher-permit` beside the data; separated by commas or line breaks. */
+/* A permit is an operator's one-time approval of one unsafe step, and names its target (docs/design.md, Permits).
+ * Permits are read from the set record's key `permit` and from the file `usher-permit` on the data volume, separated by
+ * commas or line breaks. */
 #ifndef USHER_CORE_PERMIT_H
 #define USHER_CORE_PERMIT_H
 
@@ -12,12 +13,12 @@ enum { PERMITS_MAX = 16, PERMIT_NAME_BYTES = 256 };
 enum permit_kind {
     PERMIT_UNKNOWN = 0,
     PERMIT_ARCHIVE, /* G4 foreign data (member ID), J5 unreadable data (slot name) */
-    PERMIT_REPLACE, /* J14: that member is dead, take its seat */
-    PERMIT_START,   /* G4: this volume is the right one; never against a copy that lives */
+    PERMIT_REPLACE, /* J14: that member is dead, and may be replaced */
+    PERMIT_START,   /* G4: this volume is the right one; never overrides a running copy */
     PERMIT_DROP,    /* ARCHIVE without space: delete instead */
-    PERMIT_FORGET,  /* J16, G5: that cluster (ID) or claim (nonce) is gone for good */
-    PERMIT_RESCUE,  /* nothing acts upon it */
-    PERMIT_RESTORE, /* the set gives that cluster up for a snapshot; of the set record alone */
+    PERMIT_FORGET,  /* J16, G5: that cluster (ID) or claim (nonce) is permanently gone */
+    PERMIT_RESCUE,  /* has no effect */
+    PERMIT_RESTORE, /* replace that cluster with a snapshot; valid only in the set record */
 };
 
 enum permit_source { PERMIT_FROM_UNKNOWN = 0, PERMIT_FROM_RECORD, PERMIT_FROM_FILE };
@@ -32,12 +33,13 @@ struct permit {
 struct permit_list {
     size_t count;
     struct permit permits[PERMITS_MAX];
-    bool has_bad_entry; /* something there could not be read: said with each refusal and wait, grants nothing */
+    bool has_bad_entry; /* an entry was invalid: it grants nothing, and is reported with each REFUSE and WAIT */
 };
 
-/* Adds what `text` holds. Bad entries grant nothing and set has_bad_entry. */
+/* Appends the permits in `text` to `list`. Invalid entries grant nothing, and set has_bad_entry. */
 void permit_list_parse(struct permit_list *list, const char *text, enum permit_source source);
-/* By ID (0 never matches), or by the name as written (NULL or empty never matches). NULL when not granted. */
+/* Finds a permit by ID (0 never matches) or by literal name (NULL and "" never match). Returns NULL if there is
+ * none. */
 const struct permit *permit_find(const struct permit_list *list, enum permit_kind kind, uint64_t id, const char *name);
 const char *permit_word(enum permit_kind kind); /* "archive" ... */
 

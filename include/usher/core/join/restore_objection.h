@@ -1,5 +1,5 @@
-/* Can this member bootstrap a cluster from the snapshot on its volume? Pure. `etcd-usher restore` asks before any
- * member stops, and the join decision asks again before the old cluster is given up, so both always apply the same
+/* Checks whether this member can bootstrap a cluster from the snapshot on its volume. Pure. `etcd-usher restore` calls
+ * it before any member stops, and the join decision again before the old cluster is abandoned, so both apply the same
  * rules. */
 #ifndef USHER_CORE_RESTORE_OBJECTION_H
 #define USHER_CORE_RESTORE_OBJECTION_H

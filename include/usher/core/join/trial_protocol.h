@@ -1,21 +1,22 @@
-/* What launcher and usher tell each other in the plan directory, beside the start plan (plan.h), and on the volume. */
+/* The files and sockets through which the launcher and the agent communicate, in addition to the start plan (plan.h).
+ * They are in the plan directory or on the data volume. */
 #ifndef USHER_CORE_TRIAL_PROTOCOL_H
 #define USHER_CORE_TRIAL_PROTOCOL_H
 
-/* Before a member is added, its etcd is tried: a plan with one of these reasons asks the launcher that waits for it,
- * which lets its etcd start alone for a moment, again and again while that fails, and writes into the plan directory
- * how it ended and, in a second line, etcd's own last words. */
+/* Before a member is added, its etcd gets a trial start. A plan with one of these reasons asks the waiting launcher to
+ * run etcd briefly in isolation, and to repeat that while it fails. The launcher writes the result to ETCD_TRIAL_FILE
+ * in the plan directory, with etcd's last log output on a second line. */
 #define PLAN_ASKS_FOR_TRIAL "etcd-is-tried"
 #define PLAN_TRIAL_FAILED "etcd-cannot-start"
 #define ETCD_TRIAL_FILE "etcd-trial"
 #define ETCD_TRIAL_WORKS "works"
 #define ETCD_TRIAL_FAILS "fails"
-#define ETCD_TRIAL_UNKNOWN "unknown" /* it could not be tried, or showed nothing in time */
+#define ETCD_TRIAL_UNKNOWN "unknown" /* no trial was possible, or it gave no result in time */
 /* With --render-config: the ETCD_* variables that the config file will contain, each as NAME=VALUE and a zero byte. The
  * trial uses them. */
 #define ETCD_CONFIG_VARIABLES_FILE "etcd-config-variables"
-/* Where the launcher says that it starts etcd; the sidecar takes it away when it sees it serve. A launcher that finds
- * it writes the last words of the next one into ETCD_END_FILE. */
+/* The launcher creates ETCD_STARTS_FILE when it starts etcd, and the sidecar deletes it once etcd serves. A launcher
+ * that finds the file writes the last log lines of the next etcd to ETCD_END_FILE. */
 #define ETCD_STARTS_FILE "etcd-starts"
 #define ETCD_END_FILE "etcd-end"
 /* Written by the launcher when it starts, for the checks of a restore: "etcdutl", "etcdctl" or "none"; and etcd's
@@ -28,12 +29,12 @@
  * socket. */
 #define ETCD_RESTART_SOCKET "etcd-restart.sock"
 
-/* Beside member/, while a cluster is founded from a snapshot: the usher fetches, the launcher restores. It all goes
- * when the member serves. */
-#define RESTORE_SNAPSHOT ".usher-restore.db" /* whole, or not there; locked while it is restored */
-#define RESTORE_SENT "usher-restore.db"      /* what a person sent there (command/receive.c), for --restore-from */
-#define RESTORE_FOLDER                                                                                                 \
-    ".usher-restore" /* what etcd's tool writes; behind the name of a separate WAL directory its WAL */
-#define RESTORE_DONE ".usher-restored" /* the same, once that tool has ended well: from here it is moved into place */
+/* Files next to member/ during a bootstrap from a snapshot: the agent downloads it, and the launcher restores it. All
+ * are deleted once the member serves. */
+#define RESTORE_SNAPSHOT ".usher-restore.db" /* complete or absent; locked during the restore */
+#define RESTORE_SENT "usher-restore.db"      /* uploaded by an operator (command/receive.c), for --restore-from */
+/* The output of etcd's restore tool; as a suffix of a separate WAL directory, the restored WAL. */
+#define RESTORE_FOLDER ".usher-restore"
+#define RESTORE_DONE ".usher-restored" /* the same after the tool has succeeded; from here it is moved into place */
 
 #endif

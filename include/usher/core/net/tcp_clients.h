@@ -1,7 +1,6 @@
-/* Who is connected to etcd's client port, out of the text of /proc/net/tcp and /proc/net/tcp6: the containers of a pod
- * share its network, so the sidecar sees them without asking anybody. Left out are loopback, this machine's own
- * address, and the other members (whoever holds a connection to a peer port): the agents beside them look at each
- * other. */
+/* Lists the clients of etcd's client port, from /proc/net/tcp and /proc/net/tcp6. A pod's containers share a network
+ * namespace, so the sidecar can read them locally. Loopback and this host's own address are excluded. So are other
+ * members (hosts with a connection to a peer port), because their agents poll each other. */
 #ifndef USHER_CORE_TCP_CLIENTS_H
 #define USHER_CORE_TCP_CLIENTS_H
 
@@ -14,12 +13,12 @@ enum { TCP_CLIENTS_MAX = 64, TCP_ADDRESS_BYTES = 16 };
 struct tcp_client {
     uint8_t address[TCP_ADDRESS_BYTES]; /* IPv6 in network order; IPv4 as ::ffff:a.b.c.d */
     uint32_t connections;
-    bool is_member; /* while reading */
+    bool is_member; /* used only during parsing */
 };
 
 struct tcp_clients { /* zeroed = not read */
     bool was_read;
-    uint32_t connections; /* of all, those without a place below included */
+    uint32_t connections; /* the total, including clients that do not fit into the array */
     size_t count;
     struct tcp_client clients[TCP_CLIENTS_MAX];
 };
@@ -28,10 +27,10 @@ struct tcp_ports {
     uint16_t client, peer; /* 0 = unknown */
 };
 
-/* Takes the whole lines of `text`, and returns how many bytes these are: a file may come in pieces. What is no line of
- * a connection is skipped. */
+/* Parses the complete lines in `text` and returns their length in bytes, so that a file can be read in chunks. Lines
+ * that describe no connection are skipped. */
 size_t tcp_clients_take(struct tcp_clients *clients, const struct tcp_ports *ports, const char *text, size_t bytes);
-/* After the last piece: takes the members out, and puts who has most connections first. */
+/* Call after the last chunk. Removes the members, and sorts the clients by descending number of connections. */
 void tcp_clients_settle(struct tcp_clients *clients);
 
 #endif

@@ -1,12 +1,12 @@
-/* Every reason a decision can have: a stable number, a short name (log field, metrics label, event, /status), one
- * sentence, and what a person does about it. Numbers are never reused. One file a topic, reason_*.h: 1xx guards and
- * join, 2xx founding, 3xx promote, 4xx leave, 5xx seats, 6xx health, 7xx waits that etcd itself asks for, 8xx what
- * keeps us out of a living cluster, 9xx what a person ordered. `etcd-usher explain --reasons` prints this table;
- * docs/reasons.md is made from it. */
+/* The reasons for all decisions. Each has a stable number, a short name (used in logs, metric labels, events and
+ * /status), a one-sentence message and a remedy. Numbers are never reused. Each topic has a file reason_*.h: 1xx guards
+ * and join, 2xx bootstrap, 3xx promotion, 4xx leave, 5xx dead members, 6xx health, 7xx waits that etcd imposes, 8xx
+ * access to a running cluster, 9xx admin commands. `etcd-usher explain --reasons` prints this table, and
+ * docs/reasons.md is generated from it. */
 #ifndef USHER_CORE_REASON_H
 #define USHER_CORE_REASON_H
 
-/* OrderedReady: the controller replaces no pod that is not ready, be its template corrected or not. */
+/* With OrderedReady, the controller does not replace an unready pod, even after its template is corrected. */
 #define ROLL_OUT_WAITS                                                                                                 \
     ". If you have already corrected the StatefulSet, delete the pod: a rollout does not replace an unready pod"
 
@@ -40,10 +40,10 @@
 #include "usher/core/reasons/reason_store.h"
 #include "usher/core/reasons/reason_versions.h"
 
-/* The sentence is what a tired person reads first: one thought. What explains it belongs to what to do. */
+/* The sentence is what an operator reads first, so it states one fact. Explanations belong in the remedy. */
 enum { REASON_SENTENCE_BYTES = 90 };
 
-/* X(number, symbol, short name, its row or section in docs/design.md, sentence, what to do) */
+/* X(number, symbol, short name, row or section in docs/design.md, sentence, remedy) */
 #define USHER_REASONS(X)                                                                                               \
     USHER_REASONS_GUARD(X)                                                                                             \
     USHER_REASONS_JOIN(X)                                                                                              \
@@ -81,9 +81,9 @@ enum reason {
 const char *reason_name(enum reason reason); /* "unknown" for a number that is not in the table; never NULL, static */
 const char *reason_row(enum reason reason);  /* its row or section in docs/design.md */
 const char *reason_sentence(enum reason reason);
-const char *reason_remedy(enum reason reason); /* "nothing" when no person is needed */
+const char *reason_remedy(enum reason reason); /* "nothing" if no action is needed */
 
-/* The n-th row of the table, REASON_UNKNOWN past its end. */
+/* Returns the reason in row `index` of the table, or REASON_UNKNOWN past its end. */
 enum reason reason_at(unsigned index);
 
 #endif

@@ -1,4 +1,4 @@
-/* 8xx: what keeps us out of a cluster that lives. None of it is a lost quorum. Columns as in reason.h. */
+/* 8xx: why the agent cannot access a running cluster. None of these is a quorum loss. Columns as in reason.h. */
 #ifndef USHER_CORE_REASON_ACCESS_H
 #define USHER_CORE_REASON_ACCESS_H
 

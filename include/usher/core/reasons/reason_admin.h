@@ -1,4 +1,4 @@
-/* 9xx: what a person ordered of the cluster. Columns as in reason.h. */
+/* 9xx: admin commands. Columns as in reason.h. */
 #ifndef USHER_CORE_REASON_ADMIN_H
 #define USHER_CORE_REASON_ADMIN_H
 

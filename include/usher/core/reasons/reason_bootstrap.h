@@ -1,4 +1,4 @@
-/* 2xx: who may found a cluster. Columns as in reason.h. */
+/* 2xx: which member may bootstrap a cluster. Columns as in reason.h. */
 #ifndef USHER_CORE_REASON_BOOTSTRAP_H
 #define USHER_CORE_REASON_BOOTSTRAP_H
 

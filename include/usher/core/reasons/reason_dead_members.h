@@ -1,4 +1,4 @@
-/* 5xx: dead members of others. Columns as in reason.h. */
+/* 5xx: removal of other members that are dead. Columns as in reason.h. */
 #ifndef USHER_CORE_REASON_DEAD_MEMBERS_H
 #define USHER_CORE_REASON_DEAD_MEMBERS_H
 

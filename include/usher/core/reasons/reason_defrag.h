@@ -1,4 +1,4 @@
-/* 93x and 94x: making the database small (`etcd-usher shrink`). Columns as in reason.h. */
+/* 93x and 94x: compaction and defragmentation (`etcd-usher shrink`). Columns as in reason.h. */
 #ifndef USHER_CORE_REASON_DEFRAG_H
 #define USHER_CORE_REASON_DEFRAG_H
 

@@ -1,6 +1,6 @@
-/* 1xx: the guards, and a start on data that is there. Columns as in reason.h.
- * 126, update-urls: no decision gives it any more (the sidecar corrects a voter's peer URLs, url_decision.h). It stays
- * because a released name stays known, and its number is never another's. */
+/* 1xx: the join guards, and starting with existing data. Columns as in reason.h. No decision returns 126, update-urls:
+ * the sidecar updates a voter's peer URLs (url_decision.h). Released names stay defined, and their numbers are never
+ * reused. */
 #ifndef USHER_CORE_REASON_GUARD_H
 #define USHER_CORE_REASON_GUARD_H
 

@@ -1,4 +1,4 @@
-/* 6xx: live, ready. Columns as in reason.h. */
+/* 6xx: liveness and readiness. Columns as in reason.h. */
 #ifndef USHER_CORE_REASON_HEALTH_H
 #define USHER_CORE_REASON_HEALTH_H
 

@@ -1,6 +1,5 @@
-/* 1xx, from 140 on: a pod without data joins. Columns as in reason.h.
- * 151, quorum-forbids: no decision gives it any more (who is taken out is down, and a quorum answered without it). A
- * released name stays known. */
+/* 1xx, from 140: joining with an empty volume. Columns as in reason.h. No decision returns 151, quorum-forbids: a
+ * member is removed only if it is down and a quorum responded without it. Released names stay defined. */
 #ifndef USHER_CORE_REASON_JOIN_H
 #define USHER_CORE_REASON_JOIN_H
 

@@ -1,4 +1,4 @@
-/* 98x, 99x: a move from one side to another. Columns as in reason.h. */
+/* 98x, 99x: migration from one site to another. Columns as in reason.h. */
 #ifndef USHER_CORE_REASON_MIGRATE_H
 #define USHER_CORE_REASON_MIGRATE_H
 

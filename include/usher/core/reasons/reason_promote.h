@@ -1,4 +1,4 @@
-/* 3xx: a learner becomes a voter. Columns as in reason.h. */
+/* 3xx: promotion of a learner. Columns as in reason.h. */
 #ifndef USHER_CORE_REASON_PROMOTE_H
 #define USHER_CORE_REASON_PROMOTE_H
 

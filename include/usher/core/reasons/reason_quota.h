@@ -1,4 +1,4 @@
-/* 903 to 909: a database that is full, or soon will be. Columns as in reason.h. */
+/* 903 to 909: a database at or near its quota. Columns as in reason.h. */
 #ifndef USHER_CORE_REASON_QUOTA_H
 #define USHER_CORE_REASON_QUOTA_H
 

@@ -1,4 +1,4 @@
-/* 92x: members that have no etcd-usher are taken out by a person's order. Columns as in reason.h. */
+/* 92x: the admin command that removes members without an agent. Columns as in reason.h. */
 #ifndef USHER_CORE_REASON_REMOVE_MEMBER_H
 #define USHER_CORE_REASON_REMOVE_MEMBER_H
 

@@ -1,4 +1,4 @@
-/* 15xx: a person replaces the member of a pod. Columns as in reason.h. */
+/* 15xx: the admin command that replaces a pod's member. Columns as in reason.h. */
 #ifndef USHER_CORE_REASON_REPLACE_H
 #define USHER_CORE_REASON_REPLACE_H
 

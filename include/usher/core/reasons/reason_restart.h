@@ -1,4 +1,4 @@
-/* 45x: a restart that is held back, and who leads after it; a member whose address changed. Columns as in reason.h. */
+/* 45x: delayed restarts, leadership after a restart, and changed peer URLs. Columns as in reason.h. */
 #ifndef USHER_CORE_REASON_RESTART_H
 #define USHER_CORE_REASON_RESTART_H
 

@@ -1,5 +1,5 @@
-/* What earlier versions gave as a reason, and this one never does: for whoever finds the name in an old log, a metric
- * or a snapshot. Columns as in reason.h. */
+/* Reasons that only earlier versions return. They stay defined so that names in old logs, metrics or saved facts can be
+ * looked up. Columns as in reason.h. */
 #ifndef USHER_CORE_REASON_RETIRED_H
 #define USHER_CORE_REASON_RETIRED_H
 

@@ -1,4 +1,4 @@
-/* 975 to 979: snapshots by a schedule. Columns as in reason.h. */
+/* 975 to 979: scheduled snapshots. Columns as in reason.h. */
 #ifndef USHER_CORE_REASON_SCHEDULE_H
 #define USHER_CORE_REASON_SCHEDULE_H
 

@@ -1,5 +1,4 @@
-/* 950 to 974: a copy of all keys, whether all members hold the same, and what is left of a lost quorum. Columns as in
- * reason.h. */
+/* 950 to 974: snapshots, consistency checks between members, and rescue after a quorum loss. Columns as in reason.h. */
 #ifndef USHER_CORE_REASON_SNAPSHOT_H
 #define USHER_CORE_REASON_SNAPSHOT_H
 

@@ -1,5 +1,4 @@
-/* 187 to 194: versions of etcd that must not meet now; 195 to 199: an etcd that does not come up on its data. Columns
- * as in reason.h. */
+/* 187 to 194: incompatible etcd versions; 195 to 199: etcd fails to start with its data. Columns as in reason.h. */
 #ifndef USHER_CORE_REASON_VERSIONS_H
 #define USHER_CORE_REASON_VERSIONS_H
 
