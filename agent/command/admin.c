@@ -1,4 +1,4 @@
-/* `etcd-usher handover` ...: a person's orders to the whole cluster. What each may do is in agent/operate/. */
+/* The entry points of the admin commands, such as `etcd-usher transfer-leader`. Their logic is in agent/operate/. */
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,7 +24,7 @@ static void say(void *self, const char *line)
     fflush(stdout);
 }
 
-/* Ctrl-C arrives as a stop of the world, not as a signal. */
+/* SIGINT is blocked, so Ctrl-C is only visible through world->is_stopping(). */
 static bool ask(void *self, const char *question)
 {
     enum { LOOK_UP_MS = 200 };
@@ -40,7 +40,7 @@ static bool ask(void *self, const char *question)
     return fgets(answer, sizeof answer, stdin) != NULL && strcmp(answer, "yes\n") == 0;
 }
 
-/* `kind` NULL: the next step of a move, which others take. */
+/* A NULL `kind` prints the next step of a migration, which the caller of the command carries out. */
 static enum usher_exit run(struct parts *parts, const struct order_kind *kind, struct usher_error *err)
 {
     enum usher_exit result = USHER_EXIT_FAILED;

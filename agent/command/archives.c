@@ -22,8 +22,8 @@ static bool has_text(const json_t *object, const char *key, const char *expected
     return text != NULL && strcmp(text, expected) == 0;
 }
 
-/* The sidecar's readiness means: a voter, with a linearizable read just answered, in a cluster that no restore has
- * replaced. */
+/* The sidecar is ready only if its member is a voter that has just served a linearizable read, in a cluster that no
+ * restore has replaced. */
 static bool check_status(const struct settings *settings, const json_t *status, struct usher_error *err)
 {
     const char *sentence = json_string_value(json_object_get(status, "ready_sentence"));

@@ -23,10 +23,10 @@ struct rounds {
     int stop_fd;
     pthread_t thread;
 
-    /* -- of the round that runs -- */
+    /* State of the current poll. */
     struct etcd_client client;
     struct snapshot seen;
-    bool answered[MEMBERS_MAX]; /* its etcd did, as this member */
+    bool answered[MEMBERS_MAX]; /* its etcd responded with this member's ID */
     bool has_links[MEMBERS_MAX];
     struct etcd_links links[MEMBERS_MAX];
 };
@@ -78,7 +78,7 @@ static void take_silence(struct snapshot_member *row, const struct http_reply *r
     row->heard_at_ms = monotonic_ms();
 }
 
-/* A port of gRPC alone has no metrics: there its status says the same, but for whom it reaches. */
+/* A gRPC-only port serves no metrics. Its status has the same information, except for peer connections. */
 static void take_call(struct rounds *rounds, size_t index, const struct http_reply *reply)
 {
     struct etcd_status status;
@@ -90,7 +90,7 @@ static void take_call(struct rounds *rounds, size_t index, const struct http_rep
         take_status(rounds, index, &status, member_id_is_known(status.leader));
 }
 
-/* A client URL may lead to another member, or to all in turn: only who says that it is this one is heard. */
+/* A client URL may lead to another member or to a load balancer, so only a response with this member's ID counts. */
 static void take_etcd(struct rounds *rounds, struct http_batch *batch, size_t index, const struct http_reply *reply)
 {
     struct snapshot_member *row = &rounds->seen.members[index];
@@ -121,7 +121,7 @@ static bool is_id(const json_t *status, const char *key, uint64_t id)
     return text != NULL && strcmp(text, hex) == 0;
 }
 
-/* -1 = it does not say. */
+/* Returns -1 if the field is missing or out of range. */
 static double number_of(const json_t *object, const char *key)
 {
     const json_t *value = json_object_get(object, key);
@@ -195,15 +195,15 @@ static void ask(struct rounds *rounds, struct http_batch *batch, size_t index)
     memset(row->reaches, 0, sizeof row->reaches);
     rounds->answered[index] = rounds->has_links[index] = false;
     ask_etcd(rounds, batch, index, ASK_METRICS);
-    /* One that joins has no client URL yet: its peer URL leads to the same pod. */
+    /* A joining member has no client URL yet, but its peer URL leads to the same pod. */
     if (!is_own &&
         etcd_agent_url(row->client_url[0] != '\0' ? row->client_url : row->peer_url, rounds->seen.listen_port, url))
         http_batch_add(batch, &(struct http_request){
                                   .url = url, .max_body_bytes = SIDECAR_BODY_BYTES, .tag = tag_of(index, ASK_SIDECAR)});
 }
 
-/* The gauge can leak, and then shows a member that ended as connected for ever (core/sidecar/peer_connectivity.h): up
- * counts when that etcd lives. */
+/* etcd can leak the peer metric, which then shows an exited member as connected forever
+ * (core/sidecar/peer_connectivity.h). So "connected" only counts if that member responded too. */
 static enum tri reaches(const struct rounds *rounds, size_t from, size_t to)
 {
     const struct etcd_links *links = &rounds->links[from];
@@ -216,7 +216,7 @@ static enum tri reaches(const struct rounds *rounds, size_t from, size_t to)
     return TRI_NO;
 }
 
-/* All were asked at the same moment: only so can how far they are be compared. */
+/* Raft indexes are comparable only because all members were polled at the same time. */
 static void compare(struct rounds *rounds)
 {
     struct snapshot *seen = &rounds->seen;
@@ -251,7 +251,7 @@ static void make_round(struct rounds *rounds)
             snapshot_board_take_round(rounds->board, &rounds->seen);
         }
     }
-    etcd_client_done(&rounds->client); /* no memory is held for the next look, which may never come */
+    etcd_client_done(&rounds->client); /* frees the memory, since there may be no further poll */
 }
 
 static void *run(void *self)
@@ -275,7 +275,7 @@ static bool start_thread(struct rounds *rounds, struct usher_error *err)
     sigset_t all, before;
     int number;
 
-    sigfillset(&all); /* signals belong to the loop: the thread inherits a full mask */
+    sigfillset(&all); /* the main loop handles signals, so the thread inherits a full mask */
     (void)pthread_sigmask(SIG_SETMASK, &all, &before);
     number = pthread_create(&rounds->thread, NULL, run, rounds);
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);

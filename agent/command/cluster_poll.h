@@ -1,7 +1,7 @@
-/* Rounds: while somebody looks at the cluster as a whole (`etcd-usher status`, GET / and /status), all members are
- * asked about themselves. Each etcd by its metrics, which want no token: how it is, how far, whom it reaches; each
- * sidecar beside it by its /status: clients, and a learner's progress. On a thread of its own, so that neither a probe
- * nor the loop waits for who keeps silent; nothing is decided by what a round brings. */
+/* Polls all members while a client is viewing the cluster's status (`etcd-usher status`, GET / and /status).
+ * Each etcd's metrics, which need no token, give its health, progress and peer connections. Each sidecar's /status
+ * gives its client connections and learner progress. Polling has its own thread, so that an unresponsive member delays
+ * neither probes nor the main loop. The results are only displayed; no decision uses them. */
 #ifndef USHER_COMMAND_CLUSTER_POLL_H
 #define USHER_COMMAND_CLUSTER_POLL_H
 
@@ -10,10 +10,10 @@
 
 struct rounds;
 
-/* Both are borrowed, and outlive it. Begin it before the first look, and after everything that only one thread may set
- * up. */
+/* Starts the thread. `settings` and `board` are borrowed and must outlive it. Call it after all initialization that
+ * must be single-threaded, and before the first poll. */
 USHER_MUST_CHECK bool rounds_start(const struct settings *settings, struct snapshot_board *board,
                                    struct rounds **out_rounds, struct usher_error *err);
-void rounds_stop(struct rounds *rounds); /* NULL is fine */
+void rounds_stop(struct rounds *rounds); /* accepts NULL */
 
 #endif

@@ -17,7 +17,7 @@ bool command_wants_help(int argc, char *const argv[])
     return argc == 2 && strcmp(argv[1], "help") == 0;
 }
 
-/* A variable that nobody reads is no error: others may use such names, as Kubernetes does for a Service. */
+/* An unknown variable is only a warning: other software may set such names, as Kubernetes does for a Service. */
 static void warn_of_typos(void)
 {
     char meant[64];
@@ -63,7 +63,7 @@ enum usher_exit command_end(const char *name, enum usher_exit exit, const struct
     fd = open("/dev/termination-log", O_WRONLY | O_TRUNC | O_CLOEXEC);
     if (fd >= 0) {
         ssize_t written = write(fd, err->text, strnlen(err->text, sizeof err->text));
-        (void)written; /* best effort: the same words stand in the log */
+        (void)written; /* best effort: the log has the same text */
         close(fd);
     }
     return exit;

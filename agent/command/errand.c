@@ -1,5 +1,5 @@
-/* `etcd-usher errand`: does nothing until it is told to end. The side of a move that has no member yet has no pod in
- * which orders could be given. */
+/* `etcd-usher errand`: waits for a signal. It keeps a helper pod running, so that admin commands can be run at a
+ * migration site that has no member yet. */
 #include <signal.h>
 
 #include "usher/command/commands.h"

@@ -1,5 +1,5 @@
-/* `etcd-usher explain SNAPSHOT.json`: decision and reason for a saved snapshot, without any effect. `explain REASON`:
- * one of them; `explain --reasons`: the table. */
+/* `etcd-usher explain FILE` prints the join decision and its reason for saved facts, without side effects. `explain
+ * REASON` describes one reason, and `explain --reasons` prints the table of all. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,7 +36,7 @@ static enum usher_exit print_reasons(void)
     return USHER_EXIT_DONE;
 }
 
-/* By its name or number, as a log, the metrics or an event show it. */
+/* Finds the reason by name or number, as logs, metrics and events show it. */
 static bool explain_reason(const char *word)
 {
     for (unsigned i = 0; reason_at(i) != REASON_UNKNOWN; i++) {

@@ -1,4 +1,4 @@
-/* `etcd-usher init`: observe, decide, register, plan; then it is done. */
+/* `etcd-usher init`: observes the cluster, decides, adds the member if necessary, writes the start plan, and exits. */
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -25,7 +25,7 @@ static enum usher_exit run(struct init_parts *parts, struct wake *wake, struct u
     if (!plan_check_etcd_config(settings, environ, err) || !plan_dir_prepare(settings, err) ||
         !real_world_init(&parts->real, settings, wake, err))
         return err->exit;
-    /* A plan of an earlier life says what was true then; only an etcd that still runs on it keeps it. */
+    /* The plan of an earlier run is outdated. It is kept only if an etcd is still running with it. */
     if (wal_etcd_holds_lock(settings->data_dir) != TRI_YES &&
         !(plan_discard(settings, err) && data_dir_discard_restore(settings->data_dir, settings->wal_dir, err))) {
         real_world_done(&parts->real);

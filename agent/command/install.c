@@ -1,4 +1,4 @@
-/* `etcd-usher install DIR`: copies the launcher, which lies beside this program, for containers that share DIR. */
+/* `etcd-usher install DIR`: copies the launcher from this program's directory to DIR, which other containers share. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

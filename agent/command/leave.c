@@ -1,4 +1,4 @@
-/* `etcd-usher leave`: an operator's order, over the control socket. */
+/* `etcd-usher leave`: asks the sidecar, over the control socket, to remove its member. */
 #include <stdlib.h>
 
 #include "usher/command/commands.h"

@@ -1,4 +1,4 @@
-/* `etcd-usher preflight`: what would go wrong in a move, before it begins. */
+/* `etcd-usher preflight`: reports what would make a migration fail, before it starts. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -14,7 +14,7 @@ struct parts {
     struct preflight preflight;
 };
 
-/* Beside the report, so that a script reads that alone. */
+/* Progress goes to standard error, so that standard output has only the report. */
 static void say(void *self, const char *line)
 {
     (void)self;
@@ -68,7 +68,7 @@ enum usher_exit command_preflight(int argc, char *argv[])
         return result;
     }
     if (parts != NULL) {
-        if (parts->settings.log_level != LOG_LEVEL_DEBUG) /* what `init` would warn of is a finding here */
+        if (parts->settings.log_level != LOG_LEVEL_DEBUG) /* the warnings of `init` are reported as findings instead */
             log_setup(parts->settings.log_format, LOG_LEVEL_ERROR, "preflight");
         command_harden();
         result = run(parts, &err);

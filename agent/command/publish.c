@@ -26,11 +26,13 @@ static bool is_stopping_for_restore(const struct sidecar *sidecar)
     return set_record_restore_phase(&sidecar->usher.record) == RESTORE_PHASE_STOPPING;
 }
 
-/* One that was ready in this life stays so while etcd refuses us alone: it serves its clients. */
+/* Returns what keeps the pod unready, or REASON_UNKNOWN. A member that was ready since the sidecar started stays ready
+ * if etcd rejects only the agent, because it still serves its clients. */
 static enum reason held_for(const struct sidecar *sidecar)
 {
     if (set_record_replaced(&sidecar->usher.record,
-                            sidecar->turn.cluster)) /* until it ends, clients would write what is moved aside */
+                            /* Until etcd exits, client writes would go to data that will be archived. */
+                            sidecar->turn.cluster))
         return REASON_ARCHIVE_REPLACED;
     if (is_stopping_for_restore(sidecar))
         return REASON_RESTORE_STOPPING;
@@ -42,7 +44,8 @@ static enum reason held_for(const struct sidecar *sidecar)
                                                                                     : sidecar->turn.access;
 }
 
-/* Said of this machine before anything is said of the others: a person who sits here looks at etcd's own log first. */
+/* A local etcd that is down is reported in preference to problems of other members, so that the user reads its log
+ * first. */
 static bool is_down(const struct sidecar *sidecar)
 {
     return sidecar->turn.plan == PLAN_START && sidecar->turn.own.port_accepts == TRI_NO &&

@@ -1,11 +1,12 @@
-/* The members as the snapshot shows them. A settled voter asks its own etcd alone in a turn; what the others said when
- * some care asked them last stays beside the list, with its age. Without a quorum the last list stays, too. */
+/* The member rows of the published status. An established voter polls only its own etcd in each iteration, so the last
+ * responses that any task got from the other members are kept, with their age. Without a quorum the last member list is
+ * kept too. */
 #include <stdio.h>
 #include <string.h>
 
 #include "publish.h"
 
-enum { HEARD_KEPT_MS = 90 * 1000 }; /* the care for dead members asks every 30 s at the latest */
+enum { HEARD_KEPT_MS = 90 * 1000 }; /* the dead-member task polls at least every 30 s */
 
 static const struct snapshot_member *find(const struct snapshot_member *members, size_t count, struct member_id id)
 {
@@ -65,7 +66,7 @@ static const struct endpoint_view *asked_at(const struct cluster_view *view, con
     return NULL;
 }
 
-/* What this turn's look showed of it. */
+/* Updates the row from this iteration's poll. */
 static void take_answer(const struct sidecar *sidecar, struct snapshot_member *row, int64_t now_ms)
 {
     const struct cluster_view *view = &sidecar->usher.view;
@@ -81,7 +82,7 @@ static void take_answer(const struct sidecar *sidecar, struct snapshot_member *r
     } else {
         endpoint = is_own && view->endpoint_count > 0 ? &view->endpoints[0] : asked_at(view, row->client_url);
         if (endpoint != NULL && member_id_is_known(endpoint->member) && !member_id_equals(endpoint->member, row->id))
-            endpoint = NULL; /* a URL that leads to somebody else, as a load balancer's, says nothing about this one */
+            endpoint = NULL; /* another member responded, for example through a load balancer */
     }
     if (endpoint != NULL && health_of(endpoint) != TRI_UNKNOWN) {
         row->is_healthy = health_of(endpoint);

@@ -1,4 +1,4 @@
-/* `etcd-usher sidecar`: wires the loop, the serving thread, the rounds and the requests to leave together. */
+/* `etcd-usher sidecar`: connects the main loop, the server thread, the cluster poll and the leave requests. */
 #include <stdlib.h>
 #include <unistd.h>
 #ifdef __GLIBC__
@@ -49,8 +49,8 @@ static void done(void *self, enum usher_exit exit, enum reason reason, const cha
     leave_request_done(parts->leave, exit, reason, text, is_final);
 }
 
-/* Certificates, snapshots and long replies leave holes between what is in use. glibc keeps them, a little more with
- * each year of a pod's life. */
+/* Certificates, snapshots and large responses fragment the heap. glibc keeps the free gaps, so memory use would grow
+ * slowly over a pod's lifetime. */
 static void tidy_memory(struct parts *parts)
 {
     if (monotonic_ms() - parts->tidied_at_ms < TIDY_EVERY_MS)
@@ -102,7 +102,7 @@ static bool start(struct parts *parts, struct usher_error *err)
         .listen = settings->listen,
         .plan_dir = settings->plan_dir,
         .version = USHER_VERSION,
-        /* Where the pod's grace period is the limit, the loop's own verdict and the kubelet end the wait. */
+        /* If the pod's grace period is the limit, the main loop's result or the kubelet ends the wait. */
         .leave_limit_ms =
             (settings->leaves_by_grace && settings->in_kubernetes ? HOUR_MS : settings->leave_timeout_ms) +
             LEAVE_SLACK_MS,
@@ -120,7 +120,7 @@ static bool start(struct parts *parts, struct usher_error *err)
         return false;
     parts->real.on_status = on_status;
     parts->real.on_status_self = parts;
-    if (!settings->with_init) /* init fetches the snapshot that a cluster is founded from */
+    if (!settings->with_init) /* only init fetches the snapshot to bootstrap from */
         parts->real.world.fetch = NULL;
     if (settings->with_init && wal_etcd_holds_lock(settings->data_dir) != TRI_YES &&
         !(plan_discard(settings, err) && data_dir_discard_restore(settings->data_dir, settings->wal_dir, err)))

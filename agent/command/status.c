@@ -1,5 +1,4 @@
-/* `etcd-usher status`: what the sidecar knows. For people a table; for scripts, and wherever no terminal reads it, the
- * JSON as it comes. */
+/* `etcd-usher status`: prints the sidecar's status, as a table on a terminal and otherwise as the sidecar's JSON. */
 #include <langinfo.h>
 #include <locale.h>
 #include <signal.h>
@@ -61,7 +60,7 @@ static bool make_table(const char *text, const struct screen *screen, struct bou
     return is_made;
 }
 
-/* The sidecar has asked all members lately. */
+/* Returns true if the sidecar has polled all members recently. */
 static bool knows_others(const char *text)
 {
     json_t *status = json_loads(text, 0, NULL);
@@ -72,7 +71,7 @@ static bool knows_others(const char *text)
     return knows;
 }
 
-/* It begins to ask them when somebody looks: the first look waits for that. */
+/* The sidecar polls the other members only on demand, so the first request waits for that poll. */
 static bool ask_sidecar(const char *plan_dir, struct control_verdict *out_verdict, struct bounded_text *out,
                         struct usher_error *err)
 {
@@ -89,7 +88,7 @@ static bool ask_sidecar(const char *plan_dir, struct control_verdict *out_verdic
     }
 }
 
-/* The answer as it is to be shown: JSON, or the table. */
+/* Fetches the status and formats it as JSON or as a table. */
 static enum usher_exit ask(const struct settings *settings, const struct screen *screen, struct bounded_text *out,
                            struct usher_error *err)
 {
@@ -111,9 +110,9 @@ static enum usher_exit ask(const struct settings *settings, const struct screen 
     return result;
 }
 
-/* From the upper left corner over what stands there: each line is cleared behind its end, then what is below. No more
- * lines than the terminal has, so that nothing is pushed into its memory. No mode of the terminal is changed: a pod
- * that ends in the middle leaves it as it was. */
+/* Redraws from the top left corner, clearing the rest of each line and everything below. Prints no more lines than the
+ * terminal has, so that nothing enters the scrollback. Changes no terminal mode, so the terminal stays usable if the
+ * pod terminates meanwhile. */
 static void paint(const char *text, const struct screen *screen, bool is_first)
 {
     struct bounded_text frame;
@@ -132,7 +131,8 @@ static void paint(const char *text, const struct screen *screen, bool is_first)
     bounded_text_done(&frame);
 }
 
-/* True: somebody wants an end. These signals are blocked, so that none comes in the middle of a picture. */
+/* Waits for one interval, and returns true if a signal arrived. The signals are blocked, so they cannot interrupt a
+ * redraw. */
 static bool is_told_to_end(const sigset_t *signals)
 {
     const struct timespec pause = {.tv_sec = WATCH_EVERY_MS / 1000};
@@ -160,7 +160,7 @@ static enum usher_exit watch(const struct settings *settings, struct usher_error
         result = ask(settings, &screen, &now, err);
         if (result != USHER_EXIT_DONE && is_first)
             break;
-        if (result != USHER_EXIT_DONE) { /* a sidecar that restarts comes back */
+        if (result != USHER_EXIT_DONE) { /* the sidecar may be restarting */
             bounded_text_reset(&now);
             terminal_text_wrap(&screen.terminal, err->text, 0, &now);
         }
@@ -173,7 +173,7 @@ static enum usher_exit watch(const struct settings *settings, struct usher_error
             (void)bounded_text_add_c(&before, bounded_text_c(&now));
         }
         is_first = false;
-    } while (fflush(stdout) == 0 && !is_told_to_end(&signals)); /* who read it may have gone */
+    } while (fflush(stdout) == 0 && !is_told_to_end(&signals)); /* the reader may have exited */
     if (paints && !is_first)
         fputs("\n", stdout);
     bounded_text_done(&now);

@@ -1,4 +1,4 @@
-/* What the files of `etcd-usher import-v2` share: names in etcd's order, keys, and what is said of them. */
+/* Helpers for `etcd-usher import-v2`: key order, renaming, digests and refusal messages. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,7 +31,7 @@ bool import_is_below(const struct import_name *name, const char *prefix)
     return name->bytes >= length && memcmp(name->text, prefix, length) == 0;
 }
 
-/* FNV-1a: it only has to show a change. */
+/* FNV-1a, which is enough to detect changes. */
 uint64_t import_digest(uint64_t seed, const char *bytes, size_t count)
 {
     uint64_t digest = seed ^ 14695981039346656037ULL;

@@ -18,20 +18,18 @@
 
 enum {
     MIB = 1024 * 1024,
-    RESERVED_BYTES =
-        16 * MIB,      /* for the sidecar in the same container, this process's libraries, and one transaction */
-    ENTRY_BYTES = 176, /* a key and a note, and a step for each if their names differ */
+    /* For the sidecar in the same container, this process's libraries, and one transaction. */
+    RESERVED_BYTES = 16 * MIB,
+    ENTRY_BYTES = 176, /* a key and a progress record, and a step for each if their names differ */
     VALUE_COPIES = 10, /* on the way through base64, JSON and gRPC */
     PARSER_COPIES = 5,
     NODE_BYTES_MAX = 512 * MIB,
     BLOCK_BYTES = 64 * 1024,
-    SYNC_EVERY_BYTES =
-        8 * MIB, /* dirty pages count against the memory limit, and one large flush would delay etcd's fsync */
+    /* Dirty pages count against the memory limit, and one large flush would delay etcd's fsync. */
+    SYNC_EVERY_BYTES = 8 * MIB,
 };
 
-/* --- the budget
- * --------------------------------------------------------------------------------------------------------------------------
- */
+/* --- Memory budget --- */
 static uint64_t budget_of(uint64_t limit_bytes)
 {
     return limit_bytes > 2 * (uint64_t)RESERVED_BYTES ? limit_bytes - RESERVED_BYTES : limit_bytes / 2;
@@ -83,9 +81,7 @@ size_t import_largest_node_bytes(uint64_t limit_bytes)
     return bytes < NODE_BYTES_MAX ? (size_t)bytes : NODE_BYTES_MAX;
 }
 
-/* --- names
- * -------------------------------------------------------------------------------------------------------------------------------
- */
+/* --- Arena for key names --- */
 struct import_block {
     struct import_block *previous;
     size_t free_bytes;
@@ -95,8 +91,8 @@ struct import_block {
 char *import_arena_allocate(struct import_arena *arena, size_t bytes)
 {
     if (arena->last == NULL || arena->last->free_bytes < bytes) {
-        size_t size =
-            bytes > BLOCK_BYTES / 16 ? bytes : BLOCK_BYTES; /* so at most a sixteenth of a block stays unused */
+        /* A large name gets its own block, so at most a sixteenth of a block stays unused. */
+        size_t size = bytes > BLOCK_BYTES / 16 ? bytes : BLOCK_BYTES;
         struct import_block *block = malloc(sizeof *block + size);
         if (block == NULL)
             return NULL;
@@ -117,9 +113,7 @@ void import_arena_done(struct import_arena *arena)
     }
 }
 
-/* --- temporary files
- * ---------------------------------------------------------------------------------------------------------------------
- */
+/* --- Temporary files --- */
 static int open_on_disk(const char *directory)
 {
     struct statfs volume;

@@ -8,11 +8,9 @@
 
 #include "usher/util/error.h"
 
-/* --- the budget
- * --------------------------------------------------------------------------------------------------------------------------
- */
-/* What one list (keys, notes or nodes) stands for at the peak of a pass. The estimate for a key includes its note, and
- * vice versa, so each list is checked by itself. Starts zeroed. */
+/* --- Memory budget --- */
+/* The memory that one list (keys, progress records or nodes) accounts for at the peak of a pass. The estimate for a key
+ * includes its progress record, and vice versa, so each list is checked separately. Starts zeroed. */
 struct import_usage {
     uint64_t entries, name_bytes;
     uint64_t largest_value_bytes;
@@ -28,9 +26,7 @@ USHER_MUST_CHECK bool import_usage_fits(const struct import_usage *usage, uint64
 /* The largest node that can be parsed, even if it is not imported. */
 size_t import_largest_node_bytes(uint64_t limit_bytes);
 
-/* --- names
- * -------------------------------------------------------------------------------------------------------------------------------
- */
+/* --- Arena for key names --- */
 /* An arena without a header per name. Starts zeroed. */
 struct import_arena {
     struct import_block *last;
@@ -40,9 +36,7 @@ struct import_arena {
 char *import_arena_allocate(struct import_arena *arena, size_t bytes);
 void import_arena_done(struct import_arena *arena);
 
-/* --- temporary files
- * ---------------------------------------------------------------------------------------------------------------------
- */
+/* --- Temporary files --- */
 /* A file without a name, so it disappears with the process. It is in the first of $TMPDIR, /var/tmp, /tmp and
  * $USHER_DATA_DIR that is writable and on a disk; if none is, it is in memory. Starts zeroed. */
 struct import_spool {
@@ -52,8 +46,8 @@ struct import_spool {
     uint64_t bytes, synced_bytes;
 };
 
-USHER_MUST_CHECK bool import_spool_open(struct import_spool *spool,
-                                        struct usher_error *err); /* does nothing if it is open */
+/* Does nothing if it is open. */
+USHER_MUST_CHECK bool import_spool_open(struct import_spool *spool, struct usher_error *err);
 /* Appends at offset spool->bytes, and opens the file if necessary. Refuses to leave less than WHOLE_FILE_SPARE_BYTES on
  * the volume. */
 USHER_MUST_CHECK bool import_spool_add(struct import_spool *spool, const char *data, size_t bytes,

@@ -1,6 +1,6 @@
-/* Shared by the files of `etcd-usher import-v2` alone: import_v2.c (the order), import_pass.c (what is to be done, and
- * doing it), import_tree.c (what the v2 API has), import_transform.c (what a person's own program makes of it),
- * import_state.c and import_store.c (v3), import_keys.c (names and keys), import_memory.c. */
+/* Private to `etcd-usher import-v2`: import_v2.c (the command), import_pass.c (plans and applies one pass),
+ * import_tree.c (reads the v2 API), import_transform.c (runs the user's transformer), import_state.c and import_store.c
+ * (the v3 side), import_keys.c (key helpers) and import_memory.c (memory limits). */
 #ifndef USHER_IMPORT_IMPORT_PARTS_H
 #define USHER_IMPORT_IMPORT_PARTS_H
 
@@ -10,16 +10,16 @@
 #include "usher/core/import/import_decision.h"
 #include "usher/operate/admin.h"
 
-/* Where the notes lie in v3, until the import has ended: this key says how it was begun, PLACE/KEY that a key was
- * brought there, and how it was then. */
+/* The v3 prefix of the progress records, which exist until the import completes. The key itself is the claim key, and
+ * holds the import's flags. PREFIX/KEY records that KEY was copied, and its digest at that time. */
 #define IMPORT_PLACE "etcd-usher/import-v2"
-/* COMPLETED/DIGEST remains after an import has ended. DIGEST identifies its flags, and the value is the last index of
- * the v2 API that it covers. It sorts after the notes, because older releases reject unknown keys among those. */
+/* COMPLETED/DIGEST remains after an import has completed. DIGEST identifies its flags, and the value is the last v2
+ * index that it covers. It sorts after the progress records, because older releases reject unknown keys among those. */
 #define IMPORT_COMPLETED "etcd-usher/imported-v2"
 enum { IMPORT_COMPLETED_KEY_BYTES = sizeof IMPORT_COMPLETED "/0123456789abcdef" };
 enum { IMPORT_HOW_BYTES = 4 * PATH_BYTES };
 
-/* A key by the name that it gets in v3. */
+/* The name of a key in v3. */
 struct import_name {
     char *text;
     size_t bytes;
@@ -37,13 +37,13 @@ struct import_key {
     struct import_name name;
     uint64_t value_offset; /* in the tree's `values`; UINT64_MAX = omitted */
     size_t value_bytes;
-    int64_t ttl_s;   /* when the tree was read; 0 = it stays */
-    uint64_t digest; /* of its value and its end: another one means that there is something to do */
+    int64_t ttl_s;   /* at the time the tree was read; 0 = no expiry */
+    uint64_t digest; /* of its value and expiry; if it changes, the key must be written again */
 };
 
-/* All that the v2 API has, hidden keys aside, in the order of the names. */
+/* All v2 keys except hidden ones, sorted by name. */
 struct import_tree {
-    uint64_t index;            /* of the last change that is surely in it */
+    uint64_t index;            /* v2 index of the last change that is certainly included */
     uint64_t last_write_index; /* the highest modifiedIndex of the keys below --prefix */
     int64_t read_at_ms;
     size_t count, capacity;
@@ -51,60 +51,60 @@ struct import_tree {
     struct import_arena names;
     struct import_spool values;
     struct import_usage usage;
-    bool omits_noted; /* the notes are current, and values that match their note are not needed */
+    bool omits_noted; /* the progress records are current, so values that match their record are not stored */
 };
 
 struct import_note {
     struct import_name name;
     uint64_t digest, revision;
-    bool is_adopted; /* v3 had the value before it was written */
+    bool is_adopted; /* v3 already had this value, so the import did not write it */
 };
-#define IMPORT_ADOPTED " adopted" /* follows its digest then */
+#define IMPORT_ADOPTED " adopted" /* follows the digest in the record of such a key */
 
 struct import_notes {
-    uint64_t begun; /* the revision of the key that says how; 0 = no import is under way */
+    uint64_t begun; /* revision of the claim key; 0 = no import is in progress */
     char how[IMPORT_HOW_BYTES];
     size_t count, capacity;
-    struct import_note *notes; /* in the order of the names */
+    struct import_note *notes; /* sorted by name */
     struct import_arena names;
     struct import_usage usage;
 };
 
 struct import {
     struct order *order;
-    char address[URL_BYTES]; /* of the member that is asked for everything */
+    char address[URL_BYTES]; /* of the member that gets all requests */
     uint64_t memory_limit_bytes;
     struct import_tree tree;
     struct import_notes notes;
-    /* The revision of the key that says how, since this process wrote it. Whoever comes later writes it anew, and from
-     * then on nothing that this one does counts: what it read may be older than what the other one has written. 0 = not
-     * yet. */
+    /* The revision at which this process wrote the claim key; 0 = not yet. A later process rewrites that key, and all
+     * further transactions of this one then fail, because what it read may be older than what the other has written. */
     uint64_t claim;
     uint64_t completed_index; /* not 0: an import with these flags has already ended, at this index of the v2 API */
 };
 
-/* -1, 0, 1: in the order of etcd. */
+/* Compares like memcmp(), in etcd's key order. */
 int import_name_compare(const struct import_name *a, const struct import_name *b);
-/* `array` of `count` with room for one more; it may move. NULL: no memory, and it stays where it is. */
+/* Returns `array`, possibly reallocated, with capacity for one element more than `count`. Returns NULL without memory;
+ * `array` then stays valid. */
 void *import_grow(void *array, size_t count, size_t *capacity, size_t size);
 uint64_t import_digest(uint64_t seed, const char *bytes, size_t count);
 bool import_is_below(const struct import_name *name, const char *prefix);
 enum { IMPORT_NAMES_SHOWN = 3 };
-/* A reason's sentence, the names that it is about, and what to do: exit = REFUSED. Returns false. */
+/* Sets err to the reason's message, the affected keys and the remedy, with exit REFUSED. Returns false. */
 bool import_refuse(enum reason reason, const struct import_name *names, size_t count, struct usher_error *err);
 
-/* The index of the last change, by a quorum read at this member, which has applied all before it from then on. False
- * with exit REFUSED: it has no v2 API. */
+/* Reads the current v2 index with a quorum read, after which this member has applied all changes up to it. Fails with
+ * exit REFUSED if the member does not serve the v2 API. */
 USHER_MUST_CHECK bool import_read_index(const struct import *import, uint64_t *out_index, struct usher_error *err);
-/* `omits_noted`: see struct import_tree. */
+/* Reads all v2 keys into import->tree. For `omits_noted`, see struct import_tree. */
 USHER_MUST_CHECK bool import_read_tree(struct import *import, bool omits_noted, struct usher_error *err);
 void import_tree_done(struct import_tree *tree);
 
-/* A part of the tree: what a node is worth for the keys made of it. */
+/* The properties of a v2 node that apply to the keys derived from it. */
 struct import_node {
-    uint64_t modified; /* the index of its last change; a directory that came with its first key has the same */
+    uint64_t modified; /* its modifiedIndex, which a directory shares with the key that created it */
     int64_t ttl_s;
-    uint64_t end; /* digest of when it ends; the same as long as it does not move */
+    uint64_t end; /* digest of its expiration time; constant unless that time changes */
     /* With --transformer: where its JSON is in the list's `texts`. 0 bytes = it is not imported. */
     uint64_t text_offset;
     size_t text_bytes;
@@ -132,10 +132,8 @@ void import_nodes_done(struct import_nodes *list);
  * modifiedIndex expires with that node. Afterwards the list is good only for import_nodes_done(). */
 USHER_MUST_CHECK bool import_transform(struct import *import, struct import_nodes *list, struct usher_error *err);
 
-/* --- v3
- * ------------------------------------------------------------------------------------------------------------------------------------
- */
-/* One transaction, as the JSON of two lists. */
+/* --- The v3 API --- */
+/* One transaction, as the JSON of its comparisons and its operations. */
 struct import_batch {
     struct bounded_text conditions, steps;
     size_t count;
@@ -146,7 +144,7 @@ void import_batch_init(struct import_batch *batch);
 void import_batch_done(struct import_batch *batch);
 void import_batch_reset(struct import_batch *batch);
 bool import_batch_is_full(const struct import_batch *batch, size_t more_bytes);
-/* `is_note`: of the note about this key. */
+/* Adds a comparison of the key's mod_revision. With `is_note`, it applies to the key's progress record. */
 void import_if_revision(struct import_batch *batch, bool is_note, const struct import_name *name, uint64_t revision);
 void import_get(struct import_batch *batch, const struct import_name *name);
 void import_put(struct import_batch *batch, const struct import_pair *pair, int64_t lease);
@@ -157,12 +155,13 @@ USHER_MUST_CHECK bool import_if_value(struct import_batch *batch, const struct i
                                       const struct import_key *key, struct usher_error *err);
 void import_put_note(struct import_batch *batch, const struct import_name *name, const char *text);
 void import_delete(struct import_batch *batch, bool is_note, const struct import_name *name);
-/* *out_is_done: all conditions held, and so the steps were taken. `out_reply_or_null`: json_decref() it. */
+/* Sends the transaction. *out_is_done is true if all comparisons held and the operations were applied. The caller
+ * releases the reply with json_decref(). */
 USHER_MUST_CHECK bool import_run(const struct import *import, struct import_batch *batch, bool *out_is_done,
                                  json_t **out_reply_or_null, struct usher_error *err);
 USHER_MUST_CHECK bool import_ask(const struct import *import, const char *path, const char *body, json_t **out_reply,
                                  struct usher_error *err);
-/* A lease that ends in so many seconds, at the earliest. */
+/* Grants a lease that lasts at least `ttl_s` seconds. */
 USHER_MUST_CHECK bool import_grant(const struct import *import, int64_t ttl_s, int64_t *out_lease,
                                    struct usher_error *err);
 
@@ -170,32 +169,29 @@ USHER_MUST_CHECK bool import_read_notes(struct import *import, struct usher_erro
 void import_completed_key(const char *how, char out[IMPORT_COMPLETED_KEY_BYTES]);
 /* Sets `completed_index`. */
 USHER_MUST_CHECK bool import_read_completed(struct import *import, const char *how, struct usher_error *err);
-/* All of them, in one step: the import has ended. */
+/* Adds one operation that deletes the claim key and all progress records, which ends the import. */
 void import_delete_notes(struct import_batch *batch);
 void import_notes_done(struct import_notes *notes);
 
-/* --- all of it
- * -----------------------------------------------------------------------------------------------------------------------------
- */
+/* --- Passes --- */
 struct import_counts {
-    size_t wanted; /* by the v2 API */
+    size_t wanted; /* keys in the v2 API */
     size_t written, adopted, deleted;
     int64_t took_ms;
-    size_t kept;         /* gone from the v2 API, and left in v3 */
-    size_t theirs_kept;  /* the same, since v3's own clients wrote them */
-    size_t same, theirs; /* import_verify(): equal byte for byte; written or deleted by v3's own clients since it was
-                            brought there */
-    bool is_disturbed;   /* somebody wrote in between: some of it is still to do */
+    size_t kept;         /* deleted in v2, but kept in v3 */
+    size_t theirs_kept;  /* likewise, because v3 clients wrote them */
+    size_t same, theirs; /* from import_verify(): identical; changed or deleted by v3 clients since the copy */
+    bool is_disturbed;   /* a concurrent write interfered, so work remains */
     bool is_taken_over;  /* another run has the claim, or has ended the import */
 };
 
-/* Brings v3 to what the v2 API has now; with --dry-run it only counts. Before anything is written, all of it is looked
- * at. `how`: the flags that decide where keys go. */
+/* Updates v3 to match the current v2 keys; with --dry-run it only counts. All keys are checked before anything is
+ * written. `how` holds the flags that determine the v3 keys. */
 USHER_MUST_CHECK bool import_pass(struct import *import, const char *how, struct import_counts *out_counts,
                                   struct usher_error *err);
 /* Compares every key of the last pass. */
 USHER_MUST_CHECK bool import_verify(struct import *import, struct import_counts *out_counts, struct usher_error *err);
-/* Replaces all notes with the record of completion. *out_is_done false: another run has the claim. */
+/* Replaces all progress records with the completion record. *out_is_done is false if another run has the claim. */
 USHER_MUST_CHECK bool import_end(const struct import *import, const char *how, bool *out_is_done,
                                  struct usher_error *err);
 /* False: another run has the claim, or has ended the import. */

@@ -1,5 +1,5 @@
-/* One pass of `etcd-usher import-v2`: what the v2 API has, what v3 has, and what is missing between them. It remembers
- * nothing: the first pass, one after a kill, and the last one are the same. */
+/* One pass of `etcd-usher import-v2`: compares v2 with v3, and applies the differences. Its state is all in v3, so
+ * the first pass, a pass after a crash and the last pass all work the same way. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,12 +8,12 @@
 #include "import_parts.h"
 #include "usher/util/text_parts.h"
 
-/* A key that is not as its note says. */
+/* A key that differs from its progress record. */
 struct step {
-    const struct import_key *key;   /* NULL = the v2 API has it no more */
-    const struct import_note *note; /* NULL = there is none */
+    const struct import_key *key;   /* NULL = deleted in v2 */
+    const struct import_note *note; /* NULL = none */
     const struct import_name *name;
-    uint64_t revision; /* in v3; 0 = it is not there */
+    uint64_t revision; /* in v3; 0 = absent */
     enum tri is_same;
     enum import_action action;
 };
@@ -23,8 +23,7 @@ struct steps {
     size_t count, capacity;
 };
 
-/* --- what is not as it should be
- * ----------------------------------------------------------------------------------------------------------- */
+/* --- Finding the differences --- */
 static bool add_step(struct steps *steps, const struct import_key *key, const struct import_note *note,
                      struct usher_error *err)
 {
@@ -37,7 +36,7 @@ static bool add_step(struct steps *steps, const struct import_key *key, const st
     return true;
 }
 
-/* Both lists are in the same order. `wants_all`: also those that are as they should be. */
+/* Merges the two sorted lists. `wants_all` also includes the keys that match their progress record. */
 static bool find_steps(const struct import *import, bool wants_all, struct steps *steps, struct usher_error *err)
 {
     const struct import_tree *tree = &import->tree;
@@ -58,9 +57,7 @@ static bool find_steps(const struct import *import, bool wants_all, struct steps
     return true;
 }
 
-/* --- what v3 has
- * ---------------------------------------------------------------------------------------------------------------------------
- */
+/* --- Reading v3 --- */
 static bool take_revisions(const json_t *reply, struct step *steps, size_t count, struct usher_error *err)
 {
     const json_t *responses = json_object_get(reply, "responses");
@@ -108,8 +105,8 @@ static bool compare_one(const struct import *import, struct import_batch *batch,
     return true;
 }
 
-/* etcd compares, byte for byte: many at once, and one by one only where they are not all the same. `wants`: whose value
- * is asked for. */
+/* Lets etcd compare the values of the steps that `wants` selects: in batches, and one by one only if a batch has a
+ * difference. */
 static bool compare_values(const struct import *import, struct steps *steps, bool (*wants)(const struct step *step),
                            struct usher_error *err)
 {
@@ -141,9 +138,7 @@ static bool compare_values(const struct import *import, struct steps *steps, boo
     return is_read;
 }
 
-/* --- what is to be done
- * --------------------------------------------------------------------------------------------------------------------
- */
+/* --- Planning --- */
 static enum import_action decide(const struct step *step)
 {
     struct import_facts facts = {
@@ -175,8 +170,8 @@ static bool refuse_others(const struct steps *steps, struct usher_error *err)
     return count == 0 || import_refuse(REASON_IMPORT_OTHER_VALUE, names, count, err);
 }
 
-/* etcd looks at a request's size before it looks at the conditions: one that never hold shows whether the largest value
- * fits. */
+/* etcd checks a request's size before its comparisons, so a transaction whose comparison never holds shows whether the
+ * largest value fits. */
 static bool try_largest(const struct import *import, const struct steps *steps, struct usher_error *err)
 {
     const struct import_name place = {IMPORT_PLACE, strlen(IMPORT_PLACE)};
@@ -200,7 +195,7 @@ static bool try_largest(const struct import *import, const struct steps *steps, 
     return import_refuse(REASON_IMPORT_TOO_LARGE, &largest->name, 1, err);
 }
 
-/* Somebody who cleans up in v2 before the import has ended must not lose what was brought to v3. */
+/* A user who clears v2 before the import has completed must not lose the keys that were copied to v3. */
 static bool spare_most(const struct import *import, struct steps *steps, size_t *out_kept, struct usher_error *err)
 {
     struct import_name name = {0};
@@ -232,10 +227,8 @@ static bool plan(const struct import *import, struct steps *steps, size_t *out_k
     return spare_most(import, steps, out_kept, err) && refuse_others(steps, err) && try_largest(import, steps, err);
 }
 
-/* --- doing it
- * ------------------------------------------------------------------------------------------------------------------------------
- */
-/* Keys that end in the same second share a lease, for the length of a pass. */
+/* --- Writing --- */
+/* Within a pass, keys that expire in the same second share a lease. */
 struct leases {
     struct {
         int64_t ttl_s, id;
@@ -292,7 +285,7 @@ static bool add_to_batch(const struct import *import, struct import_batch *batch
     return true;
 }
 
-/* Writes the key that says how; all other writes have it as a condition. */
+/* Writes the claim key. All other writes are conditional on its revision. */
 static bool claim(struct import *import, const char *how, bool *out_is_done, struct usher_error *err)
 {
     const struct import_pair key = {
@@ -352,7 +345,7 @@ static bool carry_out(struct import *import, const struct steps *steps, struct i
     return is_run;
 }
 
-/* True: the notes are ours to go by. */
+/* Returns true if this run may act on the progress records that it has read. */
 static bool may_go_on(struct import *import, const char *how, struct import_counts *counts, struct usher_error *err)
 {
     uint64_t begun = import->notes.begun;
@@ -370,7 +363,7 @@ static bool may_go_on(struct import *import, const char *how, struct import_coun
     counts->is_taken_over = import->claim != 0 && begun != import->claim;
     if (import->claim != 0 || begun == 0 || import->order->settings->is_dry_run)
         return !counts->is_taken_over;
-    counts->is_disturbed = claim(import, how, &is_done, err); /* what was read before that may be old */
+    counts->is_disturbed = claim(import, how, &is_done, err); /* what was read before the claim may be outdated */
     return false;
 }
 
@@ -387,8 +380,8 @@ static bool write_all(struct import *import, const char *how, const struct steps
     return !is_claimed || carry_out(import, steps, counts, err);
 }
 
-/* While this run follows changes, only it writes notes. So it can read them first, and need not copy the unchanged
- * values to disk in every pass. The final comparison needs all values. */
+/* While this run follows changes, only it writes progress records. So it can read them first, and need not copy the
+ * unchanged values to disk in every pass. The final comparison needs all values. */
 static bool read_tree_and_notes(struct import *import, struct usher_error *err)
 {
     if (import->claim != 0 && !import->order->settings->writers_moved)
@@ -409,8 +402,8 @@ bool import_pass(struct import *import, const char *how, struct import_counts *o
     out_counts->wanted = import->tree.count;
     if (import->claim == 0 && import->notes.begun == 0 && !import_read_completed(import, how, err))
         return false;
-    if (import->completed_index !=
-        0) /* without the notes, a key that a v3 client deleted would look as if it had never been copied */
+    /* Without the progress records, a key that a v3 client deleted would look as if it had never been copied. */
+    if (import->completed_index != 0)
         return true;
     if (!may_go_on(import, how, out_counts, err))
         return out_counts->is_disturbed || out_counts->is_taken_over;
@@ -424,9 +417,7 @@ bool import_pass(struct import *import, const char *how, struct import_counts *o
     return is_done;
 }
 
-/* --- the end
- * -------------------------------------------------------------------------------------------------------------------------------
- */
+/* --- Completion --- */
 static bool is_wanted(const struct step *step) { return step->key != NULL; }
 static bool is_other(const struct step *step) { return step->key != NULL && step->is_same == TRI_NO; }
 
@@ -486,7 +477,7 @@ bool import_is_ours(const struct import *import)
     import_batch_init(&batch);
     import_if_revision(&batch, false, &place, import->claim);
     if (!import_run(import, &batch, &is_ours, NULL, &(struct usher_error){0}))
-        is_ours = true; /* nobody said that it is not */
+        is_ours = true; /* a failed call does not show that the claim was lost */
     import_batch_done(&batch);
     return is_ours;
 }

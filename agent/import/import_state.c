@@ -1,4 +1,4 @@
-/* What `etcd-usher import-v2` remembers: all of it lies in v3, beside the keys. */
+/* The persistent state of `etcd-usher import-v2`, all of which is stored in v3 beside the imported keys. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 #include "usher/util/base64.h"
 #include "usher/util/text_parts.h"
 
-enum { PAGE = 1000, NAME_MOST_BYTES = 2 * 1024 * 1024 /* more than a key can have */ };
+enum { PAGE = 1000, NAME_MOST_BYTES = 2 * 1024 * 1024 /* more than any key */ };
 static const char first_key[] = IMPORT_PLACE, behind_all[] = IMPORT_PLACE "0"; /* '0' follows '/' */
 
 void import_notes_done(struct import_notes *notes)
@@ -18,7 +18,8 @@ void import_notes_done(struct import_notes *notes)
     *notes = (struct import_notes){0};
 }
 
-/* NULL: it is none, or there is no memory. A zero byte follows it. */
+/* Decodes base64 into a zero-terminated buffer that the caller frees. Returns NULL if it is invalid, or without
+ * memory. */
 static char *decode(const json_t *value, size_t *out_bytes)
 {
     size_t length = json_string_length(value);
@@ -69,7 +70,7 @@ static bool take(struct import_notes *notes, const char *key, size_t key_bytes, 
     return true;
 }
 
-/* False: one of them cannot be read. */
+/* Returns false if an entry cannot be parsed. */
 static bool take_page(struct import_notes *notes, const json_t *page)
 {
     const json_t *entry;
@@ -90,7 +91,7 @@ static bool take_page(struct import_notes *notes, const json_t *page)
     return true;
 }
 
-/* From the key that follows the last one that is known. */
+/* Builds the range request for the page after the last known record. */
 static bool write_question(const struct import_notes *notes, struct bounded_text *out)
 {
     const struct import_note *last = notes->count > 0 ? &notes->notes[notes->count - 1] : NULL;

@@ -1,5 +1,5 @@
-/* The v3 side of `etcd-usher import-v2`: transactions in etcd's own JSON. All that is written here compares first, so
- * that a call that is sent twice does no harm. */
+/* The v3 side of `etcd-usher import-v2`: transactions in etcd's JSON format. Every write is conditional, so a request
+ * that is sent twice is harmless. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,8 +10,7 @@
 
 enum { CALL_MS = 10 * 1000, BODY_BYTES = 32 * 1024 * 1024 };
 
-/* --- the words of a transaction
- * ------------------------------------------------------------------------------------------------------------ */
+/* --- Comparisons and operations --- */
 static void add_name(struct bounded_text *text, bool is_note, const struct import_name *name)
 {
     struct bounded_text whole;
@@ -19,7 +18,7 @@ static void add_name(struct bounded_text *text, bool is_note, const struct impor
     bounded_text_init(&whole, BODY_BYTES);
     (void)bounded_text_add_c(&whole, is_note ? IMPORT_PLACE "/" : "");
     if (bounded_text_add(&whole, name->text, name->bytes))
-        (void)base64_add(text, whole.data, whole.length_bytes); /* import_run() looks whether all is there */
+        (void)base64_add(text, whole.data, whole.length_bytes); /* import_run() checks for overflow */
     else
         text->overflowed = true;
     bounded_text_done(&whole);
@@ -99,9 +98,7 @@ void import_delete(struct import_batch *batch, bool is_note, const struct import
     (void)bounded_text_add_c(&batch->steps, "\"}}");
 }
 
-/* --- a transaction
- * -------------------------------------------------------------------------------------------------------------------------
- */
+/* --- Transactions --- */
 void import_batch_init(struct import_batch *batch)
 {
     *batch = (struct import_batch){0};

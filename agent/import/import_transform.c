@@ -1,5 +1,5 @@
-/* A person's own program, by the contract of `etcdctl migrate`. It gets all nodes each time, and what it makes of them
- * counts only when it has ended well. */
+/* Runs the user's --transformer, with the protocol of `etcdctl migrate`. It gets all nodes in every pass, and its
+ * output is used only if it exits successfully. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,9 +13,7 @@
 
 enum { PAIRS_BYTES = 1024 * 1024 * 1024, LOOK_MS = 20, LENGTH_BYTES = 8, SHOWN_BYTES = 500, LONG_MS = 10 * 1000 };
 
-/* --- what goes in
- * --------------------------------------------------------------------------------------------------------------------------
- */
+/* --- Input --- */
 bool import_nodes_reserve(const struct import *import, struct import_nodes *list, size_t *out_index,
                           struct usher_error *err)
 {
@@ -30,7 +28,7 @@ bool import_nodes_reserve(const struct import *import, struct import_nodes *list
     return import_usage_fits(&list->usage, import->memory_limit_bytes, err);
 }
 
-/* The root gets its name. free() the text; NULL without memory. */
+/* Serializes a node, adding the key "/" to the root. The caller frees the text. Returns NULL without memory. */
 static char *dump_node(const json_t *node)
 {
     json_t *named = json_copy((json_t *)node);
@@ -89,16 +87,15 @@ static bool write_input(struct import_nodes *list, struct import_spool *input, s
            (lseek(input->fd, 0, SEEK_SET) == 0 || usher_error_errno(err, errno, "cannot rewind a temporary file"));
 }
 
-/* --- what comes out
- * ------------------------------------------------------------------------------------------------------------------------
- */
+/* --- Output --- */
 static int compare_nodes(const void *a, const void *b)
 {
     uint64_t x = ((const struct import_node *)a)->modified, y = ((const struct import_node *)b)->modified;
     return (x > y) - (x < y);
 }
 
-/* One node an index: of a key and the directory that came with it the one that ends first, which is the key. */
+/* Keeps one node per index. Of a key and the directory created with it, it keeps the one that expires first, which is
+ * the key. */
 static size_t sort_nodes(struct import_node *nodes, size_t count)
 {
     size_t kept = 0;
@@ -185,9 +182,7 @@ static bool read_pairs(struct import *import, const struct import_nodes *list, c
     return is_taken;
 }
 
-/* --- the program
- * ---------------------------------------------------------------------------------------------------------------------------
- */
+/* --- The process --- */
 static bool failed(const struct order *order, const struct child *child, struct usher_error *err)
 {
     size_t from = child->errors_bytes > SHOWN_BYTES ? child->errors_bytes - SHOWN_BYTES : 0;
@@ -224,7 +219,7 @@ static bool output_fits(const struct import *import, struct transformer_files *f
     return import_usage_fits(&usage, import->memory_limit_bytes, err);
 }
 
-/* False if its output does not fit; it has ended either way. */
+/* Returns false if the output does not fit. The transformer has exited in either case. */
 static bool await_end(const struct import *import, struct child *child, struct transformer_files *files,
                       struct usher_error *err)
 {
@@ -263,8 +258,8 @@ static bool run_program(const struct import *import, struct transformer_files *f
     return did_well;
 }
 
-/* A program that fails without a word has made nothing, too, and every key that it made before would be deleted in v3.
- */
+/* A transformer that fails silently also produces no keys, and all keys from its earlier runs would then be deleted in
+ * v3. */
 static bool has_made_keys(size_t values, const struct import_tree *tree, struct usher_error *err)
 {
     if (tree->count > 0 || values == 0)

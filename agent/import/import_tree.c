@@ -1,5 +1,5 @@
-/* What the v2 API has. It is read whole each time, and never by its watch: that keeps silent about a TTL that is
- * refreshed, and has forgotten all but the last 1000 changes when somebody comes back late. */
+/* Reads the v2 keys. Each pass reads the whole tree instead of using a v2 watch, because a watch does not report TTL
+ * refreshes, and has only the last 1000 changes for a client that reconnects late. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,17 +10,15 @@
 
 enum { INDEX_MS = 10 * 1000, TREE_MS = 5 * 60 * 1000, SHOWN_NAME_BYTES = 201 };
 
-/* --- reading
- * -------------------------------------------------------------------------------------------------------------------------------
- */
-/* Its own words: {"errorCode":300,"message":"Raft Internal Error","cause":"etcdserver: request timed out","index":7}.
- */
+/* --- Requests --- */
+/* A v2 error looks like {"errorCode":300,"message":"Raft Internal Error","cause":"etcdserver: request timed
+ * out","index":7}. */
 static bool not_read(const struct plain_answer *answer, const json_t *reply, struct usher_error *err)
 {
     const char *message = json_string_value(json_object_get(reply, "message")),
                *cause = json_string_value(json_object_get(reply, "cause"));
 
-    if (answer->status == 404 && message == NULL) /* a path that nobody serves */
+    if (answer->status == 404 && message == NULL) /* the path is not served at all */
         return import_refuse(REASON_IMPORT_V2_OFF, NULL, 0, err);
     if (answer->status == 401 || answer->status == 403) {
         usher_error_set(err,
@@ -34,7 +32,7 @@ static bool not_read(const struct plain_answer *answer, const json_t *reply, str
                            message != NULL ? message : bounded_text_c(&answer->text), cause != NULL ? cause : "");
 }
 
-/* A key that is not there: "Key not found" comes with the index, too. */
+/* Requests a key that does not exist: the "Key not found" error also contains the index. */
 bool import_read_index(const struct import *import, uint64_t *out_index, struct usher_error *err)
 {
     const struct world *world = import->order->world;
@@ -56,9 +54,7 @@ bool import_read_index(const struct import *import, uint64_t *out_index, struct 
     return is_read;
 }
 
-/* --- from nodes to keys
- * --------------------------------------------------------------------------------------------------------------------
- */
+/* --- Converting nodes to keys --- */
 /* The response is one consistent copy of the store, and is processed node by node while it arrives. */
 struct reading {
     struct import *import;
@@ -75,7 +71,7 @@ struct reading {
     } directories[V2_STREAM_DEPTH_MAX + 1]; /* the open ones; [0] is zeroed, above the root */
 };
 
-/* A key goes with its directory: the first end counts. */
+/* A key expires with its directory, so the earliest expiry applies. */
 static struct import_node describe(const json_t *json, const struct import_node *above)
 {
     struct import_node node = {.modified = (uint64_t)json_integer_value(json_object_get(json, "modifiedIndex")),
@@ -87,7 +83,7 @@ static struct import_node describe(const json_t *json, const struct import_node 
     if (expiration == NULL)
         return node;
     if (node.ttl_s == 0 || own_s < node.ttl_s)
-        node.ttl_s = own_s > 0 ? own_s : -1; /* it has ended, and goes with the next half second */
+        node.ttl_s = own_s > 0 ? own_s : -1; /* already expired; etcd deletes it within half a second */
     node.end = import_digest(node.end, json_string_value(expiration), json_string_length(expiration));
     return node;
 }
@@ -217,8 +213,9 @@ static bool check_response(const struct reading *reading, const struct plain_ans
     return false;
 }
 
-/* From this member's memory: what a quorum had a moment ago it has applied, too, and nobody else waits. The last time
- * it is a quorum read, for which all members stop for a moment: a proxy may lead each question to another member. */
+/* Normally a local read, which delays no other member: this one has applied everything up to the preceding quorum read.
+ * With --writers-moved it is a quorum read, which briefly stalls all members, because a proxy may route each request to
+ * a different member. */
 static bool read_keys(struct reading *reading, struct usher_error *err)
 {
     static const char path[] = "/v2/keys/?recursive=true&sorted=true",

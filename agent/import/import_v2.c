@@ -1,6 +1,6 @@
-/* `etcd-usher import-v2`: the keys of the old v2 API go into v3 while clients write. It begins when all members agree,
- * follows until somebody says that no client writes through v2 any more (--writers-moved), and then compares every key.
- */
+/* `etcd-usher import-v2`: copies the v2 keys to v3 while clients write. It starts when all members agree, follows
+ * changes until the user confirms that no client writes through v2 any more (--writers-moved), and then compares every
+ * key. */
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,26 +9,25 @@
 #include "import_parts.h"
 #include "usher/util/text_parts.h"
 
-/* Under a busy client a pass takes a quarter of the time at the most: each one reads all that the v2 API has. */
+/* Each pass reads all v2 keys, so the pauses limit passes to a quarter of the time under constant writes. */
 enum { PAUSE_MS = 1000, PAUSE_TIMES = 3, SAY_EVERY_MS = 60 * 1000 };
 enum { MMAP_FROM_BYTES = 1024 * 1024 };
 
-/* --- whom to ask
- * ---------------------------------------------------------------------------------------------------------------------------
- */
+/* --- Choosing a member --- */
 static struct order_decision await_members(struct order *order, void *self)
 {
     return import_awaits(&order->usher.view, self);
 }
 
-/* Behind another address there may be several members. */
+/* Any other address may be a load balancer for several members. */
 static bool is_members_own(const struct cluster_view *view, const struct endpoint_view *endpoint)
 {
     const struct member *member = member_list_find(&view->list, endpoint->member);
     return member != NULL && url_list_contains(&member->client_urls, endpoint->address);
 }
 
-/* Does this one serve the v2 API? If not, err says why; who is away for a moment may be the one that does. */
+/* Returns true if this member serves the v2 API. Otherwise sets err, preferring a transient error to a refusal: a
+ * member that is briefly unavailable may be the one that serves it. */
 static bool try_member(struct import *import, const struct endpoint_view *endpoint, struct usher_error *err)
 {
     struct usher_error problem = {0};
@@ -42,7 +41,7 @@ static bool try_member(struct import *import, const struct endpoint_view *endpoi
     return false;
 }
 
-/* The first one that does. */
+/* Chooses the first member that serves the v2 API, preferring advertised client URLs. */
 static bool choose_member(struct import *import, struct usher_error *err)
 {
     const struct cluster_view *view = &import->order->usher.view;
@@ -58,8 +57,7 @@ static bool choose_member(struct import *import, struct usher_error *err)
     return err->text[0] != '\0' ? false : usher_error_set(err, "no member responds with a quorum");
 }
 
-/* --- a pass that is tried until it is done
- * ------------------------------------------------------------------------------------------------- */
+/* --- Retrying a pass --- */
 struct patience {
     struct deadline by;
     char said[ERROR_TEXT_BYTES];
@@ -71,7 +69,8 @@ static bool may_go_on(const struct order *order, const struct patience *patience
            !deadline_is_over(order->ends_by);
 }
 
-/* What failed may pass: another member is asked. False: nothing more is to be tried, and err says why. */
+/* The failure may be transient, so this waits and chooses a member again. Returns false, with err set, if no retry is
+ * possible. */
 static bool try_elsewhere(struct import *import, struct patience *patience, struct usher_error *err)
 {
     struct order *order = import->order;
@@ -114,9 +113,7 @@ static bool pass(struct import *import, const char *how, struct deadline by, str
            usher_error_set(err, "the import kept conflicting with other clients that write the same v3 keys");
 }
 
-/* --- following
- * -----------------------------------------------------------------------------------------------------------------------------
- */
+/* --- Following changes --- */
 static bool is_stopped(const struct order *order)
 {
     return order->world->is_stopping(order->world->self) || deadline_is_over(order->ends_by);
@@ -173,7 +170,7 @@ static enum usher_exit follow(struct import *import, const char *how, struct ush
         if (import->claim != 0 && !import_is_ours(import))
             return say_taken_over(order);
         if (!import_read_index(import, &index, err) || index != import->tree.index) {
-            if (!pass(import, how, deadline_never(), &counts, err)) /* an outage is waited for */
+            if (!pass(import, how, deadline_never(), &counts, err)) /* waits out an outage */
                 break;
             if (counts.is_taken_over || import->completed_index != 0)
                 return say_taken_over(order);
@@ -216,8 +213,8 @@ static void say_end(const struct order *order, const struct import_counts *found
         found->theirs == 0 ? "" : "; v3 clients have changed or deleted the others since, and those changes were kept");
 }
 
-/* Until a comparison of all keys has no change behind it. A run that follows and was begun after this one has the
- * claim: it is taken back, and that one ends. */
+/* Repeats until no change follows a comparison of all keys. If a following run started later and has the claim, this
+ * run takes the claim back, and the other one exits. */
 static enum usher_exit finish(struct import *import, const char *how, struct usher_error *err)
 {
     struct order *order = import->order;
@@ -235,8 +232,8 @@ static enum usher_exit finish(struct import *import, const char *how, struct ush
             if (!import_end(import, how, &is_ended, err) && !try_elsewhere(import, &patience, err))
                 break;
         }
-        if (is_ended || (is_quiet && import->claim == 0) ||
-            (was_asked && import->notes.begun == 0)) { /* the last: its answer was lost */
+        /* In the last case, the response to import_end() was lost. */
+        if (is_ended || (is_quiet && import->claim == 0) || (was_asked && import->notes.begun == 0)) {
             say_end(order, &found, changes.kept);
             return USHER_EXIT_DONE;
         }
@@ -253,10 +250,8 @@ static enum usher_exit finish(struct import *import, const char *how, struct ush
     return err->exit;
 }
 
-/* --- the order
- * -----------------------------------------------------------------------------------------------------------------------------
- */
-/* The flags that decide where keys go: with others it would be another import. */
+/* --- The command --- */
+/* Formats the flags that determine the v3 keys. Different flags mean a different import. */
 static void write_how(const struct settings *settings, char how[IMPORT_HOW_BYTES])
 {
     const char *prefix = settings->prefix, *transformer = settings->transformer;

@@ -19,11 +19,9 @@ void order_init(struct order *order, const struct settings *settings, const stru
     usher_init(&order->usher, settings, world, store_or_null);
 }
 
-/* --- what is seen
- * ------------------------------------------------------------------------------------------------------------------------
- */
-/* The given endpoints, and our own member where this is its pod or machine; only where nothing is given, whoever
- * listens here. */
+/* --- Polling --- */
+/* Adds the configured endpoints and the local member's client URLs. The local endpoint is used only if there are
+ * none. */
 static void add_given(const struct order *order, struct look_request *request)
 {
     const struct settings *settings = order->settings;
@@ -69,7 +67,8 @@ static struct member_id own_member(const struct order *order)
     return (struct member_id){0};
 }
 
-/* The last look has waited for them. Who is waited for by the order itself gets the whole time again. */
+/* Marks the endpoints that the last poll already waited for in vain. This applies to one poll only, so a member that
+ * the command is waiting for gets the full timeout again. */
 static void note_silent(struct order *order, struct look_request *request)
 {
     const struct cluster_view *last = &order->usher.view;
@@ -94,13 +93,11 @@ void order_look(struct order *order)
         remember_members(order);
     }
     all.wanted = cluster_id_is_known(order->facts.cluster) ? order->facts.cluster : view->cluster;
-    add_given(order, &all); /* the URLs of the list may mean nothing here */
+    add_given(order, &all); /* the member list's URLs may be unreachable from here */
     for (size_t i = 0; i < order->known_count; i++)
         observe_add_address(&all, order->known[i], false);
     if (all.address_count > 0) {
-        add_given(
-            order,
-            &all); /* what a member advertises may lead nowhere from here: old machines call themselves localhost */
+        add_given(order, &all); /* an advertised URL may be unusable: old machines advertise localhost */
         note_silent(order, &all);
         look_at(order, &all, MEMBERS_LOOK_MS);
     }
@@ -121,8 +118,7 @@ void order_look(struct order *order)
     memcpy(order->facts.preferences, order->settings->leader_preferences, sizeof order->facts.preferences);
 }
 
-/* --- whom the words mean
- * ----------------------------------------------------------------------------------------------------------------- */
+/* --- Resolving member arguments --- */
 static void list_members(const struct order *order, const char *word, struct bounded_text *out)
 {
     const struct member_list *list = &order->usher.view.list;
@@ -137,7 +133,7 @@ static void list_members(const struct order *order, const char *word, struct bou
     }
 }
 
-/* An ID is one even when nobody has it (any more): the decision knows what that means. */
+/* An ID is accepted even if no member has it (any longer); the decision handles that case. */
 bool order_find_whom(struct order *order, const char *word, struct usher_error *err)
 {
     struct member_id id = {0};
@@ -162,7 +158,7 @@ bool order_find_whom(struct order *order, const char *word, struct usher_error *
     return false;
 }
 
-/* Once, as soon as there is a list. */
+/* Resolves and checks the arguments once, as soon as there is a member list. */
 static bool find_members(struct order *order, const struct order_kind *kind, struct usher_error *err)
 {
     if (order->was_checked || order->usher.view.live != LIVE_REACHABLE)
@@ -174,9 +170,7 @@ static bool find_members(struct order *order, const struct order_kind *kind, str
     return order->was_checked;
 }
 
-/* --- the steps
- * ---------------------------------------------------------------------------------------------------------------------------
- */
+/* --- Steps --- */
 bool order_took(struct order *order, const struct etcd_answer *answer)
 {
     bool was_told = strncmp(order->refusal, answer->message, sizeof order->refusal) == 0;
@@ -196,8 +190,8 @@ bool order_remove(struct order *order, struct member_id id)
     if (address == NULL)
         return false;
     world->remove(world->self, address, id, deadline_in_ms(WRITE_CALL_MS), &answer);
-    return answer.refusal == REFUSAL_MEMBER_NOT_FOUND ||
-           order_took(order, &answer); /* not found: a call that seemed lost was not */
+    /* Not found: an earlier call succeeded, but its response was lost. */
+    return answer.refusal == REFUSAL_MEMBER_NOT_FOUND || order_took(order, &answer);
 }
 
 static bool move_leader(struct order *order, const struct order_decision *decision)
@@ -267,7 +261,7 @@ static enum usher_exit end(const struct order *order, const struct order_decisio
     return err->exit = exit;
 }
 
-/* The time is over, or somebody said stop. */
+/* Ends the command after a timeout or an interrupt. */
 static enum usher_exit give_up(const struct order *order, const struct order_decision *decision,
                                struct usher_error *err)
 {
@@ -350,7 +344,7 @@ enum usher_exit order_run(struct order *order, const struct order_kind *kind, st
         }
         if (decision.action == ORDER_REFUSE)
             return end(order, &decision, USHER_EXIT_REFUSED, err);
-        /* A new look would take back what was only pretended: nobody can wait upon that. */
+        /* A dry run cannot wait after a simulated step, because a new poll would undo that step. */
         if (deadline_left_ms(by) == 0 || order->world->is_stopping(order->world->self) ||
             (has_pretended && !is_step(decision.action)))
             return give_up(order, &decision, err);
@@ -364,8 +358,8 @@ enum usher_exit order_run(struct order *order, const struct order_kind *kind, st
             order->hurries = true;
             order->waits_for = REASON_UNKNOWN;
         } else {
-            wait_a_moment(order, &decision, &said,
-                          by); /* etcd refuses what passes, too: a voter that is away for less than 5 s */
+            /* Some refusals are transient, as for a voter that has been away for less than 5 s. */
+            wait_a_moment(order, &decision, &said, by);
         }
         poll_members(order, kind);
     }

@@ -1,4 +1,4 @@
-/* What the orders share that only read. */
+/* Helpers for the read-only admin commands. */
 #include "usher/operate/admin.h"
 #include "usher/util/text_parts.h"
 
@@ -43,7 +43,7 @@ enum usher_exit order_explain(const struct order *order, const struct order_deci
 {
     char whom[ORDER_TEXT_BYTES] = "";
 
-    if (order->world->is_stopping(order->world->self)) { /* then nothing was learnt */
+    if (order->world->is_stopping(order->world->self)) { /* an interrupted poll proves nothing */
         usher_error_set(err, "the command was interrupted before it finished");
         return err->exit = USHER_EXIT_FAILED;
     }

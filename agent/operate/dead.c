@@ -4,7 +4,7 @@
 #include "usher/join/observe.h"
 #include "usher/operate/admin.h"
 
-/* One read of the voters' gauges for each. */
+/* Reads the voters' peer metrics once for each unresponsive member. */
 static void read_gauges(const struct order *order, const bool is_silent[MEMBERS_MAX], struct gauge_watch *watches,
                         bool out_is_dead[MEMBERS_MAX])
 {

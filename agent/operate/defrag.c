@@ -1,4 +1,4 @@
-/* `etcd-usher shrink`: the database becomes small, one member after another. */
+/* `etcd-usher defrag`: optionally compacts the history, then defragments the members one at a time. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -7,8 +7,8 @@
 #include "usher/core/operate/defrag_decision.h"
 #include "usher/util/text_parts.h"
 
-/* What is in use is read, written and synced, at a slow disk's pace; what takes longer may still end well
- * (SHRINK_OPEN). */
+/* The timeout allows a slow disk to read, write and sync the data in use. A defragmentation that takes longer may still
+ * succeed (SHRINK_OPEN). */
 enum {
     SLOW_BYTES_PER_MS = 4 * 1000,
     LEAST_MS = 60 * 1000,
@@ -98,15 +98,15 @@ static bool leave_alone(struct order *order, const struct order_decision *decisi
     return true;
 }
 
-/* What will be in use then is not known now. */
+/* The size in use after a compaction cannot be predicted. */
 static void pretend_compaction(struct order *order)
 {
     for (size_t i = 0; i < order->usher.view.endpoint_count; i++)
         order->usher.view.endpoints[i].db_in_use_bytes = 0;
 }
 
-/* All voters are asked, for the room inside each one's file (world.h); the first of them tells the others what is
- * dropped. */
+/* Calls every voter, so that the space is freed inside each one's database file (world.h). The first call replicates
+ * the compaction to the others. */
 static bool compact(struct order *order)
 {
     const struct cluster_view *view = &order->usher.view;
@@ -199,7 +199,7 @@ static void tell_result(const struct order *order, const char *address, int64_t 
                   sizes_text(status.db_size_bytes, 0, sizes), (double)took_ms / 1000);
 }
 
-/* Whatever came back but a yes: it may go on by itself, so the next look is for its answer. */
+/* After any result but success the defragmentation may still be running, so the next poll waits for this member. */
 static bool defragment(struct order *order, const struct order_decision *decision)
 {
     const struct world *world = order->world;

@@ -31,8 +31,8 @@ static json_t *call(const struct maintenance_lock *lock, const struct order *ord
 
     order->world->ask(order->world->self, lock->address, path, body, deadline_in_ms(CALL_MS), &answer);
     response = json_loads(bounded_text_c(&answer.text), 0, NULL);
-    if (answer.status != 200 ||
-        !json_is_object(response)) { /* old versions of etcd answer auth requests without a header */
+    /* Old versions of etcd answer auth requests without a header. */
+    if (answer.status != 200 || !json_is_object(response)) {
         error = json_string_value(
             json_object_get(response, json_object_get(response, "message") != NULL ? "message" : "error"));
         snprintf(out->message, sizeof out->message, "%s: %.120s", path,
@@ -132,8 +132,8 @@ static bool acquire_role(struct maintenance_lock *lock, const struct order *orde
         has_no_lease(lock, order, out))
         return true;
     maintenance_lock_release(lock, order);
-    (void)world->wait(world->self, deadline_in_ms((int64_t)(world->random(world->self) %
-                                                            BACK_OFF_MS))); /* both runs may have yielded */
+    /* Both runs may have yielded. */
+    (void)world->wait(world->self, deadline_in_ms((int64_t)(world->random(world->self) % BACK_OFF_MS)));
     return false;
 }
 
@@ -166,8 +166,8 @@ void maintenance_lock_release(struct maintenance_lock *lock, const struct order 
     struct etcd_answer ignored;
 
     note_leader(lock, order);
-    if (lock->has_lease &&
-        now_ms(order) - lock->since_ms < TTL_MS - CALL_MS) /* later, the lease may be another run's */
+    /* Later, the lease may be another run's. */
+    if (lock->has_lease && now_ms(order) - lock->since_ms < TTL_MS - CALL_MS)
         (void)change(lock, order, "/v3/kv/lease/revoke", "{\"ID\":\"" LEASE_ID "\"}", &ignored);
     if (lock->role[0] != '\0')
         delete_role(lock, order, lock->role);

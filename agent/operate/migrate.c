@@ -1,5 +1,5 @@
-/* `etcd-usher move ...`: the next step of a move, or with --dry-run all of them, for the kubectl plugin. It changes
- * nothing. */
+/* `etcd-usher migrate`: prints the next step of a migration, or all steps with --dry-run, for the kubectl plugin. It
+ * changes nothing. */
 #include "usher/operate/migrate.h"
 
 #include <jansson.h>
@@ -14,7 +14,7 @@
 
 enum { PLAN_STEPS_MAX = 80, SIDE_MAX = 99, LOGIN_POLLS_MAX = 20, LOGIN_POLL_MS = 500, LOGIN_WAIT_MS = 15 * 1000 };
 
-/* "REPLICAS:WHOLE:agent", "REPLICAS:WHOLE:plain" */
+/* Parses "REPLICAS:FULL_SIZE:agent" or "REPLICAS:FULL_SIZE:plain". */
 static bool read_side(const char *text, struct move_side *out)
 {
     char *end;
@@ -61,7 +61,7 @@ static bool read_words(const struct settings *settings, struct move_facts *out, 
     return true;
 }
 
-/* One of the plan alone has neither ID nor URL yet. */
+/* A member that exists only in a dry run's plan has no real ID and no URL. */
 static bool names_member(const struct order *order, struct member_id id)
 {
     const struct member *member = member_list_find(&order->usher.view.list, id);
@@ -85,7 +85,7 @@ static void describe(const struct order *order, const struct move_facts *facts, 
     else if (order->settings->is_dry_run && decision->step == MOVE_WAIT && decision->reason != REASON_MOVE_JOINING)
         snprintf(out, bytes, "%s. The rest of the plan assumes that this is resolved",
                  reason_sentence(decision->reason));
-    else if (decision->reason == REASON_ORDER_NO_QUORUM) /* its sentence says that nothing was changed */
+    else if (decision->reason == REASON_ORDER_NO_QUORUM) /* its usual message says that nothing was changed */
         snprintf(out, bytes, "the cluster has no quorum, or it cannot be reached");
     else if (decision->step == MOVE_REFUSE || decision->reason == REASON_MOVE_SOURCE_AWAY ||
              decision->reason == REASON_MOVE_NOT_HEALTHY)
@@ -100,8 +100,7 @@ static void describe(const struct order *order, const struct move_facts *facts, 
         snprintf(out, bytes, "%s", reason_sentence(decision->reason));
 }
 
-/* The reasons' sentences call the side that is left "old". On the way back that is the one which the user knows as
- * "new". */
+/* The reasons' messages call the site that is being left "old". In a rollback, the user knows that site as "new". */
 static void swap_side_names(char *text)
 {
     for (char *side = strstr(text, " side"); side != NULL; side = strstr(side + 1, " side"))
@@ -145,8 +144,8 @@ static void print(const struct order *order, const struct move_facts *facts, con
     describe(order, facts, decision, text, sizeof text);
     if (names_member(order, decision->member))
         id_to_hex(decision->member.value, member);
-    if (order->settings->output == STATUS_OUTPUT_JSON &&
-        facts->we_are_source) /* plugins that read the text do this themselves */
+    /* Plugins that read the text do this themselves. */
+    if (order->settings->output == STATUS_OUTPUT_JSON && facts->we_are_source)
         swap_side_names(text);
     if (order->settings->output == STATUS_OUTPUT_JSON)
         print_json(order, decision, member, text);
@@ -155,7 +154,7 @@ static void print(const struct order *order, const struct move_facts *facts, con
                   reason_name(decision->reason), text);
 }
 
-/* Silence is never death: this pod alone may not reach them. */
+/* A missing response does not prove that a member is dead: only this pod may be unable to reach it. */
 static void find_dead(const struct order *order, struct move_facts *facts)
 {
     const struct member_list *list = &order->usher.view.list;
@@ -171,7 +170,7 @@ static void find_dead(const struct order *order, struct move_facts *facts)
             facts->dead[facts->dead_count++] = list->members[i].id;
 }
 
-/* Each step is asked of a new process. One that gave up on a slow login would leave the next one to start it again. */
+/* Each step runs in a new process. If one gave up on a slow login, the next would have to start that login again. */
 static void poll_logged_in(struct order *order)
 {
     const struct deadline by = deadline_in_ms(LOGIN_WAIT_MS);

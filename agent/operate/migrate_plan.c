@@ -1,9 +1,9 @@
-/* The whole plan of a move: each step is taken to have worked, on a copy of what was seen. */
+/* Simulates a migration for --dry-run: each step is applied to a copy of the observed state, as if it had succeeded. */
 #include "usher/operate/migrate.h"
 
 enum { NEW_IDS = 0x7f000000 };
 
-/* The last members of the side that leaves, down to `number`. */
+/* Removes the last members of the site that is being left, until `number` remain. */
 static void let_leave(struct order *order, const struct move_facts *facts, size_t number)
 {
     const struct member_list *list = &order->usher.view.list;
@@ -13,7 +13,7 @@ static void let_leave(struct order *order, const struct move_facts *facts, size_
             order_pretend_gone(order, list->members[i].id);
 }
 
-/* Whose pod is gone. */
+/* Marks members of the site that is being left as dead, as if their pods were deleted, until the wait ends. */
 static void let_one_die(struct order *order, struct move_facts *facts)
 {
     const struct member_list *list = &order->usher.view.list;
@@ -48,7 +48,7 @@ static bool add_voter(struct order *order, bool is_in_our_record)
     return true;
 }
 
-/* One more voter on the side that stays: a learner that is promoted, or a new member. */
+/* Adds a voter to the site that stays, by promoting a learner or adding a member. */
 static bool let_join(struct order *order, const struct move_facts *facts)
 {
     struct member_list *list = &order->usher.view.list;

@@ -1,4 +1,4 @@
-/* What an order says to the person who gave it. */
+/* The output of admin commands. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -51,8 +51,7 @@ void order_describe_silence(const struct order *order, char out[ORDER_TEXT_BYTES
     bounded_text_done(&text);
 }
 
-/* --- who does not reach whom: the voters' own gauges tell it
- * ---------------------------------------------------------------------------- */
+/* --- Disconnected members, according to the voters' peer metrics --- */
 static size_t say_who_does_not_reach(const struct order *order, const struct member *to, struct gauge_asked *asked)
 {
     const struct cluster_view *view = &order->usher.view;
@@ -85,8 +84,8 @@ bool order_say_network(const struct order *order)
         said += say_who_does_not_reach(order, to, asked);
         if (to->is_learner || cluster_view_who_answers_as(view, view->cluster, to->id) != NULL)
             continue;
-        order_say(order, "this pod gets no response from %s",
-                  order_describe(order, to->id, whom)); /* the leader may hear it all the same */
+        /* The leader may still receive traffic from it. */
+        order_say(order, "this pod gets no response from %s", order_describe(order, to->id, whom));
         said++;
     }
     free(asked);

@@ -14,9 +14,8 @@
 
 enum { ASK_MS = 3000, ROUND_TRIP_MS = 2000, ROUND_TRIPS = 7, CALLERS_EVERY_MS = 200 };
 
-/* --- what is known of our etcd
- * ------------------------------------------------------------------------------------------------------------ */
-/* By what runs beside us, and over it what a person says. */
+/* --- The local etcd --- */
+/* Reads the flags of the running etcd; --etcd-flags overrides them. */
 static void learn_our_flags(struct preflight *preflight)
 {
     const struct world *world = preflight->order.world;
@@ -82,17 +81,15 @@ static void look_at_certificates(struct preflight *preflight)
     check_peer_file(preflight, FLAG_PEER_AUTHORITY);
 }
 
-/* --- the way to us
- * ------------------------------------------------------------------------------------------------------------------------
- */
-/* A plain question, whatever etcd will speak there: it is our own answer that is waited for. */
+/* --- Reachability of the local peer port --- */
+/* Uses plain HTTP even if etcd will use TLS, because the expected response is from preflight's own listener. */
 static void as_plain(const char *url, char out[URL_BYTES])
 {
     const char *rest = strstr(url, "://");
     snprintf(out, URL_BYTES, "http%.*s", URL_BYTES - 5, rest != NULL ? rest : "");
 }
 
-/* `init` has let our etcd start, which needs the port. */
+/* Returns true if `init` has allowed the local etcd to start, which then needs the port. */
 static bool is_planned(const struct settings *settings)
 {
     enum plan_state state = PLAN_UNKNOWN;
@@ -101,7 +98,7 @@ static bool is_planned(const struct settings *settings)
     return plan_read(settings, &state, &is_new) == PLAN_FILE_READ && state == PLAN_START;
 }
 
-/* Not where the URL leads nowhere, or to a member: that is told already. */
+/* Listens on the peer port. Skipped if the URL does not resolve or leads to a member, which other checks report. */
 static void hold_port(struct preflight *preflight)
 {
     const struct settings *settings = preflight->order.settings;
@@ -132,7 +129,7 @@ static void hold_port(struct preflight *preflight)
                                     : OWN_PORT_ELSEWHERE;
     snprintf(preflight->own_port_text, PROBLEM_BYTES, "%.60s: %.180s", url,
              answer.text[0] != '\0' ? answer.text : "another server responds");
-    (void)world->callers(world->self, preflight->callers, CALLERS_MAX); /* it was us */
+    (void)world->callers(world->self, preflight->callers, CALLERS_MAX); /* discards our own connection */
 }
 
 static size_t started_members(const struct preflight *preflight)
@@ -145,7 +142,7 @@ static size_t started_members(const struct preflight *preflight)
     return count;
 }
 
-/* The plugin has the other side connect when it reads this line. */
+/* When the plugin reads this line, it makes the other site connect. */
 static void announce_port(const struct preflight *preflight)
 {
     const struct settings *settings = preflight->order.settings;
@@ -164,7 +161,8 @@ static void announce_port(const struct preflight *preflight)
     json_decref(event);
 }
 
-/* Until each member's machine may have come, the time is over, a person ends it, or etcd wants the port. */
+/* Waits until as many hosts have connected as there are members, the time is up, the user interrupts, or etcd needs the
+ * port. */
 static void wait_for_callers(struct preflight *preflight, struct deadline end)
 {
     const struct settings *settings = preflight->order.settings;
@@ -191,10 +189,8 @@ static void wait_for_callers(struct preflight *preflight, struct deadline end)
     }
 }
 
-/* --- the members
- * --------------------------------------------------------------------------------------------------------------------------
- */
-struct asked { /* members that are asked at one address each */
+/* --- The members --- */
+struct asked { /* members to query, with one URL each */
     size_t count, member[MEMBERS_MAX];
     const char *url[MEMBERS_MAX];
 };
@@ -214,7 +210,7 @@ static struct asked clients_of(const struct preflight *preflight)
     return asked;
 }
 
-/* Of each the first peer URL that takes a connection. */
+/* Selects each member's first peer URL that accepts a connection. */
 static struct asked peers_of(const struct preflight *preflight)
 {
     const struct usher *usher = &preflight->order.usher;
@@ -256,8 +252,8 @@ static int by_size(const void *a, const void *b)
     return first < second ? -1 : first > second ? 1 : 0;
 }
 
-/* Their versions, which etcd tells from memory: the way alone is measured, and no disk. Who does not answer is not
- * asked again. */
+/* Requests the version, which etcd serves from memory, so that only the network is measured and not the disk. A member
+ * that does not respond is dropped from later rounds. */
 static void ask_round(struct preflight *preflight, struct asked *asked, int64_t (*took_ms)[ROUND_TRIPS],
                       size_t counts[MEMBERS_MAX], bool counts_too)
 {
@@ -279,7 +275,7 @@ static void ask_round(struct preflight *preflight, struct asked *asked, int64_t 
     asked->count = left;
 }
 
-/* The median of a few questions; the first one, which also makes the connection, does not count. */
+/* Takes the median of several round trips. The first one also opens the connection, and is not counted. */
 static void measure(struct preflight *preflight, struct asked asked)
 {
     int64_t took_ms[MEMBERS_MAX][ROUND_TRIPS];
@@ -322,9 +318,7 @@ static void ask_clients(struct preflight *preflight)
     free(how);
 }
 
-/* --- all of it
- * ----------------------------------------------------------------------------------------------------------------------------
- */
+/* --- Running the checks --- */
 static void find_ourselves(struct preflight *preflight)
 {
     const struct usher *usher = &preflight->order.usher;
@@ -335,15 +329,15 @@ static void find_ourselves(struct preflight *preflight)
         preflight->facts.ours = id;
 }
 
-/* Whoever was given, our own etcd where it runs, and each member of the list so far at its client URLs. The given ones
- * stay: the URLs that members advertise may lead nowhere from here, which is to be told. */
+/* Polls the configured endpoints, the local etcd if it runs, and the client URLs of all known members. The configured
+ * endpoints stay included, because the advertised URLs may be unreachable from here, which must be reported. */
 static void ask_everybody(struct preflight *preflight, bool first_barrier_is_enough)
 {
     struct usher *usher = &preflight->order.usher;
     bool is_member = usher->facts.etcd_lives_here == TRI_YES && usher->facts.wal.state == WAL_IDS;
     struct look_request request = {
         .first_barrier_is_enough = first_barrier_is_enough, .includes_own = is_member, .wanted = usher->view.cluster};
-    char(*known)[URL_BYTES] = preflight->order.known; /* the look writes where it reads the list */
+    char(*known)[URL_BYTES] = preflight->order.known; /* copies, because the poll overwrites the member list */
     struct usher_error err = {0};
     size_t count = 0;
 
@@ -361,8 +355,8 @@ static void ask_everybody(struct preflight *preflight, bool first_barrier_is_eno
     leave_believe_voters(&usher->view, (struct member_id){0});
 }
 
-/* `kubectl usher move` asks in a pod that stands where the first member will: it has that one's name and settings, and
- * a volume of its own. */
+/* `kubectl usher migrate` runs preflight in a helper pod that has the first member's name and settings, but its own
+ * volume. */
 static bool is_on_another_volume(const struct world *world)
 {
     struct pod_facts pod = {0};
@@ -380,7 +374,7 @@ static void look(struct preflight *preflight)
     learn_our_flags(preflight);
     observe_join(usher);
     preflight->facts.decision = join_decide(&usher->facts);
-    if (usher->facts.etcd_lives_here == TRI_YES) /* `init` looked no further */
+    if (usher->facts.etcd_lives_here == TRI_YES) /* observe_join() did not poll the cluster */
         ask_everybody(preflight, true);
     if (usher->view.live == LIVE_REACHABLE)
         ask_everybody(preflight, false);

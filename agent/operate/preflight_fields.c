@@ -1,4 +1,4 @@
-/* What stands in {braces} in the tables of findings: names, numbers and URLs of this look. */
+/* Expands the {placeholders} for names, numbers and URLs in the tables of findings. */
 #include <stdio.h>
 #include <string.h>
 
@@ -51,7 +51,7 @@ static void say_client_urls(struct writer *to)
 
 static void say_own_peer_urls(struct writer *to) { add_urls(to, &settings_of(to)->join.peer_urls); }
 
-/* Those of ours that are so far from here. */
+/* Adds the local peer URLs that have this reachability. */
 static void add_own(struct writer *to, enum reach reach)
 {
     const struct url_list *urls = &settings_of(to)->join.peer_urls;
@@ -82,9 +82,7 @@ static void say_own_hosts(struct writer *to)
         }
 }
 
-/* --- the cluster
- * --------------------------------------------------------------------------------------------------------------------------
- */
+/* --- The cluster --- */
 static void add_endpoint(struct writer *to, const struct endpoint_view *endpoint)
 {
     char hex[ID_TEXT_BYTES];
@@ -153,7 +151,7 @@ static void say_their_versions(struct writer *to)
         add_version(to, range.highest);
 }
 
-/* Each version once, whoever runs it. */
+/* Reports each version once, however many members run it. */
 static void add_fault(struct writer *to, const char *version)
 {
     const char *fault = known_bad_etcd(version), *remedy = fault != NULL ? strstr(fault, TEXT_NEXT) : NULL;
@@ -225,8 +223,7 @@ static void say_disk(struct writer *to)
                                                           : "");
 }
 
-/* --- the way to us, and certificates
- * ------------------------------------------------------------------------------------------------------ */
+/* --- Reachability and certificates --- */
 static void say_holder(struct writer *to)
 {
     const struct url_holder *found = &to->preflight->facts.join->ways.holder;

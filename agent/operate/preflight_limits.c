@@ -1,4 +1,4 @@
-/* What stands in {braces} in the tables of findings: sizes, times and flags of this look. */
+/* Expands the {placeholders} for sizes, times and flags in the tables of findings. */
 #include <string.h>
 
 #include "preflight_fields.h"
@@ -10,7 +10,7 @@ static const struct preflight_member *told_of(const struct writer *to, size_t at
 static void say_database(struct writer *to) { preflight_add_size(to, join_size_to_come(view_of(to))); }
 static void say_room(struct writer *to) { preflight_add_size(to, join_room_for_database(to->preflight->facts.join)); }
 
-/* Twice what it takes today, and two files of etcd's log. */
+/* Twice the current database size, plus two WAL segments. */
 static void say_volume(struct writer *to)
 {
     const long long log_bytes = 2 * 64 * 1000 * 1000, gibibyte = 1LL << 30,
@@ -127,8 +127,8 @@ static bool shows_a_shared_flag(const struct etcd_flags *flags)
     return false;
 }
 
-/* Of the first member that shows them: those that are not etcd's defaults, and its quota. To be typed: timing that is
- * too short is nobody's example. */
+/* Writes the quota and the non-default flags of the first member that exposes its flags. In a shell command, timeouts
+ * that are too short are replaced by recommended ones. */
 static void say_their_flags(struct writer *to)
 {
     size_t at = 0;

@@ -5,7 +5,7 @@
 #include "usher/util/foreign_text.h"
 #include "usher/util/terminal_text.h"
 
-/* A fix, taken apart: a few words, and the line to paste ("" = none). */
+/* The expanded texts of a finding: evidence, remedy, and the command to paste ("" = none). */
 struct texts {
     struct bounded_text seen, todo, line;
 };
@@ -37,7 +37,7 @@ static const char *severity_name(enum severity severity)
     return severity == SEVERITY_STOP ? "stop" : severity == SEVERITY_WARN ? "warn" : "note";
 }
 
-/* Names and URLs are others' words, and this goes to a terminal. */
+/* Names and URLs are untrusted, and this text goes to a terminal. */
 static void add_line(struct bounded_text *out, const char *before, const char *text)
 {
     static const struct terminal plain = {0};

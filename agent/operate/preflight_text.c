@@ -1,4 +1,4 @@
-/* What all words of the findings are written with. */
+/* Output helpers for the placeholders of findings. */
 #include <ctype.h>
 #include <string.h>
 

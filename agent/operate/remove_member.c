@@ -1,5 +1,5 @@
-/* `etcd-usher retire MEMBER...`, `etcd-usher retire --other-side`: members that have no etcd-usher leave the cluster,
- * one after another. */
+/* `etcd-usher remove-member MEMBER...` and `--other-side`: removes members that have no running agent, one at a
+ * time. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,9 +10,7 @@
 
 enum { AGENTS_MS = 2000 };
 
-/* --- whose are they?
- * ---------------------------------------------------------------------------------------------------------------------
- */
+/* --- Selecting and checking the members --- */
 static bool is_named(const struct order *order, struct member_id id)
 {
     for (size_t i = 0; i < order->whom_count; i++)
@@ -30,7 +28,7 @@ static void refuse(const struct order *order, enum reason reason, const char *wh
     err->exit = USHER_EXIT_REFUSED;
 }
 
-/* All whom the same speaks against are named at once. */
+/* A refusal names all members that have the same objection. */
 static bool judge(const struct order *order, const struct retire_facts *facts, const bool is_meant[MEMBERS_MAX],
                   struct usher_error *err)
 {
@@ -54,7 +52,8 @@ static bool judge(const struct order *order, const struct retire_facts *facts, c
     return reason == REASON_UNKNOWN;
 }
 
-/* By ID one may be named who is gone, as when an order is given again; a mistyped ID looks the same. */
+/* An ID that is not in the list is accepted, so that the command can be repeated. It may also be a typo, so it is
+ * reported. */
 static void tell_who_is_gone(const struct order *order)
 {
     char text[ORDER_TEXT_BYTES];
@@ -75,7 +74,7 @@ static void say_side(const struct order *order, const char *does, const bool is_
             order_say(order, "%s  %s", does, order_describe(order, list->members[i].id, one));
 }
 
-/* Nobody named them: who types this on the wrong side sees here whom it would cost. */
+/* --other-side names no members, so they are listed first, in case the user runs the command at the wrong site. */
 static bool is_confirmed(const struct order *order, const bool is_meant[MEMBERS_MAX], struct usher_error *err)
 {
     size_t count = 0;
@@ -125,14 +124,12 @@ static bool check(struct order *order, struct usher_error *err)
         if (is_meant[i])
             order->whom[order->whom_count++] = list->members[i].id;
     order->hurries = true;
-    order_look(order); /* all that asking took its time, and the quorum rule wants a new list */
+    order_look(order); /* the checks took time, and the quorum rule needs a fresh member list */
     return true;
 }
 _Static_assert((int)ORDER_WORDS_MAX >= (int)MEMBERS_MAX, "all members of another side have a place in `whom`");
 
-/* --- the steps
- * ---------------------------------------------------------------------------------------------------------------------------
- */
+/* --- Steps --- */
 static struct order_decision decide(const struct order *order)
 {
     return retire_decide(&order->facts, order->whom, order->whom_count);

@@ -40,7 +40,7 @@ static const char *state_of(const struct leave_facts *facts, const struct member
     return facts->health.is_healthy[member - facts->view->list.members] ? "voter" : "unhealthy";
 }
 
-/* Without --expect-plan, the first member that is seen is meant, and never its successor. */
+/* Without --expect-plan, the target is the first member seen for the pod, never its successor. */
 static bool check(struct order *order, struct usher_error *err)
 {
     const struct settings *settings = order->settings;

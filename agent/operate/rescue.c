@@ -1,5 +1,5 @@
-/* `etcd-usher rescue`: a quorum is lost for good. Whose volume has the newest data that is left, and may it be taken?
- * Nothing is changed: `etcd-usher restore --from-volume` makes a cluster of it. */
+/* `etcd-usher rescue`: after a permanent loss of quorum, finds the volume with the newest surviving data, and checks
+ * that it may be used. It changes nothing; `etcd-usher restore --from-volume` bootstraps a cluster from that volume. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,13 +12,13 @@
 #include "usher/util/terminal_text.h"
 #include "usher/util/text_parts.h"
 
-/* An etcd-usher tells of its volume after 10 s without a quorum, at its next turn. */
+/* An agent reports its volume after 10 s without a quorum, in its next iteration. */
 enum { PATIENCE_MS = LAST_DATA_AFTER_MS + 8000, AGAIN_MS = 1000, CELL_BYTES = 24 };
 
 struct rescue {
     struct rescue_facts facts;
     struct asked_volumes asked;
-    struct usher_error *err; /* of --gone */
+    struct usher_error *err; /* for an invalid --gone */
 };
 
 static bool give_up(struct rescue *rescue, const char *word)
@@ -30,7 +30,7 @@ static bool give_up(struct rescue *rescue, const char *word)
         rescue->facts.is_given_up[member_list_find(list, id) - list->members] = true;
         return true;
     }
-    if (rescue->facts.listed_count == 0) /* nobody has told yet whom the cluster has, and where */
+    if (rescue->facts.listed_count == 0) /* no agent has reported the member list yet */
         return true;
     usher_error_set(rescue->err,
                     "--gone: \"%.100s\" matches no member of this cluster, or more than one. Use an ID from the table",
@@ -47,14 +47,14 @@ static struct order_decision decide(struct order *order, struct rescue *rescue)
     rescue_gather(rescue->asked.volumes, rescue->asked.count, &order->usher.record, &rescue->facts);
     rescue->facts.live = order->usher.view.live;
     if (rescue->facts.live != LIVE_REACHABLE)
-        order->usher.view.list = rescue->facts.list; /* whom all words of an order are about */
+        order->usher.view.list = rescue->facts.list; /* the shared output functions describe members from this list */
     for (size_t i = 0; i < order->settings->gone_count; i++)
         if (!give_up(rescue, order->settings->gone[i]))
             return (struct order_decision){.action = ORDER_REFUSE};
     return rescue_decide(&rescue->facts);
 }
 
-/* Whom a person gives up may be about to tell. */
+/* A member that --gone names may still be about to report its volume. */
 static bool is_settled(const struct rescue *rescue, const struct order_decision *decision)
 {
     for (size_t i = 0; i < rescue->facts.list.count; i++)
@@ -63,7 +63,7 @@ static bool is_settled(const struct rescue *rescue, const struct order_decision 
     return decision->action != ORDER_REFUSE;
 }
 
-/* Who has not told yet may still do so. */
+/* Waits for the agents that have not reported yet. */
 static struct order_decision await(struct order *order, struct rescue *rescue)
 {
     const struct world *world = order->world;
@@ -83,9 +83,7 @@ static struct order_decision await(struct order *order, struct rescue *rescue)
     }
 }
 
-/* --- what is told
- * ------------------------------------------------------------------------------------------------------------------------
- */
+/* --- Output --- */
 static const char *number_text(uint64_t number, char out[CELL_BYTES])
 {
     snprintf(out, CELL_BYTES, number > 0 ? "%llu" : "-", (unsigned long long)number);
@@ -111,7 +109,7 @@ static void tell_member(const struct order *order, const struct rescue_facts *fa
               number_text(facts->revisions[index], revision));
 }
 
-/* By their names, as everywhere. */
+/* Sorted by name, like all member tables. */
 static void tell_members(const struct order *order, const struct rescue_facts *facts)
 {
     const struct member_list *list = &facts->list;

@@ -47,9 +47,7 @@ static bool is_interrupted(const struct restore_run *run, struct usher_error *er
            !usher_error_set(err, "interrupted before the restore was requested: nothing was changed");
 }
 
-/* --- the request
- * -------------------------------------------------------------------------------------------------------------------------
- */
+/* --- The request --- */
 static bool edit_record(struct restore_run *run, const struct restore_request *request)
 {
     struct set_record *record = apply_record_edit(&run->order->usher);
@@ -58,8 +56,8 @@ static bool edit_record(struct restore_run *run, const struct restore_request *r
                                            : set_record_supersede_restore(record, request);
 }
 
-/* False: read everything again. The write may have gone through all the same, and then the next decision is to follow
- * it. */
+/* On failure the caller must read everything again: the write may still have been applied, and the next decision is
+ * then to follow the request. */
 static bool write_request(struct restore_run *run, struct usher_error *err)
 {
     struct usher *usher = &run->order->usher;
@@ -102,11 +100,8 @@ static enum usher_exit end_unconfirmed(const struct restore_run *run, const stru
     return end_with(run, *decision, USHER_EXIT_USAGE, err);
 }
 
-/* --- the checks
- * --------------------------------------------------------------------------------------------------------------------------
- */
-/* The plugin asks the user between two runs. The second one must not request something else than the first has shown.
- */
+/* --- Checks --- */
+/* The plugin asks for confirmation between two runs. The second must request exactly what the first has shown. */
 static bool is_as_expected(const struct restore_run *run, struct usher_error *err)
 {
     const char *expected = run->order->settings->restore.expected;
@@ -238,7 +233,7 @@ static int lock_staging(const struct restore_run *run, struct usher_error *err)
     return fd;
 }
 
-/* If the record cannot be read, our request may stand in it: the file stays. */
+/* If the set record is unreadable it may contain this run's request, so the file is kept. */
 static void discard_unless_requested(struct restore_run *run)
 {
     struct usher *usher = &run->order->usher;

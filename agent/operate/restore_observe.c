@@ -16,8 +16,8 @@ void restore_observe_cluster(struct restore_run *run)
     struct order *order = run->order;
     struct cluster_id recorded = order->usher.record.cluster;
 
-    if (!cluster_id_equals(order->facts.cluster,
-                           recorded)) /* the members that earlier polls found are of another cluster */
+    /* The members that earlier polls found are of another cluster. */
+    if (!cluster_id_equals(order->facts.cluster, recorded))
         order->known_count = 0;
     order->facts.cluster = recorded;
     order_look(order);
@@ -77,7 +77,8 @@ static void add_own_answer(struct restore_run *run)
     asked->urls[asked->count++] = settings->local_endpoint;
 }
 
-/* The API is reached another way than the pods, so it also knows about those behind a network partition. */
+/* The Kubernetes API is reached by another route than the pods, so it also knows about pods behind a network
+ * partition. */
 static void ask_about_silent_pods(struct restore_run *run)
 {
     const struct world *world = run->order->world;

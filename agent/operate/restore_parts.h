@@ -11,14 +11,13 @@
 
 enum { RESTORE_WRITE_TRIES = 5 }; /* of a compare-and-swap on the set record */
 
-/* Several MB, of which little is written: allocate it with calloc. */
+/* The state of one run. It takes several MB, of which little is written: allocate it with calloc. */
 struct restore_run {
     struct order *order;
-    void (*print)(
-        void *self,
-        const char *line); /* --output=json: standard output, while order->say goes to standard error; else NULL */
-    char id[NONCE_BYTES];  /* of the request that this run would make; names its staged file */
-    struct store *store;   /* of the source, unless that is standard input or a volume */
+    /* --output=json: standard output, while order->say goes to standard error; else NULL. */
+    void (*print)(void *self, const char *line);
+    char id[NONCE_BYTES]; /* of the request that this run would make; names its staged file */
+    struct store *store;  /* of the source, unless that is standard input or a volume */
     char folder[STORE_TEXT_BYTES];
     struct asked_volumes asked;
     struct wanted_pods wanted;
@@ -33,7 +32,7 @@ struct restore_run {
 /* -- restore_observe.c -- */
 /* Polls the recorded cluster; the record is read first. */
 void restore_observe_cluster(struct restore_run *run);
-/* Our StatefulSet; out->answer is API_UNKNOWN on machines, or if the API does not answer. */
+/* Reads the local StatefulSet. out->answer is API_UNKNOWN outside Kubernetes, or if the API does not respond. */
 void restore_observe_set(const struct restore_run *run, struct stateful_set_facts *out);
 /* Refreshes run->facts. False, with a usage error, if --gone names no member. */
 USHER_MUST_CHECK bool restore_observe(struct restore_run *run, struct usher_error *err);
@@ -43,24 +42,24 @@ USHER_MUST_CHECK bool restore_observe(struct restore_run *run, struct usher_erro
 USHER_MUST_CHECK bool restore_open_source(struct restore_run *run, struct usher_error *err);
 /* Copies the source to the data volume as a verified snapshot, and lists the backup locations. Sets facts.is_staged. */
 USHER_MUST_CHECK bool restore_stage(struct restore_run *run, struct usher_error *err);
-/* Only the listing. A location that cannot be listed is reported, and is not an error: its credentials may be
+/* Lists the backup locations. One that cannot be listed causes a warning and no error, because its credentials may be
  * write-only. */
 void restore_list_backups(struct restore_run *run);
 
 /* -- restore_watch.c -- */
-/* Until the request in the record is verified, has failed, or waits for another site. With --output=json for a few
- * seconds at most. */
+/* Waits until the request in the set record is verified, has failed, or waits for another site. With --output=json it
+ * waits for a few seconds at most. */
 enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err);
 
 /* -- restore_report.c -- */
-/* The table of all known sources, with revision and age. */
+/* Prints the table of all known sources, with revision and age. */
 void restore_report_sources(const struct restore_run *run);
-/* What the restore will do, and its warnings. */
+/* Prints what the restore will do, and its warnings. */
 void restore_report_plan(const struct restore_run *run);
 enum { RESTORE_PLAN_ID_BYTES = 48 };
 /* Identifies what a confirmation is about: the cluster, the snapshot, and whether the cluster has a quorum. */
 void restore_plan_id(const struct restore_run *run, char out[RESTORE_PLAN_ID_BYTES]);
-/* The message for a decision: what happened, the evidence, and what to do. */
+/* Builds the message for a decision: what happened, the evidence, and what to do. */
 void restore_explain(const struct restore_run *run, const struct restore_decision *decision,
                      char out[ERROR_TEXT_BYTES]);
 /* Ends the run: prints the JSON line if that was asked for, and returns `exit`. `text` is printed for exit 0, and else

@@ -113,9 +113,8 @@ void restore_report_plan(const struct restore_run *run)
             "while it can read the set record");
 }
 
-/* --- the evidence for a decision
- * --------------------------------------------------------------------------------------------------------- */
-/* The word that --gone accepts for it. */
+/* --- Evidence for a decision --- */
+/* Adds the name by which --gone accepts this member. */
 static void add_member(struct bounded_text *text, const struct restore_members *members, size_t index)
 {
     const struct member *member = &members->list.members[index];
@@ -345,9 +344,7 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
     bounded_text_done(&text);
 }
 
-/* --- the result
- * --------------------------------------------------------------------------------------------------------------------------
- */
+/* --- The result --- */
 void restore_plan_id(const struct restore_run *run, char out[RESTORE_PLAN_ID_BYTES])
 {
     const struct usher *usher = &run->order->usher;

@@ -171,8 +171,8 @@ bool restore_stage(struct restore_run *run, struct usher_error *err)
     const struct store_limits limits = limits_of(run, settings->timeout_ms);
     char path[STAGED_PATH_BYTES];
 
-    snapshot_file_discard_staged(settings->data_dir,
-                                 run->order->usher.record.restore.id); /* of runs that were killed */
+    /* Removes the files of runs that were killed. */
+    snapshot_file_discard_staged(settings->data_dir, run->order->usher.record.restore.id);
     snapshot_file_staged_path(settings->data_dir, run->id, path);
     if (!fetch(run, &limits, path, err))
         return false;

@@ -51,7 +51,7 @@ static void note_lost(struct restore_run *run)
     for (size_t i = 0; i < usher->settings->gone_count && !usher->settings->is_dry_run; i++) {
         if (!set_record_note_lost(apply_record_edit(usher), usher->settings->gone[i]))
             continue;
-        restore_observe_cluster(run); /* its endpoints say whom to ask */
+        restore_observe_cluster(run); /* its endpoints locate the agents */
         if (!agent_answers(run, usher->settings->gone[i]) && apply_record_swap(usher, deadline_never(), NULL))
             observe_record(usher);
     }

@@ -1,4 +1,4 @@
-/* --output=json of `snapshot`, `shrink`, `verify` and `rescue`: progress goes to standard error, and one JSON line
+/* --output=json of `snapshot`, `defrag`, `verify` and `rescue`: progress goes to standard error, and one JSON line
  * reports the result. */
 #ifndef USHER_OPERATE_RESULT_LINE_H
 #define USHER_OPERATE_RESULT_LINE_H

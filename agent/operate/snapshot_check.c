@@ -10,7 +10,7 @@
 #include "usher/disk/restore_space.h"
 #include "usher/store/result_json.h"
 
-/* A file's name as a place, wherever it is typed. */
+/* Converts a local path, absolute or relative, into a backup location. */
 static bool find_place(const char *word, char out[STORE_TEXT_BYTES], struct usher_error *err)
 {
     char *path;

@@ -4,19 +4,19 @@
 #include "usher/operate/admin.h"
 #include "usher/store/store.h"
 
-/* Reads the snapshot that the order's word names, or the newest in that place, and says whether it is whole. */
+/* Verifies the snapshot that the command's argument names, or the newest one in that backup location. */
 enum usher_exit snapshot_check(const struct order *order, struct usher_error *err);
 
-/* Prints the snapshots in the location that the order's word names (snapshot_list.c). */
+/* Prints the snapshots in the backup location that the command's argument names (snapshot_list.c). */
 enum usher_exit snapshot_list(const struct order *order, struct usher_error *err);
 
-/* Opens the location or the local path that the order's word names, with the order's limits. *out_failure is set on
- * failure only. */
+/* Opens the backup location or local path that the command's argument names, with the command's time limit.
+ * *out_failure is set on failure only. */
 USHER_MUST_CHECK bool snapshot_open_location(const struct order *order, struct store **out_store,
                                              struct store_limits *out_limits, enum reason *out_failure,
                                              struct usher_error *err);
 
-/* "12.3 MB" */
+/* Formats a size as "12.3 MB", and returns `out`. */
 const char *snapshot_size_text(uint64_t bytes, char out[32]);
 
 #endif

@@ -28,7 +28,7 @@ static bool open_standard_output(struct usher_error *err)
     if (isatty(STDOUT_FILENO) == 1)
         return usage(err, "cannot write a binary snapshot to a terminal: give a file name, or redirect standard output "
                           "with `> FILE`");
-    /* Nothing has to be tidied up, and who waits for a reader that does not read must hear them. */
+    /* There is nothing to clean up, and signals must be able to end a write that is blocked on a stalled reader. */
     sigemptyset(&ends);
     sigaddset(&ends, SIGTERM);
     sigaddset(&ends, SIGINT);

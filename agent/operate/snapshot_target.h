@@ -47,7 +47,7 @@ void snapshot_target_clear_progress(const struct snapshot_target *target);
 
 /* Is it a folder of snapshots, in which the new one will count as the newest backup? */
 bool snapshot_target_is_series(const struct snapshot_target *target);
-/* For people: the file, the object, or "standard output". */
+/* Returns the target's name for messages: the file, the object, or "standard output". */
 const char *snapshot_target_text(const struct snapshot_target *target);
 
 #endif

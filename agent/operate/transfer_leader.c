@@ -1,4 +1,5 @@
-/* `etcd-usher handover [MEMBER]`: that member leads from now on; without a name, anybody but this pod's own. */
+/* `etcd-usher transfer-leader [MEMBER]`: transfers the leadership to MEMBER, or by default to any member but the local
+ * one. */
 #include "usher/core/operate/transfer_leader_decision.h"
 #include "usher/operate/admin.h"
 

@@ -1,4 +1,4 @@
-/* `etcd-usher verify`: do all members hold the same? Nothing is changed. */
+/* `etcd-usher verify`: checks that all members have the same data. It changes nothing. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,13 +13,11 @@ enum { PASSING_MS = 10 * 1000, LIST_MS = 2000, HASH_MS = 10 * 60 * 1000, TRIES =
 struct check {
     struct verify_facts facts;
     struct deadline by;
-    int64_t passing_ms; /* how long what may pass is waited for */
+    int64_t passing_ms; /* how long to wait for transient differences to resolve */
     struct member_list first, other;
 };
 
-/* --- what is asked
- * -----------------------------------------------------------------------------------------------------------------------
- */
+/* --- Collecting the facts --- */
 static bool has_two_clusters(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
@@ -45,7 +43,8 @@ static bool read_list(const struct order *order, const char *address, struct mem
            order->world->own_list(order->world->self, address, deadline_in_ms(LIST_MS), &cluster, &from, out);
 }
 
-/* Each member's own, and that of the one who answered for the quorum: the view's is corrected already. */
+/* Compares each member's local list with that of the member that served the linearizable read. The view's list is not
+ * used, because it has already been corrected. */
 static void compare_lists(const struct order *order, struct check *check)
 {
     const struct cluster_view *view = &order->usher.view;
@@ -59,7 +58,7 @@ static void compare_lists(const struct order *order, struct check *check)
     }
 }
 
-/* What anybody had at the first look all shall have, before anybody reads its keys. */
+/* Before hashing, all members must reach the highest revision of the first poll. */
 static struct order_decision look(struct order *order, void *self)
 {
     struct check *check = self;
@@ -94,8 +93,8 @@ static void read_keys_of(const struct order *order, struct check *check, bool le
     }
 }
 
-/* One after another, the leader last: who reads all its keys applies no writes meanwhile. False: history was compacted
- * in between. */
+/* Hashes one member at a time, the leader last, because a member applies no writes while it hashes. Returns false if a
+ * compaction happened in between. */
 static bool read_keys(const struct order *order, struct check *check)
 {
     const struct key_hash *keys = check->facts.keys, *first = NULL;
@@ -113,9 +112,7 @@ static bool read_keys(const struct order *order, struct check *check)
     return true;
 }
 
-/* --- what is told
- * ------------------------------------------------------------------------------------------------------------------------
- */
+/* --- Output --- */
 static const char *keys_text(const struct verify_facts *facts, size_t index, char out[CELL_BYTES])
 {
     const struct key_hash *keys = &facts->keys[index];
@@ -205,7 +202,8 @@ static enum usher_exit run(struct order *order, struct usher_error *err)
     }
     check->by = timeout_ms > 0 ? deadline_in_ms(timeout_ms) : deadline_never();
     check->passing_ms =
-        timeout_ms > 0 && timeout_ms / 2 < PASSING_MS ? timeout_ms / 2 : PASSING_MS; /* the rest is for the keys */
+        /* Leaves the rest of the time for hashing. */
+        timeout_ms > 0 && timeout_ms / 2 < PASSING_MS ? timeout_ms / 2 : PASSING_MS;
     for (int i = 0; i < TRIES; i++) {
         struct order_decision awaited;
         check->facts.revision = 0;

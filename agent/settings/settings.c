@@ -9,7 +9,7 @@
 #include "usher/settings/typo.h"
 #include "usher/util/text_file.h"
 
-/* Which rows of the table a command has, and which words beside its flags. */
+/* For each command: the rows of the table that apply, and its positional arguments. */
 static const struct {
     int rows;
     size_t words_max;
@@ -62,8 +62,8 @@ void variable_of(const char *program, const char *flag, char out[64])
         *at = *at == '-' ? '_' : (char)toupper((unsigned char)*at);
 }
 
-/* The environment's word for a setting and where it stands; NULL when it says nothing. An empty variable says nothing.
- */
+/* Returns a setting's value from the environment and the variable's name, or NULL. An empty variable counts as
+ * unset. */
 static const char *from_environment(const struct setting *setting, char *const environment[], char out_source[64])
 {
     const char *value;
@@ -81,7 +81,7 @@ enum { SHOWN_BYTES = 100 }; /* of a value in a message */
 
 static bool is_secret(const struct setting *setting) { return strcmp(setting->flag, "user") == 0; }
 
-/* What an editor or a reader of the file left in it, where that may be the cause; NULL otherwise. */
+/* Returns a hint if the value has stray characters from an editor or an environment file, else NULL. */
 static const char *what_does_not_belong(const char *value)
 {
     size_t length = strlen(value);
@@ -126,8 +126,8 @@ static const char *only_completion(enum settings_command command, const char *na
     return count == 1 ? found : NULL;
 }
 
-/* A flag of this command that is one slip away from `word`, that has this name in etcd, or that alone begins so. NULL =
- * none. */
+/* Suggests a flag of this command: one that is a typo away from `word`, that etcd calls `word`, or the only one that
+ * starts with `word`. Returns NULL if there is none. */
 static const char *meant_flag(enum settings_command command, const char *word)
 {
     char name[64], variable[64];
@@ -164,8 +164,8 @@ bool settings_is_typo(const char *variable, char out_meant[64])
     return is_near;
 }
 
-/* A flag that getopt did not take, or took for a longer one. What stands behind '=' may be a secret: it is not
- * repeated. */
+/* Reports a flag that getopt rejected or took as an abbreviation. The value after '=' may be a secret, and is not
+ * printed. */
 static void unknown_flag(enum settings_command command, const char *word, const char *longer,
                          struct usher_error *problems)
 {
@@ -180,7 +180,7 @@ static void unknown_flag(enum settings_command command, const char *word, const 
         settings_problem(problems, "%.*s: no such flag (see --help)", length, word);
 }
 
-/* `word` is where the flag stands; optarg and optind as getopt left them. */
+/* `word` is the argument that contains the flag. Uses optarg and optind as getopt left them. */
 static void take_flag(enum settings_command command, size_t spelling, const char *word, const char **out_value,
                       struct usher_error *problems)
 {
@@ -188,7 +188,7 @@ static void take_flag(enum settings_command command, size_t spelling, const char
     const char *flag = spelling_at(spelling);
     bool has_equals = strchr(word, '=') != NULL;
 
-    if (strcspn(word + 2, "=") != strlen(flag)) { /* what is short for one flag today is short for two tomorrow */
+    if (strcspn(word + 2, "=") != strlen(flag)) { /* no abbreviations: a new flag could make them ambiguous */
         unknown_flag(command, word, setting->flag, problems);
     } else if (!setting_is_for(command, setting)) {
         settings_problem(problems, "--%s: not a flag of this command (see --help)", flag);
@@ -213,7 +213,7 @@ static void take_word(enum settings_command command, const char *word, struct se
         settings->words[settings->word_count++] = word;
 }
 
-/* Flags as given; the last of several counts, as is usual. */
+/* Collects the flags' values. If a flag is repeated, the last one wins. */
 static void read_flags(enum settings_command command, int argc, char *const argv[], const char *values[SPELLING_COUNT],
                        struct settings *settings, struct usher_error *problems)
 {
@@ -226,21 +226,21 @@ static void read_flags(enum settings_command command, int argc, char *const argv
             *option++ =
                 (struct option){spelling_at(i), is_switch ? optional_argument : required_argument, NULL, (int)i + 256};
     }
-    optind = 0; /* start anew: settings may be read more than once in a process */
+    optind = 0; /* resets getopt: a process may read settings more than once */
     opterr = 0;
     while (at = optind > 0 ? optind : 1, (found = getopt_long(argc, argv, "-:", options, &index)) != -1) {
-        if (found == 1) { /* no flag */
+        if (found == 1) { /* a positional argument */
             take_word(command, optarg, settings, problems);
         } else if (found == ':') {
             settings_problem(problems, "%s needs a value", argv[at]);
         } else if (found != '?') {
             take_flag(command, (size_t)(found - 256), argv[at], &values[found - 256], problems);
-        } else if (at != reported) { /* -abc comes three times */
+        } else if (at != reported) { /* getopt reports -abc three times */
             unknown_flag(command, argv[at], NULL, problems);
             reported = at;
         }
     }
-    for (; optind < argc; optind++) /* behind "--" */
+    for (; optind < argc; optind++) /* after "--" */
         take_word(command, argv[optind], settings, problems);
 }
 

@@ -1,4 +1,4 @@
-/* What only shows when all settings are known together. */
+/* Checks that involve several settings. */
 #include <string.h>
 
 #include "settings_parse.h"

@@ -16,7 +16,8 @@ const struct setting *setting_find(const char *word)
     return NULL;
 }
 
-/* The flag at *at as "USHER_FLAG=VALUE"; *at is moved to a value that stands by itself. NULL: no flag stands there. */
+/* Returns the value of the flag at *at and the name of its USHER_ variable, or NULL if that argument is not a flag.
+ * Advances *at if the value is a separate argument. */
 static const char *value_of(const struct settings *settings, int *at, char out_variable[64])
 {
     const char *word = settings->arguments[*at], *equals = strchr(word, '=');
@@ -32,8 +33,8 @@ static const char *value_of(const struct settings *settings, int *at, char out_v
     return *at + 1 < settings->argument_count ? settings->arguments[++*at] : NULL;
 }
 
-/* They were read before: each is a flag of ours, or its value. Of a flag that comes twice the last counts, and of a
- * variable the first. */
+/* The arguments were already validated. The last of repeated flags wins, but the first of repeated variables, so the
+ * order is reversed. */
 static size_t put_flags(const struct settings *settings, char **variables, char *room, size_t room_bytes)
 {
     size_t count = 0;

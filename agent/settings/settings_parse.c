@@ -1,5 +1,4 @@
-/* The parsers of single values. Each says what is allowed when it refuses; settings_problem() collects what they all
- * say. */
+/* The parsers of single values. On failure each says what is allowed; settings_problem() collects these messages. */
 #include "settings_parse.h"
 
 #include <errno.h>
@@ -20,7 +19,7 @@ bool parse_text(const char *text, char *out, size_t out_bytes, struct usher_erro
         return usher_error_set(err, "one line of text");
     utf8 = json_string(text);
     json_decref(utf8);
-    if (utf8 == NULL) /* it could not stand in the set record, nor in any other of our files */
+    if (utf8 == NULL) /* the set record and the agent's other files could not store it */
         return usher_error_set(err, "valid UTF-8");
     memcpy(out, text, length + 1);
     return true;
@@ -46,8 +45,8 @@ bool duration_parse(const char *text, int64_t *out_ms, struct usher_error *err)
         int64_t factor;
     } units[] = {{"ms", 1}, {"s", 1000}, {"m", 60 * 1000}, {"h", 60 * 60 * 1000}};
     static const char allowed[] = "a duration such as 250ms, 5s, 2m or 1h";
-    static const int64_t max_ms =
-        (int64_t)10 * 365 * 24 * 60 * 60 * 1000; /* sums of a few of them stay far from the type's end */
+    /* The limit ensures that sums of a few durations cannot overflow. */
+    static const int64_t max_ms = (int64_t)10 * 365 * 24 * 60 * 60 * 1000;
     char *end = NULL;
     long long value;
 
@@ -79,7 +78,7 @@ static bool is_port(const char *text, size_t length)
     return value >= 1 && value <= 65535;
 }
 
-/* Of a host, or of a name to look up. */
+/* Checks the characters of a host or DNS name. */
 static bool is_host_text(const char *text, size_t length)
 {
     for (size_t i = 0; i < length; i++)
@@ -88,7 +87,7 @@ static bool is_host_text(const char *text, size_t length)
     return length > 0;
 }
 
-/* http(s)://HOST:PORT with at most one slash behind it; HOST a name, an IPv4 address or [IPv6]. */
+/* Accepts http(s)://HOST:PORT with an optional trailing slash. HOST is a name, an IPv4 address or [IPv6]. */
 bool url_is_valid(const char *url)
 {
     const char *host, *colon, *end;
@@ -141,7 +140,7 @@ bool split_list(const char *text, bool (*add)(void *self, const char *entry, str
     return true;
 }
 
-/* Without the final slash, if there is one: etcd refuses a path, be it that short, and would not know the URL again. */
+/* Drops a trailing slash: etcd rejects any path, even "/", and would not recognize the URL. */
 static bool add_url(void *self, const char *entry, struct usher_error *err)
 {
     struct url_list *list = self;
@@ -207,7 +206,7 @@ bool parse_word(const char *text, const struct word_value *words, size_t count, 
 
     for (size_t i = 0; i < count; i++) {
         size_t used = strlen(allowed);
-        if (strcasecmp(text, words[i].word) == 0) { /* True, ALWAYS: as people and YAML write them */
+        if (strcasecmp(text, words[i].word) == 0) { /* also True or ALWAYS, as users and YAML write them */
             *out = words[i].value;
             return true;
         }
@@ -236,5 +235,5 @@ void settings_problem(struct usher_error *problems, const char *format, ...)
     if (strlen(line) + 1 + sizeof more < room)
         snprintf(problems->text + used, room, "%s%s", used > 0 ? "\n" : "", line);
     else
-        memcpy(problems->text + used, more, sizeof more); /* there is room for it: see above */
+        memcpy(problems->text + used, more, sizeof more); /* the branch above always leaves space for this */
 }

@@ -1,4 +1,5 @@
-/* Shared by the files of settings only: parsers of single values. A parser's error text says what is allowed. */
+/* Private to settings/: the table's row type, and the parsers of single values. A parser's error text says what is
+ * allowed. */
 #ifndef USHER_SETTINGS_SETTINGS_PARSE_H
 #define USHER_SETTINGS_SETTINGS_PARSE_H
 
@@ -21,10 +22,10 @@ bool url_is_valid(const char *url);
 enum {
     FOR_INIT = 1,
     FOR_SIDECAR = 2,
-    FOR_CLIENT = 4, /* of the sidecar: status, leave */
+    FOR_CLIENT = 4, /* clients of the sidecar: status, leave */
     FOR_STATUS = 8,
-    FOR_ORDER = 16,  /* to the whole cluster: handover ... */
-    FOR_READER = 32, /* orders that change nothing: snapshot, verify */
+    FOR_ORDER = 16,  /* admin commands that change the cluster, such as transfer-leader */
+    FOR_READER = 32, /* read-only admin commands: snapshot, verify */
     FOR_PREFLIGHT = 256,
     FOR_ARCHIVES = 512,
     FOR_RESTORE = 1 << 20,
@@ -38,18 +39,19 @@ enum {
     FOR_REPLACE = 1 << 24,
     FOR_SECRETS = 1 << 25,
     FOR_AGENT = FOR_INIT | FOR_SIDECAR,
-    FOR_ETCD = FOR_AGENT | FOR_ORDER | FOR_READER,                          /* who speaks to etcd */
-    FOR_SET = FOR_AGENT | FOR_RETIRE | FOR_MOVE | FOR_RESCUE | FOR_REPLACE, /* who has to know our own set */
+    FOR_ETCD = FOR_AGENT | FOR_ORDER | FOR_READER, /* commands that connect to etcd */
+    /* Commands that need to know the local StatefulSet. */
+    FOR_SET = FOR_AGENT | FOR_RETIRE | FOR_MOVE | FOR_RESCUE | FOR_REPLACE,
     FOR_PLAN = FOR_AGENT | FOR_CLIENT,
-    FOR_STORE = FOR_AGENT | FOR_SNAPSHOT, /* who writes or reads snapshots in S3 */
+    FOR_STORE = FOR_AGENT | FOR_SNAPSHOT, /* commands that write or read snapshots in S3 */
     FOR_ALL = FOR_PLAN | FOR_ARCHIVES | FOR_ORDER | FOR_READER | FOR_SECRETS,
 };
 
 struct setting {
     const char *flag;
-    const char *variables[2]; /* beside USHER_<FLAG>, which every setting has */
+    const char *variables[2]; /* in addition to USHER_<FLAG>, which every setting has */
     bool (*parse)(struct settings *settings, const char *text, struct usher_error *err);
-    const char *fallback;   /* as text, parsed like any other; NULL = none */
+    const char *fallback;   /* the default, parsed like any other value; NULL = none */
     const char *value_name; /* NULL: a switch */
     int commands;
 };
@@ -65,10 +67,10 @@ const char *spelling_at(size_t i);
 const struct setting *setting_find(const char *word);
 bool setting_is_for(enum settings_command command, const struct setting *setting);
 
-/* "snapshot-to" of USHER is USHER_SNAPSHOT_TO. */
+/* Builds the variable name for a flag: "USHER" and "snapshot-to" give USHER_SNAPSHOT_TO. */
 void variable_of(const char *program, const char *flag, char out[64]);
 
-/* What was given at all, be it in a form that was refused: nobody is told that it is missing, too. */
+/* The settings that were given, even with an invalid value, so that they are not also reported as missing. */
 struct settings_given {
     bool peer_url, endpoints, etcd_listen_urls, snapshot_every;
 };
@@ -76,7 +78,7 @@ struct settings_given {
 /* Cross-checks after all values are read: adds one line per problem to `problems`. */
 void settings_check(enum settings_command command, const struct settings *settings, const struct settings_given *given,
                     struct usher_error *problems);
-/* Appends "what: allowed" as a line of its own. */
+/* Appends one line to `problems`, and sets its exit code to USHER_EXIT_USAGE. */
 void settings_problem(struct usher_error *problems, const char *format, ...) USHER_PRINTF(2, 3);
 
 #endif

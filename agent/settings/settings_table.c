@@ -108,8 +108,8 @@ WORD_SETTING(set_check, only_checks, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_writers_moved, writers_moved, bool, {"true", 1}, {"false", 0})
 WORD_SETTING(set_watch, watches, bool, {"true", 1}, {"false", 0})
 
-/* For the snapshots alone, and looked at when one is made: whatever another program's variable holds, it keeps no
- * member from starting. The line end that comes with a value from a file goes. */
+/* These values are only validated when a snapshot needs them, so that another program's variable never keeps a member
+ * from starting. Trims whitespace, such as the newline of a value that came from a file. */
 static bool set_loosely(char *out, const char *text)
 {
     size_t length;

@@ -35,7 +35,8 @@ bool set_plan_dir(struct settings *settings, const char *text, struct usher_erro
 
 bool set_etcd_version(struct settings *settings, const char *text, struct usher_error *err)
 {
-    /* What is no version ("latest", a digest) is not known, and no error: charts hand their image's tag on. */
+    /* Charts pass their image tag, so a value that is not a version ("latest", a digest) means unknown, and is no
+     * error. */
     (void)err;
     version_text(version_parse(text), settings->etcd_version, sizeof settings->etcd_version);
     return true;
@@ -51,7 +52,7 @@ bool set_remote_endpoints(struct settings *settings, const char *text, struct us
     return parse_endpoints(text, settings->remote_endpoints, &settings->remote_endpoint_count, err);
 }
 
-/* etcdctl's form NAME:PASSWORD is taken apart; the password is never repeated in a message. */
+/* Splits etcdctl's form NAME:PASSWORD. The password never appears in a message. */
 bool set_user(struct settings *settings, const char *text, struct usher_error *err)
 {
     const char *colon = strchr(text, ':');
@@ -117,8 +118,8 @@ bool set_preference(struct settings *settings, const char *text, struct usher_er
 
 bool set_restore_from(struct settings *settings, const char *text, struct usher_error *err)
 {
-    if (text[0] != '\0' && strncmp(text, "file:/", 6) != 0 &&
-        strncmp(text, "s3://", 5) != 0) /* the rest the store says (usher/store/location.h) */
+    /* The store validates the rest (usher/store/location.h). */
+    if (text[0] != '\0' && strncmp(text, "file:/", 6) != 0 && strncmp(text, "s3://", 5) != 0)
         return usher_error_set(
             err, "s3://BUCKET/PREFIX or file:/DIR for the newest snapshot, or a snapshot's full name, ending in .db");
     settings->join.restores = text[0] != '\0';
@@ -135,7 +136,7 @@ bool set_snapshot_every(struct settings *settings, const char *text, struct ushe
     return true;
 }
 
-/* "02:30" -> 150; -1: it is none. *at is moved behind it. */
+/* Parses "02:30" as 150 minutes and advances *at past it. Returns -1 if it is not a time. */
 static int read_minute(const char **at)
 {
     const char *text = *at, *colon = strchr(text, ':');
@@ -180,7 +181,7 @@ bool set_snapshot_to(struct settings *settings, const char *text, struct usher_e
     return parse_text(text, settings->snapshot_to, sizeof settings->snapshot_to, err);
 }
 
-/* Another one would copy nothing, and say that all is well. */
+/* A prefix without the leading slash would match no key, and the import would still report success. */
 bool set_prefix(struct settings *settings, const char *text, struct usher_error *err)
 {
     if (text[0] != '\0' && text[0] != '/')

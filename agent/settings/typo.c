@@ -10,7 +10,7 @@ bool typo_is_of(const char *typed, size_t length, const char *known)
         same++;
     while (same + tail < shorter && typed[length - 1 - tail] == known[known_length - 1 - tail])
         tail++;
-    length -= same + tail; /* what is left in the middle */
+    length -= same + tail; /* the differing middle part */
     known_length -= same + tail;
     if (length == 2 && known_length == 2)
         return typed[same] == known[same + 1] && typed[same + 1] == known[same];

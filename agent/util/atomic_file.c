@@ -16,11 +16,11 @@
 #include "usher/util/text_file.h"
 #include "usher/util/text_parts.h"
 
-/* Written to the disk in between: gigabytes at the end, in one go, would hold up the fsync of an etcd beside us. */
+/* Sync at intervals: flushing gigabytes at the end would stall the fsync of an etcd on the same disk. */
 enum { SYNC_EVERY_BYTES = 32 * 1024 * 1024 };
 
-/* A link is none, whatever it leads to: its own name would be replaced, /dev/stdout's in a container that runs as root.
- */
+/* Rejects a symbolic link whatever its target, because the link itself would be replaced: for example /dev/stdout in a
+ * container that runs as root. */
 static bool is_replaceable(const char *path, struct usher_error *err)
 {
     struct stat entry;
@@ -30,10 +30,9 @@ static bool is_replaceable(const char *path, struct usher_error *err)
     return S_ISREG(entry.st_mode) || usher_error_set(err, "%s is not a regular file", path);
 }
 
-/* --- where it needs a name
- * --------------------------------------------------------------------------------------------------------------- */
-/* Its writer holds its lock until it ends, however it ends, on a share as here: whose lock is free is nobody's any
- * more. Where nobody can lock, all stay. */
+/* --- Named temporary files --- */
+/* A writer holds its file's lock until it exits, also on a network file system, so an unlocked file is abandoned. Where
+ * locking is not supported, no file is removed. */
 static void remove_what_was_killed(int directory)
 {
     int here = openat(directory, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -56,7 +55,7 @@ static void remove_what_was_killed(int directory)
         close(here);
 }
 
-/* False: somebody took it for one that was killed, before it had its lock. */
+/* Returns false if another process took the file for abandoned before this one had locked it. */
 static bool is_ours(int fd)
 {
     struct stat entry;
@@ -88,8 +87,7 @@ static int make_part(struct whole_file *file)
     return -1;
 }
 
-/* --- from its beginning to its end
- * ------------------------------------------------------------------------------------------------------- */
+/* --- Writing and committing --- */
 bool whole_file_begin(struct whole_file *file, const char *path, struct usher_error *err)
 {
     *file = (struct whole_file){.fd = -1, .directory = -1, .path = path};
@@ -99,13 +97,13 @@ bool whole_file_begin(struct whole_file *file, const char *path, struct usher_er
     file->directory = text_file_open_directory_of(path);
     if (file->directory < 0)
         return usher_error_errno(err, errno, "cannot write %s", path);
-    if (access("/proc/self/fd", X_OK) == 0) /* whole_file_keep() gives it its name from there */
+    if (access("/proc/self/fd", X_OK) == 0) /* whole_file_keep() links the file through /proc */
         file->fd = openat(file->directory, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
     if (file->fd < 0)
         file->fd = make_part(file);
     if (file->fd >= 0)
         return true;
-    file->temporary[0] = '\0'; /* not made, and so not to be taken away */
+    file->temporary[0] = '\0'; /* not created, so it must not be removed */
     return usher_error_errno(err, errno, "cannot write %s", path);
 }
 
@@ -115,7 +113,7 @@ bool whole_file_has_room(const struct whole_file *file, uint64_t bytes, struct u
     uint64_t free_bytes;
 
     if (fstatvfs(file->fd, &disk) != 0)
-        return true; /* then writing tells */
+        return true; /* a later write will report the problem */
     free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
     return free_bytes >= bytes + WHOLE_FILE_SPARE_BYTES ||
            usher_error_set(
@@ -167,8 +165,8 @@ bool whole_file_keep(struct whole_file *file, struct usher_error *err)
            usher_error_errno(err, errno, "cannot sync the directory of %s to disk", file->path);
 }
 
-/* Without a name it gets its own at once. With one: NFS knows no rename that replaces nothing, and takes a second name;
- * whole_file_drop() takes the first away. */
+/* An unnamed file is linked directly to its path. A named one is renamed; NFS lacks RENAME_NOREPLACE, so there it gets
+ * a hard link, and whole_file_drop() removes the temporary name. */
 static bool take_free_name(const struct whole_file *file)
 {
     char nameless[64];

@@ -54,17 +54,17 @@ bool certificate_is_in_time(const struct certificate_times *times, const char *w
     return false;
 }
 
-/* As Go does, which etcd is written in: the alternative names alone count, never the common name. */
+/* Like Go, and therefore etcd: only subject alternative names count, never the common name. */
 static enum tri holds(X509 *certificate, const char *host)
 {
     int as_address = X509_check_ip_asc(certificate, host, 0);
 
-    if (as_address == -2) /* no address */
+    if (as_address == -2) /* not an IP address */
         return X509_check_host(certificate, host, 0, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, NULL) == 1 ? TRI_YES : TRI_NO;
     return as_address == 1 ? TRI_YES : TRI_NO;
 }
 
-/* Go asks for this use by its name; one without any list of uses is good for all. */
+/* Go requires the serverAuth usage. A certificate without extended key usages is valid for all purposes. */
 static enum tri serves(X509 *certificate)
 {
     return (X509_get_extended_key_usage(certificate) & (XKU_SSL_SERVER | XKU_ANYEKU)) != 0 ? TRI_YES : TRI_NO;

@@ -12,9 +12,8 @@
 
 enum { KINDNESS = 10, NOT_STARTED = 127, DESCRIPTORS_MAX = 65536 };
 
-/* --- between fork() and exec(): only what is safe there, since other threads may have held locks
- * ------------------------------------------ */
-/* The libraries' sockets do not all close themselves. */
+/* --- Between fork() and exec(): only async-signal-safe calls, because other threads may have held locks --- */
+/* Not all sockets that libraries open have close-on-exec set. */
 static void close_others(void)
 {
     if (close_range(STDERR_FILENO + 1, ~0U, 0) == 0)
@@ -35,14 +34,12 @@ static _Noreturn void become(const char *path, char *const words[], char *const 
         sigprocmask(SIG_SETMASK, &none, NULL) != 0)
         _exit(NOT_STARTED);
     close_others();
-    (void)setpriority(PRIO_PROCESS, 0, KINDNESS); /* etcd goes first */
+    (void)setpriority(PRIO_PROCESS, 0, KINDNESS); /* etcd has priority */
     execvpe(path, words, environment);
     _exit(NOT_STARTED);
 }
 
-/* --- ours
- * ----------------------------------------------------------------------------------------------------------------------------------
- */
+/* --- In the parent --- */
 static void close_pipe(int ends[2])
 {
     for (size_t i = 0; i < 2; i++)
@@ -56,7 +53,7 @@ bool child_start_on(struct child *child, const char *path, char *const words[], 
     int output[2] = {-1, -1}, errors[2] = {-1, -1};
     pid_t parent = getpid(), pid = -1;
 
-    signal(SIGCHLD, SIG_DFL); /* whoever started us may ignore it, and then nobody learns how a process ended */
+    signal(SIGCHLD, SIG_DFL); /* an inherited SIG_IGN would discard the child's exit status */
     if (pipe2(output, O_CLOEXEC) == 0 && pipe2(errors, O_CLOEXEC) == 0 && fcntl(output[0], F_SETFL, O_NONBLOCK) == 0 &&
         fcntl(errors[0], F_SETFL, O_NONBLOCK) == 0)
         pid = fork();
@@ -85,7 +82,7 @@ bool child_start(struct child *child, const char *path, char *const words[], cha
     return child_start_on(child, path, words, environment, &(struct child_files){-1, -1}, deadline, err);
 }
 
-/* The last words matter: what is old makes room. */
+/* The last error output matters most, so the oldest is discarded. */
 static void forget_half(struct child *child)
 {
     size_t half = sizeof child->errors / 2;
@@ -123,7 +120,7 @@ void child_tell_to_end(struct child *child)
     (void)kill(child->pid, SIGTERM);
 }
 
-/* Of this one process alone: whoever else has children waits for theirs. */
+/* Waits for this PID only, because other code may have children of its own. */
 bool child_has_ended(struct child *child)
 {
     pid_t ended;
@@ -139,7 +136,7 @@ bool child_has_ended(struct child *child)
     ended = waitpid(child->pid, &child->status, WNOHANG);
     if (ended == 0 || (ended < 0 && errno == EINTR))
         return false;
-    if (ended < 0) /* somebody ignores SIGCHLD for us all: how it ended nobody can tell */
+    if (ended < 0) /* SIGCHLD is ignored, so the exit status is lost */
         child->status = -1;
     listen_to(child);
     close(child->output_fd);

@@ -10,7 +10,7 @@ int64_t monotonic_ms(void)
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-/* Saturates: a time beyond the clock's end is never. */
+/* Saturates: a time beyond the clock's range means never. */
 struct deadline deadline_in_ms(int64_t from_now_ms)
 {
     int64_t now_ms = monotonic_ms();

@@ -8,7 +8,7 @@
 
 enum { PIECE_BYTES = 16 * 1024 };
 
-/* Takes the whole lines of a piece, and returns how many bytes these are. */
+/* Consumes the complete lines in `text`, and returns their length in bytes. */
 typedef size_t (*take_lines)(void *out, const struct tcp_ports *ports, const char *text, size_t bytes);
 
 static size_t take_clients(void *out, const struct tcp_ports *ports, const char *text, size_t bytes)

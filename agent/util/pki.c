@@ -126,8 +126,8 @@ bool pki_create_ca(const char *common_name, struct pki_pair *out, struct usher_e
     return is_done || openssl_failed("the CA", err);
 }
 
-/* Copies the next entry of the list, and advances. False at its end. An entry that is too long comes out empty, which
- * is no host. */
+/* Copies the next entry of the list and advances. Returns false at the end. An overlong entry becomes "", which is not
+ * a valid host. */
 static bool next_host(const char **list, char out[HOST_BYTES])
 {
     size_t length;

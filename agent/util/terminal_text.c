@@ -3,7 +3,7 @@
 #include <string.h>
 #include <wchar.h>
 
-/* The character at `at`: its bytes and its cells. False: it is not to be shown. */
+/* Measures the character at `at` in bytes and cells. Returns false if it must not be displayed. */
 static bool read_character(const struct terminal *terminal, const char *at, size_t *out_bytes, size_t *out_cells)
 {
     mbstate_t state = {0};
@@ -21,7 +21,7 @@ static bool read_character(const struct terminal *terminal, const char *at, size
         return false;
     *out_bytes = bytes;
     cells = wcwidth(wide);
-    if (cells <= 0) /* a control character of C1, one that turns the direction, a mark for the one before it */
+    if (cells <= 0) /* a C1 control, a bidirectional control or a combining mark */
         return false;
     *out_cells = (size_t)cells;
     return true;
@@ -55,7 +55,7 @@ size_t terminal_text_cells(const struct terminal *terminal, const char *clean)
     return sum;
 }
 
-/* As many bytes of it as fit into `cells`; *out_cells = what they take. */
+/* Returns the length in bytes of the longest prefix that fits into `cells`, and its width in *out_cells. */
 static size_t fitting(const struct terminal *terminal, const char *clean, size_t cells, size_t *out_cells)
 {
     size_t taken = 0, bytes, width;
@@ -85,12 +85,12 @@ void terminal_text_shorten(const struct terminal *terminal, char *clean, size_t 
     }
     head = fitting(terminal, clean, (cells - gap_cells) / 2, &head_cells);
     tail = fitting(terminal, clean, all - (cells - gap_cells - head_cells), &skipped);
-    if (all - skipped > cells - gap_cells - head_cells) { /* half of a wide character is none */
+    if (all - skipped > cells - gap_cells - head_cells) { /* a wide character cannot be split */
         size_t bytes, width;
         (void)read_character(terminal, clean + tail, &bytes, &width);
         tail += bytes;
     }
-    while (head > 0 && tail < head + strlen(gap)) /* the gap's three bytes in the place of two of ASCII */
+    while (head > 0 && tail < head + strlen(gap)) /* the three-byte ellipsis may replace only two ASCII bytes */
         head = fitting(terminal, clean, --head_cells, &skipped);
     if (tail < head + strlen(gap))
         return;
@@ -98,15 +98,15 @@ void terminal_text_shorten(const struct terminal *terminal, char *clean, size_t 
     memcpy(clean + head, gap, strlen(gap));
 }
 
-/* The length of the command that begins with this backtick; 0 = it is a lone one. */
+/* Returns the length of the command that starts at this backtick, or 0 if there is no pair of backticks. */
 static size_t command_bytes(const char *clean)
 {
     const char *end = clean[0] == '`' ? strchr(clean + 1, '`') : NULL;
     return end == NULL ? 0 : (size_t)(end + 1 - clean);
 }
 
-/* Where a line ends that has room for `room` bytes: at its last blank outside of a command. A first word that is too
- * long is broken, a command is not. */
+/* Returns where to break a line that is limited to the given number of bytes: at its last space outside a command. An
+ * overlong first word is broken, but a command is not. */
 static size_t line_bytes(const char *clean, size_t room)
 {
     size_t end = 0, at = 0;

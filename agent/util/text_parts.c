@@ -8,7 +8,7 @@
 
 enum { TEXT_BYTES = 4096, INDENT = 4, USUAL_COLUMNS = 80, SCREEN_BYTES = 32 * 1024 };
 
-/* The last one: what others said comes before what we advise, and may hold the same words. */
+/* Finds the last marker, because quoted text precedes the remedy and may contain the same marker. */
 static const char *find_next(const char *text)
 {
     const char *last = text + strlen(text);
@@ -18,7 +18,7 @@ static const char *find_next(const char *text)
     return last;
 }
 
-/* Where a sentence that is too long can end; NULL = nowhere. */
+/* Finds where an overlong headline can be cut, or returns NULL. */
 static const char *find_gap(const char *text)
 {
     for (size_t i = HEADLINE_BYTES; i > 0; i--)
@@ -59,7 +59,7 @@ void text_parts_fit(const char *text, char *out, size_t out_bytes)
 
     if (kept + next_bytes > room) {
         kept = next_bytes + headline < room ? room - next_bytes : headline < room ? headline : room;
-        while (kept > 0 && ((unsigned char)text[kept] & 0xc0) == 0x80) /* never within a character */
+        while (kept > 0 && ((unsigned char)text[kept] & 0xc0) == 0x80) /* not within a UTF-8 sequence */
             kept--;
     }
     snprintf(out, out_bytes, "%.*s%s", (int)kept, text, next);
@@ -76,7 +76,7 @@ static void add_paragraph(const struct terminal *terminal, const char *label, co
     terminal_text_wrap(terminal, clean, INDENT + strlen(label), out);
 }
 
-/* A line of its own, however long: the terminal itself folds it, and gives it back whole. */
+/* Prints the command on one line of any length: the terminal wraps it, and it can still be copied intact. */
 static void add_command(const struct terminal *terminal, const char *command, struct bounded_text *out)
 {
     char clean[TEXT_BYTES];
@@ -128,6 +128,6 @@ void text_parts_print(FILE *to, const char *before, const char *text, const char
     }
     bounded_text_init(&screen, SCREEN_BYTES);
     text_parts_wrap(&terminal, before, text, after, &screen);
-    fputs(bounded_text_c(&screen), to); /* in one piece: other threads write, too */
+    fputs(bounded_text_c(&screen), to); /* one call, because other threads also write */
     bounded_text_done(&screen);
 }

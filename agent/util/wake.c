@@ -68,8 +68,8 @@ void wake_poke(struct wake *wake)
         return;
 }
 
-/* A person at a terminal who presses Ctrl-C twice does not want to wait for etcd. (The kubelet sends SIGTERM alone, and
- * may repeat it.) */
+/* A second Ctrl-C kills the process: that user does not want to wait for etcd. The kubelet only sends SIGTERM, which it
+ * may repeat. */
 static void let_next_interrupt_kill(void)
 {
     sigset_t interrupt;

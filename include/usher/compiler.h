@@ -1,15 +1,15 @@
-/* What the compiler checks for us. Included by every header that needs one of these. */
+/* Compiler attributes. Each header that uses one includes this file. */
 #ifndef USHER_COMPILER_H
 #define USHER_COMPILER_H
 
-/* The caller must look at the result: an ignored failure is how data gets lost. */
+/* The caller must check the result: an ignored failure can lose data. */
 #define USHER_MUST_CHECK __attribute__((warn_unused_result))
 
-/* printf-like: argument number of the format, and of the first value. */
+/* Marks a printf-like function. The arguments are the positions of the format and of the first value. */
 #define USHER_PRINTF(format_at, values_at) __attribute__((format(printf, format_at, values_at)))
 
-/* Scope cleanup. Each type with something to give back ships its own `x_cleanup(struct x **)` or
- * `x_done(struct x *)` and uses this attribute with it. */
+/* Calls `function` when the variable goes out of scope. Each type that owns resources provides its own
+ * `x_cleanup(struct x **)` or `x_done(struct x *)` for this purpose. */
 #define USHER_CLEANUP(function) __attribute__((cleanup(function)))
 
 #endif

@@ -34,7 +34,7 @@ struct v2_stream;
 
 /* Copies the visitor. NULL without memory. */
 struct v2_stream *v2_stream_new(const struct v2_visitor *visitor, size_t max_node_bytes);
-void v2_stream_free(struct v2_stream *stream); /* NULL is fine */
+void v2_stream_free(struct v2_stream *stream); /* accepts NULL */
 /* Takes the next piece, of any size. False once the stream has failed. Trust the visited nodes only if the final state
  * is COMPLETE. */
 bool v2_stream_add(struct v2_stream *stream, const char *piece, size_t bytes);

@@ -1,10 +1,8 @@
-/* `etcd-usher move WORD...`: what the kubectl plugin does next in a move (core/operate/migrate_decision.h). Run in a
- * pod of the new side, with its settings.
- *
- * Each line that it says is one step: STEP NUMBER MEMBER REASON TEXT, parted by single blanks; MEMBER is an ID in hex
- * or "-", TEXT is for people and goes to the end of the line. Steps are those of move_step_name(). With the one word
- * `network` it says no step, but who does not reach whom.
- *
+/* `etcd-usher migrate`: prints the next step of a migration for the kubectl plugin (core/operate/migrate_decision.h).
+ * It runs in a pod of the target site, with that pod's settings.
+ * Each output line is one step: STEP NUMBER MEMBER REASON TEXT, separated by single spaces. STEP is a name from
+ * move_step_name(), MEMBER is an ID in hex or "-", and TEXT is for display and extends to the end of the line. With the
+ * single argument `network` it prints the disconnected members instead.
  * With --output=json each line is one object with the fields step, number, member (or null), reason and message,
  * followed by voters, healthy_voters and fault_tolerance, which are null without a quorum. Callers decide by step and
  * reason; message is only for display. */
@@ -21,7 +19,8 @@
 
 enum usher_exit move_next(struct order *order, struct usher_error *err);
 
-/* --dry-run: changes what was seen as if the step had worked, or the wait had ended. False: the plan ends here. */
+/* For --dry-run: updates the facts as if the step had succeeded or the wait had ended. Returns false at the end of the
+ * plan. */
 bool move_pretend(struct order *order, struct move_facts *facts, const struct move_decision *decision);
 
 #endif

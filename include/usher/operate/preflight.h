@@ -1,5 +1,6 @@
-/* `etcd-usher preflight`: looks at both sides of a move, and says what would go wrong, before anything is changed. What
- * is a finding, and how bad, stands in the tables of core/operate/preflight_*.c; here it is observed and told. */
+/* `etcd-usher preflight`: inspects both sites of a migration and reports what would fail, without changing anything.
+ * The tables in core/operate/preflight_*.c define the findings and their severity; this module collects the facts and
+ * prints the report. */
 #ifndef USHER_OPERATE_PREFLIGHT_H
 #define USHER_OPERATE_PREFLIGHT_H
 
@@ -10,30 +11,32 @@
 enum { CALLERS_MAX = 32, FINDING_TEXT_BYTES = 4096, REPORT_BYTES = 256 * 1024 };
 
 struct preflight {
-    struct order order; /* its looks ask every member; its usher's facts are what `init` sees */
+    struct order order; /* polls every member; its usher has the facts that `init` would see */
     struct preflight_facts facts;
-    struct reach_facts reach;                                   /* of --reach */
-    char greeting[PROBLEM_BYTES], own_port_text[PROBLEM_BYTES]; /* what our port says; what was found there instead */
+    struct reach_facts reach; /* for --reach */
+    /* The response that our listener sends; the one that was received instead. */
+    char greeting[PROBLEM_BYTES], own_port_text[PROBLEM_BYTES];
     char callers[CALLERS_MAX][PLACE_BYTES];
     size_t finding_count;
     struct finding findings[FINDINGS_MAX];
 };
 
-/* `preflight` comes zeroed, from calloc. Borrowed: all the rest. order.say is the caller's. */
+/* `preflight` must be zeroed (use calloc). All other arguments are borrowed. The caller sets order.say. */
 void preflight_init(struct preflight *preflight, const struct settings *settings, const struct world *world,
                     const struct record_store *store_or_null);
 
-/* Looks, waits for --listen-for, and judges. DONE: nothing stops the move; REFUSED: something does; FAILED, TIMEOUT: it
- * could not look; USAGE: --ignore-checks has a wrong name. For the last three, err says why. */
+/* Collects the facts, waits for --listen-for, and evaluates the checks. Returns DONE if nothing blocks the migration,
+ * and REFUSED if something does. Returns FAILED or TIMEOUT if the facts could not be collected, and USAGE for an
+ * invalid name in --ignore-checks; these three set err. */
 enum usher_exit preflight_run(struct preflight *preflight, struct usher_error *err);
 
-/* One text of a finding with its {words} filled in. `for_shell`: what others chose holds no character that a shell
- * would act upon. */
+/* Appends a text of a finding with its {placeholders} expanded. With `for_shell`, shell metacharacters in untrusted
+ * values are replaced. */
 void preflight_fill(const struct preflight *preflight, const struct finding *finding, const char *text, bool for_shell,
                     struct bounded_text *out);
 
-/* For people: worst first, a sentence each, what was seen, what to do, and one line to paste; for scripts: a JSON
- * array. */
+/* Formats the findings, most severe first, each with a summary, evidence, remedy and a command to paste. The JSON
+ * variant writes an array. */
 void preflight_report(const struct preflight *preflight, struct bounded_text *out);
 USHER_MUST_CHECK bool preflight_report_json(const struct preflight *preflight, struct bounded_text *out);
 

@@ -1,6 +1,8 @@
-/* Settings: ONE table in settings.c holds flag, environment names, parser, default and unit (docs/design.md, Settings).
- * Flag > environment > default; the flag --peer-url is also USHER_PEER_URL; etcd's and etcdctl's own variables serve as
- * they are. All bad settings are reported at once, each with source, value and what is allowed. */
+/* The settings of all commands. One table in settings_table.c holds each setting's flag, environment variables, parser,
+ * default and unit (docs/design.md, Settings).
+ * A flag overrides the environment, which overrides the default. Each flag has a variable (--peer-url is
+ * USHER_PEER_URL), and etcd's and etcdctl's own variables are accepted too. All invalid settings are reported together,
+ * each with its source, its value and the allowed values. */
 #ifndef USHER_SETTINGS_SETTINGS_H
 #define USHER_SETTINGS_SETTINGS_H
 
@@ -16,7 +18,7 @@
 
 enum { SETTING_TEXT_BYTES = 1024, PATH_BYTES = 1024, ENDPOINT_TEXTS_MAX = 32, ORDER_WORDS_MAX = 32 };
 
-/* `etcd-usher status`. */
+/* The format that --output selects. */
 enum status_output {
     STATUS_OUTPUT_UNKNOWN = 0,
     /* a table on a terminal, else JSON */ STATUS_OUTPUT_TABLE,
@@ -26,7 +28,8 @@ enum status_output {
 struct tls_settings {
     char cacert[PATH_BYTES], cert[PATH_BYTES], key[PATH_BYTES], server_name[NAME_BYTES];
     char user[NAME_BYTES],
-        password_file[PATH_BYTES]; /* ETCDCTL_USER "name:password" and ETCDCTL_PASSWORD land in `password` */
+        /* From ETCDCTL_USER ("name:password") or ETCDCTL_PASSWORD, the password goes into `password`. */
+        password_file[PATH_BYTES];
     char password[NAME_BYTES];
 };
 
@@ -44,8 +47,8 @@ enum s3_identity_kind {
     S3_IDENTITY_GKE
 };
 
-/* Of a server for s3://BUCKET/PREFIX, as written and not looked at; "" = not given. The secrets stand in no setting
- * (include/usher/store/store.h). */
+/* The server for s3://BUCKET/PREFIX. The texts are not validated here; "" = not set. No setting contains the
+ * credentials themselves (include/usher/store/store.h). */
 struct s3_settings {
     char endpoint[PATH_BYTES], region[PATH_BYTES], cacert[PATH_BYTES], credentials_file[PATH_BYTES];
     char kms_key_id[PATH_BYTES];
@@ -54,17 +57,17 @@ struct s3_settings {
     enum s3_identity_kind identity;
 };
 
-/* Of `etcd-usher restore`. */
+/* Settings of `etcd-usher restore`. */
 struct restore_settings {
     bool is_confirmed, allows_older, is_again, joins, cancels; /* --yes, --allow-older, --again, --join, --cancel */
     char expected[NAME_BYTES];                                 /* --expect-plan; "" = any */
 };
 
-/* Of `etcd-usher secrets`: names of objects in the pod's namespace; "" = not wanted. */
+/* Settings of `etcd-usher secrets`: names of objects in the pod's namespace; "" = not wanted. */
 struct secrets_settings {
     char inventory[NAME_BYTES], password_secret[NAME_BYTES], ca_secret[NAME_BYTES], server_secret[NAME_BYTES],
         peer_secret[NAME_BYTES];
-    char hosts[4 * SETTING_TEXT_BYTES]; /* as written */
+    char hosts[4 * SETTING_TEXT_BYTES]; /* unparsed */
 };
 
 struct settings {
@@ -73,29 +76,29 @@ struct settings {
     char data_dir[PATH_BYTES];   /* /var/lib/etcd */
     char wal_dir[PATH_BYTES];    /* "" = <data_dir>/member/wal */
     size_t endpoint_count;
-    char endpoints[ENDPOINT_TEXTS_MAX][URL_BYTES]; /* as written: URL, dns:NAME:PORT, srv:DOMAIN */
+    char endpoints[ENDPOINT_TEXTS_MAX][URL_BYTES]; /* unparsed: URL, dns:NAME:PORT, srv:DOMAIN */
     char local_endpoint[URL_BYTES];
-    char etcd_version[VERSION_BYTES]; /* of the etcd that is to be started; "" = not told */
+    char etcd_version[VERSION_BYTES]; /* of the etcd that will be started; "" = unknown */
     struct tls_settings tls, remote_tls;
     size_t remote_endpoint_count; /* --remote-endpoints: addresses that use the --remote-* credentials */
     char remote_endpoints[ENDPOINT_TEXTS_MAX][URL_BYTES];
     char plan_dir[PATH_BYTES];      /* /run/etcd-usher */
     char set_record[PATH_BYTES];    /* "", "file:PATH" or "configmap:NAME" */
-    char restore_from[PATH_BYTES];  /* the snapshot that a cluster is founded from; "" = from nothing */
-    unsigned restore_bump;          /* by how much its revisions go up; 0 = they stay */
+    char restore_from[PATH_BYTES];  /* the snapshot to bootstrap the cluster from; "" = none */
+    unsigned restore_bump;          /* added to the restored revision; 0 = unchanged */
     char cluster_token[NAME_BYTES]; /* ETCD_INITIAL_CLUSTER_TOKEN / --initial-cluster-token, default etcd-cluster */
-    enum leave_policy leave;        /* proven in Kubernetes, else asked */
-    int64_t leave_timeout_ms;       /* 25 s */
-    bool leaves_by_grace;           /* it was not given: the pod's grace period counts where it is known */
-    unsigned keep_archives;         /* 1 */
-    unsigned promote_samples;       /* 2 */
-    bool promotes_orphans;          /* own */
-    int64_t orphan_after_ms;        /* 30 s */
-    int64_t ghost_after_ms;         /* 5 m */
+    enum leave_policy leave;        /* default: proven in Kubernetes, else asked */
+    int64_t leave_timeout_ms;       /* default 25 s */
+    bool leaves_by_grace;           /* --leave-timeout is not set, so the pod's grace period applies if it is known */
+    unsigned keep_archives;         /* default 1 */
+    unsigned promote_samples;       /* default 2 */
+    bool promotes_orphans;          /* --promote-orphans=own, the default */
+    int64_t orphan_after_ms;        /* default 30 s */
+    int64_t ghost_after_ms;         /* default 5 min */
     int64_t janitor_after_ms;       /* 0 = off */
-    unsigned min_voters;            /* 3 */
-    char listen[URL_BYTES];         /* ":2383" */
-    int64_t timeout_ms;             /* --timeout, 0 = for ever */
+    unsigned min_voters;            /* default 3 */
+    char listen[URL_BYTES];         /* default ":2383" */
+    int64_t timeout_ms;             /* --timeout; 0 = none */
     bool render_config;             /* init --render-config */
     bool with_init;                 /* sidecar --with-init */
     bool wants_to_lead;             /* --leader-side=ours */
@@ -109,16 +112,16 @@ struct settings {
     enum status_output output;
     bool watches; /* status --watch */
     bool is_dry_run;
-    bool other_side;    /* retire --other-side */
-    bool drops_history; /* shrink --keep: all revisions but the last so many */
+    bool other_side;    /* remove-member --other-side */
+    bool drops_history; /* defrag --keep: compact all but the last `keep_revisions` revisions */
     uint64_t keep_revisions;
     bool deletes_replaced;                            /* archives --delete-replaced */
     char delete_archive[NAME_BYTES];                  /* archives --delete; "" = none */
     bool from_volume;                                 /* snapshot --from-volume */
     bool only_checks;                                 /* snapshot --check */
     bool only_lists;                                  /* snapshot --list */
-    char prefix[PATH_BYTES], dest_prefix[PATH_BYTES]; /* import-v2: keys below the one get the other in its place */
-    bool has_dest_prefix;                             /* "" is one, too */
+    char prefix[PATH_BYTES], dest_prefix[PATH_BYTES]; /* import-v2: `dest_prefix` replaces `prefix` in the keys */
+    bool has_dest_prefix;                             /* true even if it is set to "" */
     char transformer[PATH_BYTES];                     /* import-v2: a program; "" = none */
     bool writers_moved;                               /* import-v2 --writers-moved */
     size_t gone_count;
@@ -126,18 +129,19 @@ struct settings {
     unsigned snapshot_keep;             /* 0 = all */
     int64_t snapshot_every_ms;          /* 0 = off */
     struct day_span shrink_at;          /* both 0 = off */
-    char snapshot_to[PATH_BYTES];       /* where such a snapshot goes, as written */
+    char snapshot_to[PATH_BYTES];       /* backup location of scheduled snapshots, unparsed */
     struct s3_settings s3;
     struct restore_settings restore;
     struct secrets_settings secrets;
-    bool enables_auth;          /* --enable-auth */
-    size_t word_count;          /* of an order: what stands without a flag (members, a file); borrowed from argv */
-    struct url_list reach_urls; /* preflight --reach */
-    int64_t listen_for_ms;      /* preflight --listen-for */
+    bool enables_auth; /* --enable-auth */
+    /* Positional arguments of an admin command (members, a file); `words` borrows them from argv. */
+    size_t word_count;
+    struct url_list reach_urls;              /* preflight --reach */
+    int64_t listen_for_ms;                   /* preflight --listen-for */
     char etcd_flags[4 * SETTING_TEXT_BYTES]; /* preflight --etcd-flags */
     char ignored_checks[SETTING_TEXT_BYTES]; /* preflight --ignore-checks */
     const char *words[ORDER_WORDS_MAX];
-    int argument_count; /* all that was given, for settings_environment(); borrowed */
+    int argument_count; /* the whole command line, for settings_environment(); borrowed */
     char *const *arguments;
 };
 
@@ -163,17 +167,19 @@ enum settings_command {
     SETTINGS_FOR_CHECK_AUTH,
 };
 
-/* Fills *out from argv (after the subcommand's name) and environ; it comes zeroed, from calloc: most of its room is
- * never written. `environment` is a NULL-terminated KEY=VALUE array. False: *out is of no use; err lists ALL bad
- * settings, one a line, exit = USHER_EXIT_USAGE. --help and
- * --version are the caller's. */
+/* Reads the settings of `command` from argv, whose first element is the subcommand's name, and from `environment`, a
+ * NULL-terminated array of KEY=VALUE. Allocate `out` with calloc: it must be zeroed, and most of its pages are never
+ * written.
+ * On failure `out` is unusable, and err lists all invalid settings, one per line, with exit USHER_EXIT_USAGE. The
+ * caller handles --help and --version. */
 USHER_MUST_CHECK bool settings_read(enum settings_command command, int argc, char *const argv[],
                                     char *const environment[], struct settings *out, struct usher_error *err);
-/* `environment` with each flag that was given as its variable, so that another command of ours takes the same settings,
- * and no secret stands in its words. Ends with NULL; free() frees all of it; NULL = no memory. Borrows from
- * `environment`. */
+/* Returns `environment` plus each given flag as its variable, so that a child command gets the same settings without
+ * secrets in its arguments. The array ends with NULL and borrows from `environment`; release it with one free().
+ * Returns NULL without memory. */
 char **settings_environment(const struct settings *settings, char *const environment[]);
-/* "USHER_BOOSTRAP=never" is no setting, and one slip away from USHER_BOOTSTRAP. */
+/* Returns true if `variable` is not a setting but is one typo away from one, which is copied to `out_meant`:
+ * "USHER_BOOSTRAP=never" gives USHER_BOOTSTRAP. */
 bool settings_is_typo(const char *variable, char out_meant[64]);
 
 enum { HELP_COLUMNS = 100 };
@@ -182,7 +188,7 @@ void settings_print_flags(FILE *to, enum settings_command command, const char *o
 /* Wraps `text` at HELP_COLUMNS. The cursor is at column `indent`, and further lines start there. */
 void help_print_wrapped(FILE *to, const char *text, size_t indent);
 
-USHER_MUST_CHECK bool duration_parse(const char *text, int64_t *out_ms,
-                                     struct usher_error *err); /* 250ms, 5s, 2m, 1h; 0 alone */
+/* Parses 250ms, 5s, 2m or 1h; only 0 needs no unit. */
+USHER_MUST_CHECK bool duration_parse(const char *text, int64_t *out_ms, struct usher_error *err);
 
 #endif

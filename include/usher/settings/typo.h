@@ -1,12 +1,12 @@
-/* What a person may have meant who typed a word that nobody knows. */
+/* Typo detection, for "did you mean" suggestions. */
 #ifndef USHER_SETTINGS_TYPO_H
 #define USHER_SETTINGS_TYPO_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* One slip of the finger lies between them: a letter too many, too few or wrong, or two that changed places. `typed`
- * needs no end. */
+/* Returns true if the words differ by one inserted, missing or wrong letter, or by two swapped adjacent letters.
+ * `typed` need not be zero-terminated. */
 bool typo_is_of(const char *typed, size_t length, const char *known);
 
 #endif

@@ -1,7 +1,8 @@
-/* A file of any size that is seen only when it is whole: what stood under its name stays until then, and is replaced in
- * one step. Meanwhile it has no name at all, so that not even a kill -9 leaves half of it. Where the file system knows
- * no nameless files (NFS), it has one beside `path`, WHOLE_FILE_PART and six letters, which every other end takes away;
- * after a kill -9 the next whole_file_begin() in that directory does. */
+/* Writes a file of any size atomically: an existing file at the path stays until the new one is complete, and is then
+ * replaced in one step.
+ * Until then the new file has no name (O_TMPFILE), so not even SIGKILL leaves a partial file. On file systems without
+ * unnamed files (NFS), it is created beside `path` as WHOLE_FILE_PART plus six letters. That file is removed on every
+ * normal exit; after a SIGKILL, the next whole_file_begin() in that directory removes it. */
 #ifndef USHER_UTIL_ATOMIC_FILE_H
 #define USHER_UTIL_ATOMIC_FILE_H
 
@@ -19,20 +20,21 @@ struct whole_file {
     uint64_t unsynced_bytes;
 };
 
-/* Mode 0600. False also when `path` names what is no regular file: nobody means to replace a device or a directory.
- * From now on a limit on files' sizes is an error as a full disk is, and no signal that ends the process. */
+/* Creates the file with mode 0600. Also fails if `path` exists and is not a regular file, so that a device or directory
+ * is never replaced. Ignores SIGXFSZ from then on: exceeding the file size limit is a write error, like a full disk,
+ * and does not kill the process. */
 USHER_MUST_CHECK bool whole_file_begin(struct whole_file *file, const char *path, struct usher_error *err);
-/* Would so many bytes fit, and leave WHOLE_FILE_SPARE_BYTES? */
+/* Checks that `bytes` more fit on the file system and leave WHOLE_FILE_SPARE_BYTES free. */
 USHER_MUST_CHECK bool whole_file_has_room(const struct whole_file *file, uint64_t bytes, struct usher_error *err);
 USHER_MUST_CHECK bool whole_file_add(struct whole_file *file, const void *data, size_t bytes, struct usher_error *err);
-/* It is whole: durable, under its name. */
+/* Syncs the complete file to disk and gives it its final name. */
 USHER_MUST_CHECK bool whole_file_keep(struct whole_file *file, struct usher_error *err);
-/* The same, but it replaces nothing: what stands under its name meanwhile stays, and this fails. */
+/* Like whole_file_keep(), but fails instead of replacing a file that exists at the path. */
 USHER_MUST_CHECK bool whole_file_keep_new(struct whole_file *file, struct usher_error *err);
-/* Ends each life, also one that whole_file_begin() refused: what was not kept is gone. */
+/* Closes the file, and discards it unless it was committed. Always call it, even if whole_file_begin() failed. */
 void whole_file_drop(struct whole_file *file);
 
-/* An etcd on the same file system needs that much for the next piece of its log, and ends without it. */
+/* An etcd on the same file system needs this much for its next WAL segment, and exits without it. */
 enum { WHOLE_FILE_SPARE_BYTES = 64 * 1024 * 1024 };
 
 #endif

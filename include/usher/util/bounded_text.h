@@ -1,5 +1,5 @@
-/* The one growable buffer. It has a maximum at birth: a hostile or broken peer cannot fill a sidecar's memory. Always
- * zero-terminated, binary-safe by `length_bytes`. */
+/* A growable buffer with a maximum size that is fixed at initialization, so that a hostile or broken peer cannot
+ * exhaust the sidecar's memory. It is always zero-terminated, and binary-safe through `length_bytes`. */
 #ifndef USHER_UTIL_BOUNDED_TEXT_H
 #define USHER_UTIL_BOUNDED_TEXT_H
 
@@ -11,7 +11,8 @@
 struct bounded_text {
     char *data; /* NULL until the first add; read through bounded_text_c() */
     size_t length_bytes, capacity_bytes, max_bytes;
-    bool overflowed; /* an add did not fit or memory was short: later adds fail too, what was added stays */
+    /* An add exceeded the maximum or ran out of memory; later adds fail too, and the earlier content stays. */
+    bool overflowed;
 };
 
 void bounded_text_init(struct bounded_text *text, size_t max_bytes);

@@ -1,4 +1,4 @@
-/* A certificate that an etcd will show: how long it holds, whether it names a host, and what it is for. */
+/* Inspects a certificate that etcd will present: its validity period, host names and key usage. */
 #ifndef USHER_UTIL_CERTIFICATE_H
 #define USHER_UTIL_CERTIFICATE_H
 
@@ -10,15 +10,15 @@
 enum { CERTIFICATE_DATES_BYTES = 192 };
 
 USHER_MUST_CHECK bool certificate_times_read(const X509 *certificate, struct certificate_times *out);
-/* Does it hold now? Else `out` says since when it does not, or from when on it will, and what time it is here: a clock
- * may be what is wrong. */
+/* Returns true if the certificate is valid now. Otherwise `out` says when it expired or becomes valid, and gives the
+ * local time, because the clock may be wrong. */
 bool certificate_is_in_time(const struct certificate_times *times, const char *whose,
                             char out[CERTIFICATE_DATES_BYTES]);
-/* "2026-12-31 23:59 UTC" */
+/* Formats a Unix time as "2026-12-31 23:59 UTC". */
 void certificate_write_time(int64_t time_s, char out[32]);
 
-/* The first certificate of a PEM file. `host`: a name or an address (IPv6 without brackets); "" = not asked. What
- * cannot be read is UNREADABLE, with the problem. */
+/* Reads the first certificate of a PEM file. `host` is the name or address (IPv6 without brackets) to check it for, or
+ * "" for no check. On failure the state in `out` is UNREADABLE, with a description of the problem. */
 void certificate_read(const char *path, const char *host, struct certificate_facts *out);
 
 #endif

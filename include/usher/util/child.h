@@ -1,5 +1,5 @@
-/* One program beside ours: started, listened to, told to end. It ends with the thread that started it, holds none of
- * our descriptors, and nobody ever waits for it but child_done(). */
+/* Runs a child process and captures its output. The child is terminated when the thread that started it exits, and
+ * inherits no other file descriptors. Only child_done() blocks. */
 #ifndef USHER_UTIL_CHILD_H
 #define USHER_UTIL_CHILD_H
 
@@ -10,37 +10,38 @@
 
 enum {
     CHILD_WORDS_BYTES = 8 * 1024,
-    CHILD_ENDS_MS = 5000, /* after SIGTERM; then it is killed */
+    CHILD_ENDS_MS = 5000, /* from SIGTERM to SIGKILL */
 };
 
 struct child {
-    pid_t pid; /* 0 = there is none */
+    pid_t pid; /* 0 = not running */
     int output_fd, errors_fd;
     struct deadline deadline;
-    bool was_told; /* to end */
-    int status;    /* of waitpid(), once it has ended */
+    bool was_told; /* SIGTERM was sent */
+    int status;    /* from waitpid(), once the child has exited */
     size_t output_bytes, errors_bytes;
-    char output[CHILD_WORDS_BYTES]; /* what it said first */
-    char errors[CHILD_WORDS_BYTES]; /* what it said last */
+    char output[CHILD_WORDS_BYTES]; /* the start of its standard output */
+    char errors[CHILD_WORDS_BYTES]; /* the end of its standard error */
 };
 
-/* `path` (without a slash: looked for on our PATH) is run with these words and variables, both ending with NULL, at low
- * priority; at the deadline it is told to end. `child` is zeroed or done. */
+/* Starts `path` at low priority, searching PATH if it has no slash. The argument and environment arrays end with NULL.
+ * At the deadline the child gets SIGTERM. `child` must be zeroed, or its previous process must have exited. */
 USHER_MUST_CHECK bool child_start(struct child *child, const char *path, char *const words[], char *const environment[],
                                   struct deadline deadline, struct usher_error *err);
-/* The same with files of the caller's: what it reads, and where its output goes in the place of `child->output`; -1 =
- * none. */
+/* For child_start_on(): the caller's descriptors for standard input, and for standard output instead of
+ * `child->output`. -1 = none. */
 struct child_files {
     int input_fd, output_fd;
 };
 USHER_MUST_CHECK bool child_start_on(struct child *child, const char *path, char *const words[],
                                      char *const environment[], const struct child_files *files,
                                      struct deadline deadline, struct usher_error *err);
-/* Listens, and never waits. True: it has ended, and all that it said is there; or there is none. */
+/* Collects output without blocking. Returns true if the child has exited and all its output was read, or if there is no
+ * child. */
 bool child_has_ended(struct child *child);
-bool child_did_well(const struct child *child); /* it ended by itself, with 0 */
+bool child_did_well(const struct child *child); /* it exited normally with status 0 */
 void child_tell_to_end(struct child *child);
-/* Ends it, for which it gets up to CHILD_ENDS_MS. Safe on a zeroed or ended one. */
+/* Terminates the child and waits for it, with SIGKILL after CHILD_ENDS_MS. Safe on a zeroed or exited child. */
 void child_done(struct child *child);
 
 #endif

@@ -1,4 +1,4 @@
-/* One error shape: caller-owned, no allocation, context added on the way up. */
+/* The error type. The caller owns it, nothing is allocated, and each layer may add context. */
 #ifndef USHER_UTIL_ERROR_H
 #define USHER_UTIL_ERROR_H
 
@@ -11,7 +11,7 @@ enum usher_exit {
     USHER_EXIT_DONE = 0,
     USHER_EXIT_FAILED = 1,  /* trying again may help */
     USHER_EXIT_USAGE = 2,   /* bad usage or settings */
-    USHER_EXIT_REFUSED = 3, /* unsafe: a person must decide */
+    USHER_EXIT_REFUSED = 3, /* unsafe: an operator must decide */
     USHER_EXIT_TIMEOUT = 4,
 };
 
@@ -25,7 +25,7 @@ struct usher_error {
 /* Sets text and exit = USHER_EXIT_FAILED. `err` may be NULL. Always returns false, so that `return
  * usher_error_set(...)` reads well. */
 bool usher_error_set(struct usher_error *err, const char *format, ...) USHER_PRINTF(2, 3);
-/* Puts "context: " before the text that stands there. */
+/* Prepends "context: " to the existing text. Returns false. */
 bool usher_error_wrap(struct usher_error *err, const char *format, ...) USHER_PRINTF(2, 3);
 /* As usher_error_set, with ": strerror(number)" after it. */
 bool usher_error_errno(struct usher_error *err, int number, const char *format, ...) USHER_PRINTF(3, 4);

@@ -1,11 +1,11 @@
-/* Text that others sent (etcd, a proxy, a kernel's path) as JSON. */
+/* Converts untrusted text (from etcd, a proxy, or a file path) to a JSON string. */
 #ifndef USHER_UTIL_FOREIGN_TEXT_H
 #define USHER_UTIL_FOREIGN_TEXT_H
 
 #include <jansson.h>
 
-/* As it is when it is UTF-8; else each byte outside ASCII becomes '?', so that it costs neither the line nor the
- * document that it stands in. NULL without memory. The caller owns the value. */
+/* Returns a new JSON string, which the caller owns, or NULL without memory. If `text` is not valid UTF-8, each
+ * non-ASCII byte becomes '?', so that the enclosing log line or document can still be written. */
 json_t *foreign_text(const char *text);
 
 #endif

@@ -6,12 +6,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Fields of what we store, each of which an older release may not have written: one that is absent leaves *out as it
- * was, and is no error. False: the field is there and is something else than asked for, or longer than out. Then the
- * whole object is not to be believed. */
+/* Reads an optional field of the agent's stored JSON, which an older release may not have written. An absent field is
+ * not an error, and leaves *out unchanged. Returns false if the field has another type or does not fit into `out`; the
+ * caller must then distrust the whole object. */
 bool json_read_text(const json_t *object, const char *key, char *out, size_t out_bytes);
 
-/* An ID of a member or a cluster, in hexadecimal digits. */
+/* Likewise for a member or cluster ID in hex. */
 bool json_read_id(const json_t *object, const char *key, uint64_t *out);
 
 #endif

@@ -1,5 +1,5 @@
-/* The logger: lines for people on a terminal, JSON lines for machines, on standard error. Keeps errno. Only the top
- * layers log. Secrets never come here: callers log URLs without user info and never credentials. */
+/* Logs to standard error, as text or as JSON lines, and preserves errno. Only the upper layers log. Callers must not
+ * pass secrets: no credentials, and no URLs with user info. */
 #ifndef USHER_UTIL_LOG_H
 #define USHER_UTIL_LOG_H
 
@@ -12,12 +12,12 @@ enum log_format {
     LOG_FORMAT_UNKNOWN = 0,
     LOG_FORMAT_TEXT,
     LOG_FORMAT_JSON
-}; /* unknown: text on a terminal, else JSON */
+}; /* LOG_FORMAT_UNKNOWN selects text on a terminal, else JSON */
 
 void log_setup(enum log_format format, enum log_level level, const char *component);
-/* The text has the parts of util/text_parts.h: its headline becomes the field "message", the others "seen" and "next";
- * on a terminal each has its own paragraph. `reason` is a reason's short name or NULL; it becomes the field "reason".
- */
+/* Logs a message in the format of util/text_parts.h. In JSON its headline becomes the field "message", and the other
+ * parts "seen" and "next"; on a terminal each part is a paragraph. `reason` is a reason's name or NULL, and becomes the
+ * field "reason". */
 void log_line(enum log_level level, const char *reason, const char *format, ...) USHER_PRINTF(3, 4);
 /* The same, with further fields in a JSON line. Releases `fields`, an object that may be NULL. */
 void log_with_fields(enum log_level level, const char *reason, struct json_t *fields, const char *format, ...)

@@ -1,28 +1,29 @@
-/* Who is connected to our etcd, as this pod's network shows it (core/net/tcp_clients.h, tcp_callers.h). */
+/* Reads the connections to the local etcd from the TCP tables of this pod's network namespace (core/net/tcp_clients.h,
+ * tcp_callers.h). */
 #ifndef USHER_UTIL_NET_CLIENTS_H
 #define USHER_UTIL_NET_CLIENTS_H
 
 #include "usher/core/net/tcp_callers.h"
 
-/* Of each file, at most so much is read: some ten thousand connections. */
+/* The read limit for each file, which covers about ten thousand connections. */
 enum { NET_CLIENTS_FILE_BYTES = 2 * 1024 * 1024 };
 
-/* `net_dir` is /proc/net, but for tests. Neither file readable, or no port known: zeroed. */
+/* `net_dir` is /proc/net, except in tests. `out` is zeroed if neither file is readable or the port is unknown. */
 void net_clients_read(const char *net_dir, const struct tcp_ports *ports, struct tcp_clients *out);
 void net_callers_read(const char *net_dir, uint16_t port, struct tcp_callers *out);
 
-/* For each reading the kernel walks its table of all connections of the machine: milliseconds, in which no probe is
- * answered. */
+/* For each read the kernel walks all connections of the machine. That takes milliseconds, during which no probe is
+ * answered, so the result is cached. */
 enum { NET_CLIENTS_KEPT_MS = 1000 };
 
-struct net_clients_kept { /* zeroed = nothing */
+struct net_clients_kept { /* zeroed = empty */
     struct tcp_clients clients;
     struct tcp_ports ports;
     int64_t until_ms;
 };
 
-/* net_clients_read() into `kept->clients`, unless these are of the same ports and younger than NET_CLIENTS_KEPT_MS. For
- * where anybody may ask. */
+/* Refreshes `kept->clients` with net_clients_read(), unless the cached result is for the same ports and younger than
+ * NET_CLIENTS_KEPT_MS. Use it where any remote client can trigger a read. */
 void net_clients_renew(struct net_clients_kept *kept, const char *net_dir, const struct tcp_ports *ports,
                        int64_t now_ms);
 

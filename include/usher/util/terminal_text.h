@@ -1,5 +1,5 @@
-/* Text that others chose (names, URLs, etcd's words) for a terminal: no control character gets there, and its width is
- * known. */
+/* Prepares untrusted text (names, URLs, etcd's messages) for a terminal: removes control characters, and measures,
+ * shortens and wraps the result. */
 #ifndef USHER_UTIL_TERMINAL_TEXT_H
 #define USHER_UTIL_TERMINAL_TEXT_H
 
@@ -10,21 +10,21 @@
 
 struct terminal {
     size_t columns;
-    bool is_utf8; /* only after setlocale(LC_CTYPE) with a locale of UTF-8; else all beyond ASCII is shown as '?' */
+    bool is_utf8; /* requires setlocale(LC_CTYPE) with a UTF-8 locale; otherwise non-ASCII text is shown as '?' */
     bool has_colour;
 };
 
-/* Control characters, what has no width, and what cannot be read become '?', a line's end or a tab a blank. Cut at
- * `out_bytes`, never within a character. */
+/* Copies the text, replacing control characters, zero-width characters and invalid bytes with '?', and line endings and
+ * tabs with a space. Truncates to `out_bytes` at a character boundary. */
 void terminal_text_clean(const struct terminal *terminal, const char *from, char *out, size_t out_bytes);
-/* Of a clean text. */
+/* Returns the display width of a cleaned text. */
 size_t terminal_text_cells(const struct terminal *terminal, const char *clean);
-/* A clean text that takes at most `cells`, by leaving out its middle: what tells names apart is mostly at their ends.
- * In place. */
+/* Shortens a cleaned text in place to at most `cells` by eliding its middle, because names mostly differ at their
+ * ends. */
 void terminal_text_shorten(const struct terminal *terminal, char *clean, size_t cells);
-/* Appends a clean text in lines of the terminal's width; all but the first begin with `indent` blanks, and the first
- * one's cursor stands there. Ends with a newline. A word that is longer than a line is broken; what stands in backticks
- * is not: it is a command, and the terminal gives it back whole. */
+/* Appends a cleaned text, wrapped to the terminal's width, and a final newline. The cursor must be at column `indent`,
+ * and further lines are indented to it. A word longer than a line is broken. Text in backticks is a command, and is
+ * never broken, so that it can be copied. */
 void terminal_text_wrap(const struct terminal *terminal, const char *clean, size_t indent, struct bounded_text *out);
 
 #endif

@@ -1,4 +1,4 @@
-/* Small files: read with a cap, written whole (temporary name, fsync, rename, fsync of the directory). */
+/* Small files: reads with a size limit, and atomic writes (temporary file, fsync, rename, fsync of the directory). */
 #ifndef USHER_UTIL_TEXT_FILE_H
 #define USHER_UTIL_TEXT_FILE_H
 
@@ -9,23 +9,23 @@
 
 enum text_file_state { TEXT_FILE_UNKNOWN = 0, TEXT_FILE_ABSENT, TEXT_FILE_READ, TEXT_FILE_UNREADABLE };
 
-/* ABSENT only for ENOENT/ENOTDIR of the file itself; anything else that fails, or that is no regular file, is
- * UNREADABLE with err set: unreadable is never "absent". */
+/* Reads a file. Returns ABSENT only if opening it fails with ENOENT or ENOTDIR. Any other failure, or a file that is
+ * not regular, is UNREADABLE and sets err: an unreadable file must never be treated as absent. */
 USHER_MUST_CHECK enum text_file_state text_file_read(const char *path, size_t max_bytes, struct bounded_text *out_text,
                                                      struct usher_error *err);
-/* Would text_file_write() of so many bytes go through just now? Writes them to a temporary file beside `path`, which
- * goes again. */
+/* Tests whether text_file_write() of this size would succeed now, by writing and removing a temporary file beside
+ * `path`. */
 USHER_MUST_CHECK bool text_file_can_write(const char *path, size_t length_bytes, struct usher_error *err);
-/* Mode is set exactly (no umask). `durable` = fsync file and directory. On failure the old file stands, the temporary
- * one is gone. */
+/* Replaces the file atomically. `mode` is set exactly, ignoring the umask. `durable` syncs the file and its directory.
+ * If the write fails, the old file is unchanged and the temporary file is removed. */
 USHER_MUST_CHECK bool text_file_write(const char *path, const char *text, size_t length_bytes, mode_t mode,
                                       bool durable, struct usher_error *err);
 USHER_MUST_CHECK bool text_file_remove(const char *path, struct usher_error *err); /* absent = success */
 
-/* Its steps, for larger files (atomic_file.h). False, or -1: errno says why. */
+/* Building blocks, also for larger files (atomic_file.h). They return false or -1 on failure, with errno set. */
 USHER_MUST_CHECK bool text_file_write_all(int fd, const char *text, size_t length_bytes);
 USHER_MUST_CHECK int text_file_open_directory_of(const char *path);
-/* Creates `path` with six random letters behind it, mode 0600. -1: err says why. */
+/* Creates `path` plus a suffix of six random letters, with mode 0600. Returns its descriptor, or -1 with err set. */
 USHER_MUST_CHECK int text_file_make_temporary(const char *path, char temporary[4096], struct usher_error *err);
 
 #endif

@@ -1,5 +1,5 @@
-/* Signals and other threads become ordinary events: one eventfd and one signalfd that the loop polls.
- * SIGTERM, SIGINT (both = asked to stop), SIGHUP (reload), SIGPIPE ignored. */
+/* Turns signals and wakeups from other threads into events that the main loop polls, with one signalfd and one eventfd.
+ * SIGTERM and SIGINT request a stop, SIGHUP (reload) only wakes the loop, and SIGPIPE is ignored. */
 #ifndef USHER_UTIL_WAKE_H
 #define USHER_UTIL_WAKE_H
 
@@ -8,16 +8,16 @@
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"
 
-struct wake; /* one a process; made before any thread starts, so that the mask is inherited */
+struct wake; /* one per process; create it before any thread, so that threads inherit the signal mask */
 
 USHER_MUST_CHECK bool wake_new(struct wake **out_wake, struct usher_error *err);
 void wake_free(struct wake *wake);
-void wake_poke(struct wake *wake);        /* from any thread */
-bool wake_is_stopping(struct wake *wake); /* SIGTERM or SIGINT has come (looks without blocking) */
-bool wake_take_poke(struct wake *wake);   /* has anyone poked since the last take? clears it */
-/* Sleeps until a poke, a signal or the deadline. True when something came. */
+void wake_poke(struct wake *wake);        /* wakes the loop; safe from any thread */
+bool wake_is_stopping(struct wake *wake); /* has SIGTERM or SIGINT arrived? Does not block */
+bool wake_take_poke(struct wake *wake);   /* returns and clears the flag that wake_poke() sets */
+/* Sleeps until wake_poke(), a signal or the deadline. Returns true if an event arrived. */
 bool wake_wait(struct wake *wake, struct deadline deadline);
-/* File descriptors to add to a foreign poll set (curl_multi_poll): readable when something came. */
+/* Returns a descriptor for another poll set (curl_multi_poll). It is readable when an event has arrived. */
 int wake_fd(const struct wake *wake);
 
 #endif
