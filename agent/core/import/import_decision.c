@@ -11,14 +11,14 @@ enum import_action import_decide(const struct import_facts *facts)
 {
     if (!facts->is_wanted)
         return decide_gone(facts);
-    if (facts->has_note && facts->is_noted) /* whatever v3's own clients have made of it since */
+    if (facts->has_note && facts->is_noted) /* keep any later changes by v3 clients */
         return IMPORT_LEAVE;
     if (!facts->is_there || (facts->has_note && !facts->is_changed && !facts->is_adopted))
         return IMPORT_WRITE;
     switch (facts->is_same) {
     case TRI_YES:
         return IMPORT_ADOPT;
-    case TRI_NO: /* a copy that nobody wrote since goes on with its key */
+    case TRI_NO: /* an adopted key that no client has written since follows its v2 key */
         return facts->has_note && !facts->is_changed ? IMPORT_WRITE : IMPORT_REFUSE;
     case TRI_UNKNOWN:
         break;

@@ -4,7 +4,7 @@
 
 #include "usher/core/cluster/version.h"
 
-/* etcd checks a password as slowly as it was told to, and has not said no yet. */
+/* etcd's password check is as slow as its configured cost, and has not rejected the login yet. */
 static bool login_is_under_way(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
@@ -15,7 +15,7 @@ static bool login_is_under_way(const struct cluster_view *view)
 
 struct order_decision order_objection(const struct cluster_view *view)
 {
-    if (view->live != LIVE_REACHABLE) /* who lives and does not let us in has no lost quorum */
+    if (view->live != LIVE_REACHABLE) /* an endpoint that denies us access does not indicate a lost quorum */
         return (struct order_decision){
             .action = ORDER_WAIT, .reason = view->access != REASON_UNKNOWN ? view->access : REASON_ORDER_NO_QUORUM};
     if (view->access != REASON_UNKNOWN)

@@ -1,6 +1,6 @@
 #include "usher/core/operate/defrag_decision.h"
 
-/* A member stands still for as long as it copies what is in use: that has to be worth it. */
+/* A member serves no requests while it copies its data, so skip one that would gain little. */
 enum { MOSTLY_IN_USE_PERCENT = 90, LITTLE_BYTES = 1000 * 1000 };
 enum { WAL_SEGMENT_BYTES = 64 * 1024 * 1024 };
 
@@ -22,8 +22,8 @@ static bool is_done(const struct shrink_progress *progress, struct member_id id)
     return false;
 }
 
-/* Learners count, too: whoever feeds one a snapshot cannot write its own file anew before that has ended, and would
- * stand still for so long. */
+/* Learners count too: a member that is sending one a snapshot cannot defragment until that ends, and would be blocked
+ * for as long. */
 static bool is_fit(const struct leave_facts *seen, size_t i)
 {
     const struct endpoint_view *endpoint =
@@ -34,7 +34,7 @@ static bool is_fit(const struct leave_facts *seen, size_t i)
            endpoint->raft_applied_index + CAUGHT_UP_ENTRIES >= leader->raft_index;
 }
 
-/* One after another: whoever stood still has to be back before the next one does. */
+/* One member at a time: the previous one must have recovered before the next is paused. */
 static struct order_decision wait_for_all(const struct shrink_facts *facts)
 {
     const struct member_list *list = &facts->seen->view->list;
@@ -77,7 +77,7 @@ static struct order_decision settle_history(const struct shrink_facts *facts)
     return decided(ORDER_COMPACT, REASON_SHRINK_COMPACT, (struct member_id){0});
 }
 
-/* Who did not say that it is done comes first of all, and who leads last. */
+/* An unconfirmed member comes first, and the leader last. */
 static const struct member *choose_next(const struct shrink_facts *facts)
 {
     const struct member_list *list = &facts->seen->view->list;
@@ -92,7 +92,8 @@ static const struct member *choose_next(const struct shrink_facts *facts)
     return next;
 }
 
-/* While no writes are taken, etcd does not count: what is not known is worth it. */
+/* True if defragmentation would gain little. During a NOSPACE alarm etcd does not update the size in use, and an
+ * unknown gain counts as worthwhile. */
 static bool is_lean(const struct cluster_view *view, const struct endpoint_view *endpoint)
 {
     int64_t size = endpoint->db_size_bytes, in_use = endpoint->db_in_use_bytes;
@@ -143,8 +144,7 @@ static struct order_decision check_space(const struct shrink_facts *facts)
     return (struct order_decision){0};
 }
 
-/* All others are back, or were never touched: whoever is fit has a small file already, and does not hand the office on
- * again. */
+/* All other members are done or skipped, so the new leader will not have to transfer the leadership again. */
 static struct order_decision hand_over(const struct leave_facts *seen)
 {
     struct leave_facts leaving = *seen;
@@ -194,7 +194,7 @@ struct order_decision shrink_decide(const struct shrink_facts *facts)
     const struct member *next;
 
     if (decision.action == ORDER_WAIT &&
-        member_id_is_known(facts->progress->open)) /* where it is alone, there is no quorum without it */
+        member_id_is_known(facts->progress->open)) /* if it is the only voter, there is no quorum until it is done */
         return decided(ORDER_WAIT, REASON_SHRINK_OPEN, facts->progress->open);
     if (decision.action != ORDER_UNKNOWN)
         return decision;

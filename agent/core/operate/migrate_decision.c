@@ -15,7 +15,7 @@ static struct move_decision scale(enum move_step step, enum reason reason, int64
     return (struct move_decision){.step = step, .reason = reason, .number = number};
 }
 
-/* By the record's IDs alone: names are the same on both sides as often as not. */
+/* Uses only the record's IDs, because both sites often have the same member names. */
 static bool is_of_source(const struct move_facts *facts, const struct member *member)
 {
     return set_record_has_id(facts->record, member->id) == facts->we_are_source;
@@ -37,10 +37,9 @@ struct move_counts move_count(const struct move_facts *facts)
     return counts;
 }
 
-/* --- the new side is not whole yet
- * ------------------------------------------------------------------------------------------------------- */
-/* Each pod of the new side has to be known by its ID, those beyond `whole` too: who is not known would be taken for one
- * of the old side. */
+/* --- scaling up the target ---------------------------------------------------------------------------------------- */
+/* Every pod of the target must be known by its ID, including any beyond `whole`. An unknown one would be taken for a
+ * member of the source. */
 static size_t target_size(const struct move_facts *facts)
 {
     return (size_t)(facts->target.replicas > facts->target.whole ? facts->target.replicas : facts->target.whole);
@@ -71,8 +70,7 @@ static bool target_is_healthy(const struct move_facts *facts)
     return true;
 }
 
-/* --- and is: the old one goes
- * ------------------------------------------------------------------------------------------------------------ */
+/* --- scaling down the source -------------------------------------------------------------------------------------- */
 static struct move_decision hand_over(const struct move_facts *facts)
 {
     const struct member_list *list = &facts->seen->view->list;
@@ -100,8 +98,8 @@ static bool url_leads_to(const char *url, const char *host, size_t length)
     return length > 0 && strncmp(at, host, length) == 0 && strchr(".:/]", at[length]) != NULL;
 }
 
-/* `pod` is NAME/ADDRESS, and ends at a comma. Members are mostly called as their pods are; else their URLs say the
- * name, or the address. */
+/* `pod` is NAME/ADDRESS, terminated by a comma or NUL. A member usually has the name of its pod; otherwise its peer
+ * URLs contain that name or the address. */
 static bool is_of_pod(const struct member *member, const char *pod)
 {
     size_t name = strcspn(pod, "/,"), address = pod[name] == '/' ? strcspn(pod + name + 1, ",") : 0;
@@ -140,7 +138,7 @@ static struct move_decision retire(const struct member *member)
     return decision;
 }
 
-/* Whose pod went without taking it out. */
+/* Removes a member of the source whose pod was deleted without removing it. */
 static struct move_decision retire_dead_or_wait(const struct move_facts *facts, enum reason reason)
 {
     const struct member_list *list = &facts->seen->view->list;
@@ -151,7 +149,7 @@ static struct move_decision retire_dead_or_wait(const struct move_facts *facts, 
     return decided(MOVE_WAIT, reason);
 }
 
-/* Does a quorum stay when the old side has `replicas` pods? */
+/* True if a quorum remains when the source is scaled to `replicas`. */
 static bool can_scale_to(const struct move_facts *facts, size_t replicas)
 {
     const struct member_list *list = &facts->seen->view->list;
@@ -166,7 +164,8 @@ static bool can_scale_to(const struct move_facts *facts, size_t replicas)
     return healthy - stopping >= quorum_size(member_list_voter_count(list));
 }
 
-/* Of two voters none can stop. Both answer: else there would be no quorum. */
+/* Returns the source's voter if there are only two, since neither can stop. Both respond, or there would be no
+ * quorum. */
 static const struct member *one_of_two(const struct move_facts *facts)
 {
     const struct member_list *list = &facts->seen->view->list;
@@ -177,9 +176,8 @@ static const struct member *one_of_two(const struct move_facts *facts)
     return NULL;
 }
 
-/* One member after another, each gone from the list before the next. Its pod goes first: one with an agent takes its
- * member out by itself, and where there is none, the scripts of many charts would add it anew as soon as its container
- * starts again. */
+/* Removes one member at a time. The pod is deleted first: with an agent it removes its own member, and without one the
+ * scripts of many charts would add the member again when its container restarts. */
 static struct move_decision shrink(const struct move_facts *facts, const struct move_counts *counts)
 {
     const struct member *before_its_pod;
@@ -194,7 +192,7 @@ static struct move_decision shrink(const struct move_facts *facts, const struct 
     return before_its_pod != NULL ? retire(before_its_pod) : retire_dead_or_wait(facts, REASON_MOVE_NOT_HEALTHY);
 }
 
-/* What speaks against any step; UNKNOWN: nothing. */
+/* Returns what prevents any step; MOVE_UNKNOWN if nothing does. */
 static struct move_decision objection(const struct move_facts *facts)
 {
     struct order_decision seen = order_objection(facts->seen->view);
@@ -209,10 +207,10 @@ static struct move_decision objection(const struct move_facts *facts)
         return decided(MOVE_WAIT, seen.reason);
     if (seen.action != ORDER_UNKNOWN)
         return decided(seen.action == ORDER_REFUSE ? MOVE_REFUSE : MOVE_WAIT, seen.reason);
+    /* With an emptied record, our members would be taken for the target's. */
     if (facts->record->state == RECORD_UNKNOWN || facts->record->state == RECORD_UNREADABLE ||
         facts->record->state == RECORD_NOT_CONFIGURED ||
-        (facts->we_are_source && facts->source.replicas > 0 &&
-         facts->record->state != RECORD_CLUSTER)) /* emptied: our members would pass for theirs */
+        (facts->we_are_source && facts->source.replicas > 0 && facts->record->state != RECORD_CLUSTER))
         return decided(MOVE_WAIT, REASON_MOVE_NO_RECORD);
     return decided(MOVE_UNKNOWN, REASON_UNKNOWN);
 }
@@ -230,13 +228,13 @@ struct move_decision move_decide(const struct move_facts *facts)
     const struct member *leader;
 
     if (decision.step == MOVE_WAIT &&
-        !has_begun(facts)) /* the checks say why, such as a mistyped name: nobody waits for that */
+        !has_begun(facts)) /* preflight reports the cause, such as a mistyped name, which waiting would not fix */
         return decided(MOVE_PREPARE, REASON_MOVE_PREPARE);
     if (decision.step != MOVE_UNKNOWN)
         return decision;
     counts = move_count(facts);
-    if (facts->we_are_source &&
-        counts.target_voters + counts.target_learners > target_size(facts)) /* so does one that is not recorded yet */
+    /* An unrecorded member of ours would be counted as the target's. */
+    if (facts->we_are_source && counts.target_voters + counts.target_learners > target_size(facts))
         return decided(MOVE_WAIT, REASON_MOVE_NO_RECORD);
     if (counts.target_voters < target_size(facts) || facts->target.replicas < facts->target.whole)
         return grow(facts, &counts);

@@ -1,4 +1,5 @@
-/* Findings about the cluster that is there: does it take a new member now, and may the two versions meet? */
+/* Preflight checks of the existing cluster: whether it accepts a new member now, and whether the versions are
+ * compatible. */
 #include <string.h>
 
 #include "preflight_rows.h"
@@ -7,7 +8,7 @@
 #include "usher/core/cluster/member_versions.h"
 #include "usher/core/sidecar/quorum.h"
 
-enum { SNAPSHOT_ENTRIES = 10000 }; /* etcd's own --snapshot-count, from 3.6 on */
+enum { SNAPSHOT_ENTRIES = 10000 }; /* etcd's default --snapshot-count since 3.6 */
 
 static bool nobody_answers(const struct preflight_facts *facts, struct finding *finding)
 {
@@ -39,8 +40,8 @@ static bool we_are_kept_out(const struct preflight_facts *facts, struct finding 
     return say_reason(finding, facts->join->view->access);
 }
 
-/* What `init` says about this pod's own data, volume and record: a note, where it only waits for what passes by itself.
- * What it says about the cluster has rows here, which tell of all members. */
+/* Reports what `init` would say about this pod's data, volume and record. It is only a note if the wait ends by itself.
+ * Objections about the cluster have their own rows here, which cover all members. */
 static bool init_would_not_join(const struct preflight_facts *facts, struct finding *finding)
 {
     const struct join_decision *decision = &facts->decision;
@@ -76,7 +77,7 @@ static bool clusters_disagree(const struct preflight_facts *facts, struct findin
     return facts->decision.reason == REASON_CLUSTERS_DISAGREE;
 }
 
-/* A member that does not answer at its own URL has a row of its own. */
+/* A member that does not respond at its own URL is reported by another row. */
 bool preflight_is_vacant(const struct preflight_facts *facts, const struct endpoint_view *endpoint)
 {
     const struct member_list *list = preflight_list(facts);
@@ -101,9 +102,7 @@ static bool an_endpoint_is_vacant(const struct preflight_facts *facts, struct fi
     return i < view->endpoint_count;
 }
 
-/* --- versions
- * -----------------------------------------------------------------------------------------------------------------------------
- */
+/* --- versions ----------------------------------------------------------------------------------------------------- */
 static enum version_conflict conflict(const struct preflight_facts *facts)
 {
     struct version_range members;
@@ -113,7 +112,7 @@ static enum version_conflict conflict(const struct preflight_facts *facts)
     return version_judge_join(version_parse(facts->join->etcd_version), &members);
 }
 
-/* An old version is no advice for this side. */
+/* If the members are very old, do not advise running their version here. */
 static bool is_too_new(const struct preflight_facts *facts, struct finding *finding)
 {
     struct version_range members;
@@ -161,8 +160,8 @@ static bool some_are_early(const struct preflight_facts *facts, struct finding *
     return preflight_any(facts, finding, is_early_for_ours) && conflict(facts) == VERSION_CONFLICT_NONE;
 }
 
-/* A new member gets the whole log as long as its leader has made no snapshot, and nobody but a member's own volume
- * tells who wrote it. Where a member of ours runs already, that one has read it. */
+/* A new member replays the whole log until the leader has taken a Raft snapshot, and only a member's volume shows which
+ * version wrote that log. If a member with our version is running, it has already replayed it. */
 static bool log_may_be_too_old(const struct preflight_facts *facts, struct finding *finding)
 {
     const struct cluster_view *view = facts->join->view;
@@ -205,9 +204,7 @@ static bool version_is_not_told(const struct preflight_facts *facts, struct find
     return preflight_list(facts) != NULL && !version_is_known(version_parse(facts->join->etcd_version));
 }
 
-/* --- members
- * ------------------------------------------------------------------------------------------------------------------------------
- */
+/* --- members ------------------------------------------------------------------------------------------------------ */
 static bool is_full(const struct preflight_facts *facts, struct finding *finding)
 {
     const struct cluster_view *view = facts->join->view;
@@ -256,7 +253,8 @@ static bool is_started_learner(const struct preflight_facts *facts, size_t membe
     return member_at(facts, member)->is_learner && member_is_started(member_at(facts, member));
 }
 
-/* Whoever is asked decides for itself, and the join asks one voter after the other. */
+/* True if some voter would accept the member add anyway. Each voter decides for itself, and the join tries all in
+ * turn. */
 static bool is_taken_all_the_same(const struct preflight_facts *facts)
 {
     const struct member_list *list = preflight_list(facts);

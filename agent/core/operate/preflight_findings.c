@@ -32,13 +32,12 @@ size_t preflight_judge(const struct preflight_facts *facts, struct finding out_f
     return count;
 }
 
-/* --- `preflight --reach`
- * ------------------------------------------------------------------------------------------------------------------ */
+/* --- `preflight --reach` ------------------------------------------------------------------------------------------ */
 static const struct {
     enum severity severity;
     const char *name;
     enum reach reach;
-    enum port_word word; /* UNKNOWN = whatever it says */
+    enum port_word word; /* PORT_UNKNOWN matches any response */
     const char *sentence, *fix;
 } reach_rows[] = {
     {SEVERITY_STOP, "name-unknown", REACH_NO_NAME, PORT_UNKNOWN, "the host name does not resolve here",

@@ -1,11 +1,9 @@
-/* Findings about what runs out: room, quota, time; and about flags that members should agree on. */
+/* Preflight checks of disk space, quota and timing, and of the flags that all members should share. */
 #include "preflight_rows.h"
 
 enum { PERCENT_FULL = 80, ROUND_TRIPS_AN_ELECTION = 10, HEARTBEATS_A_ROUND_TRIP = 2, LONGEST_ELECTION_MS = 50000 };
 
-/* --- room
- * ---------------------------------------------------------------------------------------------------------------------------------
- */
+/* --- disk space and quota ----------------------------------------------------------------------------------------- */
 int64_t preflight_quota(const struct preflight_facts *facts)
 {
     int64_t quota_bytes = etcd_flags_quota(&facts->flags);
@@ -28,7 +26,7 @@ static bool free_space_is_unknown(const struct preflight_facts *facts, struct fi
     return facts->join->free_bytes < 0;
 }
 
-/* A finding that rests on a default which our etcd may not use is no failure. */
+/* Downgrades a finding to a warning if it rests on a default that our etcd may not use. */
 static void doubt_default(const struct preflight_facts *facts, enum etcd_flag flag, const char *sentence,
                           struct finding *finding)
 {
@@ -38,8 +36,7 @@ static void doubt_default(const struct preflight_facts *facts, enum etcd_flag fl
     finding->sentence = sentence;
 }
 
-/* etcd compares the size of the file, whatever of it is in use (storage/quota.go), and its alarm holds for the whole
- * cluster. */
+/* etcd compares the file size, not the size in use (storage/quota.go), and its alarm affects the whole cluster. */
 static bool quota_is_below_database(const struct preflight_facts *facts, struct finding *finding)
 {
     doubt_default(facts, FLAG_QUOTA,
@@ -75,10 +72,8 @@ static bool quota_is_near(const struct preflight_facts *facts, struct finding *f
     return preflight_any(facts, finding, is_nearly_full);
 }
 
-/* --- time
- * ---------------------------------------------------------------------------------------------------------------------------------
- */
-/* Of a former member a metric may be left: only who is listed counts. */
+/* --- timing ------------------------------------------------------------------------------------------------------- */
+/* Metrics may remain for a removed member, so only listed members count. */
 static bool is_listed(const struct member_list *list, struct member_id id)
 {
     return member_list_find(list, id) != NULL;
@@ -169,7 +164,7 @@ static bool no_election_ends(const struct preflight_facts *facts, struct finding
     return way_outlasts_election(facts);
 }
 
-/* etcd's own rule: a heartbeat of half to one and a half round trips, and an election of ten at least. */
+/* etcd recommends a heartbeat interval of 0.5 to 1.5 round trips, and an election timeout of at least ten. */
 bool preflight_timing_is_short(const struct preflight_facts *facts)
 {
     struct preflight_timing timing = preflight_timing(facts);
@@ -185,7 +180,7 @@ static bool timing_is_tight(const struct preflight_facts *facts, struct finding 
     return !way_outlasts_election(facts) && preflight_timing_is_short(facts);
 }
 
-/* Who is away has a row of its own. */
+/* An unavailable member is reported by another row. */
 static bool is_not_measured(const struct preflight_facts *facts, size_t member)
 {
     return facts->members[member].round_trip_ms == 0 &&
@@ -224,7 +219,7 @@ static bool timing_is_unknown(const struct preflight_facts *facts, struct findin
     return !preflight_timing_is_short(facts) && preflight_any(facts, finding, may_wait_too_little);
 }
 
-/* Said also where nothing is amiss: whoever asks wants to know. What was not told is no default. */
+/* Confirms suitable timeouts explicitly. Flags that were not specified are not assumed to have their defaults. */
 static bool timing_fits(const struct preflight_facts *facts, struct finding *finding)
 {
     return is_all_measured(facts) && !preflight_timing_is_short(facts) && !timing_is_long(facts, finding) &&
@@ -243,9 +238,7 @@ static bool clocks_differ(const struct preflight_facts *facts, struct finding *f
     return preflight_any(facts, finding, has_another_clock);
 }
 
-/* --- flags
- * --------------------------------------------------------------------------------------------------------------------------------
- */
+/* --- flags -------------------------------------------------------------------------------------------------------- */
 bool preflight_flag_differs(const struct preflight_facts *facts, size_t member, enum etcd_flag flag)
 {
     bool is_timing = flag == FLAG_HEARTBEAT || flag == FLAG_ELECTION;

@@ -1,10 +1,10 @@
-/* What mends a finding where there is no Kubernetes: neither kubectl nor the values of a chart are of use there. */
+/* Alternative fixes for preflight findings outside Kubernetes, where kubectl and chart values do not apply. */
 #include <string.h>
 
 #include "preflight_rows.h"
 
 static const struct {
-    const char *name, *fix; /* as in the row of that name */
+    const char *name, *fix; /* `name` is that of the row */
 } fixes[] = {
     {"version-too-new", "Install etcd {their-version} here, and upgrade all members after the migration"},
     {"version-too-old", "Install etcd {their-version} here"},

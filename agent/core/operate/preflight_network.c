@@ -1,4 +1,4 @@
-/* Findings about names, addresses and certificates: does each side reach the other, and trust it? */
+/* Preflight checks of names, addresses and certificates: whether the two sites can reach and trust each other. */
 #include <string.h>
 
 #include "preflight_rows.h"
@@ -18,8 +18,7 @@ static size_t urls_of(const struct preflight_facts *facts, size_t member)
     return facts->join->view->list.members[member].peer_urls.count;
 }
 
-/* --- the given endpoints
- * ------------------------------------------------------------------------------------------------------------------ */
+/* --- the given endpoints ------------------------------------------------------------------------------------------ */
 bool preflight_was_given(const struct preflight_facts *facts, const char *address)
 {
     for (size_t i = 0; i < facts->given_count; i++)
@@ -35,15 +34,13 @@ void preflight_doubt_names(const struct preflight_facts *facts, struct finding *
             "Check the host names for typos, also in their domain, and check that they resolve in this site's DNS";
 }
 
-/* --- theirs
- * -------------------------------------------------------------------------------------------------------------------------------
- */
+/* --- the members' peer URLs --------------------------------------------------------------------------------------- */
 static bool has_no_name(const struct preflight_facts *facts, size_t member)
 {
     return some_are(ways(facts)->members[member], urls_of(facts, member), REACH_NO_NAME);
 }
 
-/* As a joiner judges it (join_before_add.c); who is down altogether has a row of its own. */
+/* The same test as the join's (join_before_add.c). A member that is completely down is reported by another row. */
 static bool is_out_of_reach(const struct preflight_facts *facts, size_t member)
 {
     const enum reach *reach = ways(facts)->members[member];
@@ -89,9 +86,7 @@ static bool names_are_unclear(const struct preflight_facts *facts, struct findin
             some_are(ways(facts)->ours, facts->join->settings.peer_urls.count, REACH_UNKNOWN));
 }
 
-/* --- ours
- * ---------------------------------------------------------------------------------------------------------------------------------
- */
+/* --- our URLs ----------------------------------------------------------------------------------------------------- */
 static bool has_our_peer_url(const struct preflight_facts *facts, size_t member)
 {
     return url_list_overlaps(&facts->join->view->list.members[member].peer_urls, &facts->join->settings.peer_urls);
@@ -150,9 +145,7 @@ static bool somebody_called(const struct preflight_facts *facts, struct finding 
     return facts->caller_count > 0;
 }
 
-/* --- certificates
- * -------------------------------------------------------------------------------------------------------------------------
- */
+/* --- certificates ------------------------------------------------------------------------------------------------- */
 static bool speaks_tls(const char *url) { return strncmp(url, "https://", 8) == 0; }
 
 static bool wants_tls(const struct preflight_facts *facts, size_t member)
@@ -207,7 +200,7 @@ static bool peer_certificates_are_unseen(const struct preflight_facts *facts, st
     return !peer_certificate_is_told(facts) && preflight_any(facts, finding, wants_tls);
 }
 
-/* Notes in `about` which of them: 1 that for peers, 2 that for clients. */
+/* Sets a bit in `about` for each matching certificate: 1 for the peer certificate, 2 for the server certificate. */
 static bool any_certificate(const struct preflight_facts *facts, struct finding *finding,
                             bool (*is_so)(const struct certificate_facts *))
 {

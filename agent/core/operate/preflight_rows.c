@@ -1,4 +1,4 @@
-/* What the rows of the findings are made of: the questions that several tables ask. */
+/* The predicates that several preflight tables share. */
 #include "preflight_rows.h"
 
 const struct member_list *preflight_list(const struct preflight_facts *facts)

@@ -1,4 +1,4 @@
-/* Shared by the tables of findings: a row, and the questions that several of them ask. */
+/* The row type of the preflight tables, and the predicates that several tables share. */
 #ifndef USHER_CORE_PREFLIGHT_ROWS_H
 #define USHER_CORE_PREFLIGHT_ROWS_H
 
@@ -7,7 +7,7 @@
 struct preflight_row {
     enum severity severity;
     const char *name;
-    /* True: it is found. May say about whom, and words of its own. */
+    /* Returns true if the finding applies. May set `about`, and override the severity or the texts. */
     bool (*applies)(const struct preflight_facts *facts, struct finding *finding);
     const char *sentence, *seen, *fix;
 };
@@ -23,17 +23,17 @@ extern const struct preflight_table preflight_cluster_rows, preflight_way_rows, 
         sizeof(table) / sizeof(table)[0], table                                                                        \
     }
 
-/* The row's own fix, or what does the same without Kubernetes. */
+/* Returns the row's fix for hosts outside Kubernetes, which is its usual fix unless there is an alternative. */
 const char *preflight_fix_on_machines(const struct preflight_row *row);
 
-/* The barrier read's list; NULL = there is none. */
+/* Returns the linearizable member list, or NULL if there is none. */
 const struct member_list *preflight_list(const struct preflight_facts *facts);
-/* Notes each member of the list, ours left out, for which it is true. True: there is one. */
+/* preflight_any() sets a bit in finding->about for each other member that matches, and returns true if any does. */
 typedef bool preflight_question(const struct preflight_facts *facts, size_t member);
 bool preflight_any(const struct preflight_facts *facts, struct finding *finding, preflight_question *is_so);
-/* Nobody answers: where a given name does not exist, that is what mends it. */
+/* For a finding that no endpoint responds: if a given host name does not resolve, advises correcting it instead. */
 void preflight_doubt_names(const struct preflight_facts *facts, struct finding *finding);
-/* Somebody listens at its peer URLs and answers, in whatever way. */
+/* True if a server responds at the member's peer URLs, in any way. */
 bool preflight_lives_at_peer_url(const struct preflight_facts *facts, size_t member);
 
 #endif

@@ -1,23 +1,20 @@
 #include "usher/core/operate/remove_member_decision.h"
 
-/* --- whose is it?
- * ------------------------------------------------------------------------------------------------------------------------
- */
+/* --- ownership ---------------------------------------------------------------------------------------------------- */
 bool retire_is_ours(const struct retire_facts *facts, size_t index)
 {
     const struct member *member = &facts->view->list.members[index];
     return member_id_equals(member->id, facts->ours) || seat_is_ours(&facts->book, member);
 }
 
-/* Who joins our set is a learner first, and its pod tells the record a moment later. */
+/* A member that joins our set starts as a learner, and its pod records it a moment later. */
 static bool may_be_ours(const struct retire_facts *facts, const struct member *member)
 {
     return member->is_learner || !member_is_started(member) || seat_may_be_ours(&facts->book, member);
 }
 
-/* Who types --other-side on the side that was to go would take out the one that carries the cluster on. Whose set
- * founded the cluster has the older members, and an etcd-usher beside the others says that somebody means to keep them.
- */
+/* Run at the source by mistake, --other-side would remove the target. If our set bootstrapped the cluster, it has the
+ * older members. And an agent beside the other members indicates that they are meant to stay. */
 static bool may_be_newer(const struct retire_facts *facts, size_t index)
 {
     return facts->has_agent[index] || facts->book.record->claim.nonce[0] != '\0';
@@ -41,16 +38,14 @@ enum reason retire_objection(const struct retire_facts *facts, size_t index)
     return REASON_UNKNOWN;
 }
 
-/* --- the next step
- * -----------------------------------------------------------------------------------------------------------------------
- */
-enum { ENOUGH_VOTERS = 3 }; /* one may fail */
+/* --- the next step ------------------------------------------------------------------------------------------------ */
+enum { ENOUGH_VOTERS = 3 }; /* tolerates one failure */
 
-/* The list, parted. */
+/* The member list, split into the members to remove and those that remain. */
 struct parts {
     bool goes[MEMBERS_MAX]; /* by index */
     size_t going, going_voters;
-    size_t voters, healthy, learners; /* of those who stay */
+    size_t voters, healthy, learners; /* of the remaining members */
 };
 
 static struct parts part(const struct leave_facts *facts, const struct member_id *whom, size_t whom_count)
@@ -74,11 +69,11 @@ static struct parts part(const struct leave_facts *facts, const struct member_id
     return parts;
 }
 
-/* Whoever lets more go than stay has mostly not waited for the new members, and one lost disk would be the end of what
- * is left. */
+/* Removing more voters than remain usually means that the new members have not joined yet. One lost disk could then
+ * destroy the cluster. */
 static bool are_enough(size_t staying, size_t going) { return staying >= ENOUGH_VOTERS || staying >= going; }
 
-/* Would somebody regret it, however healthy all are? */
+/* Objects if too few voters would remain, even with all of them healthy. */
 static enum reason too_much(const struct parts *parts)
 {
     if (are_enough(parts->voters, parts->going_voters))
@@ -95,7 +90,7 @@ static struct order_decision decided(enum order_action action, enum reason reaso
 
 static struct order_decision wait_for(enum reason reason) { return decided(ORDER_WAIT, reason, (struct member_id){0}); }
 
-/* Our own set first: the others may be the next to go. */
+/* After --leader-preference, favours our own set, because the other members may be removed next. */
 static bool leads_better(const struct leave_facts *facts, const struct member *a, const struct member *b)
 {
     const struct seat_book book = leave_seat_book(facts);
@@ -121,8 +116,8 @@ static struct order_decision move_leader(const struct leave_facts *facts, const 
                         : order_move_leader(facts->view, REASON_HANDOVER_MOVE, next->id);
 }
 
-/* Learners count for nothing. Of the voters the dead go first: each of them counts against the quorum, and when they
- * are gone those who stay carry the cluster alone, whoever else goes. */
+/* Learners go first, since they do not affect the quorum. Dead voters go next, since each counts against the quorum.
+ * Once they are removed, the remaining voters can run the cluster alone. */
 static const struct member *choose(const struct leave_facts *facts, const struct parts *parts)
 {
     const struct member_list *list = &facts->view->list;
@@ -159,7 +154,7 @@ struct order_decision retire_decide(const struct leave_facts *facts, const struc
     if (!next->is_learner) {
         if (reason != REASON_UNKNOWN)
             return wait_for(reason);
-        if (parts.healthy < quorum_size(parts.voters)) /* nothing is begun that could not be ended */
+        if (parts.healthy < quorum_size(parts.voters)) /* do not start what could not be finished */
             return wait_for(REASON_RETIRE_QUORUM);
         leader = member_list_find(&facts->view->list, facts->leader);
         if (leader == NULL)

@@ -47,7 +47,7 @@ static void add_member(struct member_list *list, struct member_id id, bool is_le
     list->count++;
 }
 
-/* The newest volume that is heard of may be older than a member, or than somebody's removal. */
+/* The newest reported volume may predate the addition or removal of a member. */
 static void take_list(const struct told_volume *volumes, size_t count, const struct told_volume *newest,
                       const struct set_record *record, struct rescue_facts *out)
 {
@@ -72,7 +72,7 @@ static void take_volume(const struct told_volume *volume, struct rescue_facts *o
 
     if (out->fates[index] != VOLUME_HERE)
         out->fates[index] = fate;
-    if (volume->data.applied_index > out->applied[index]) { /* of two copies the newer one */
+    if (volume->data.applied_index > out->applied[index]) { /* of two copies, use the newer */
         out->applied[index] = volume->data.applied_index;
         out->revisions[index] = volume->data.revision;
         out->quorum_at_s[index] = volume->quorum_at_s;
@@ -85,7 +85,7 @@ static void take_volume(const struct told_volume *volume, struct rescue_facts *o
     }
 }
 
-/* A member has the name of its slot. */
+/* Determines the state of one member's volume, and names the member after its slot. */
 static void judge_member(const struct told_volume *volumes, size_t count, struct cluster_id cluster,
                          const struct set_record *record, struct rescue_facts *out, size_t index)
 {
@@ -141,7 +141,7 @@ static struct member_id find_fate(const struct rescue_facts *facts, enum volume_
     return (struct member_id){0};
 }
 
-/* Of equals the lowest ID: wherever it is asked, the answer is the same. */
+/* Ties go to the lowest ID, so that every pod gets the same result. */
 static struct member_id find_highest(const struct rescue_facts *facts)
 {
     struct member_id newest = {0};

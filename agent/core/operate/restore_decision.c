@@ -37,8 +37,7 @@ static bool is_silent_and_gone(const struct restore_facts *facts, const char *sl
     return is_gone(facts, slot) && !answers(&facts->members.of[restore_members_find(&facts->members, slot)]);
 }
 
-/* --- a request that was made before
- * ------------------------------------------------------------------------------------------------------ */
+/* --- an earlier request ------------------------------------------------------------------------------------------- */
 static bool came_from_folder(const struct restore_facts *facts)
 {
     const char *location = facts->local->record->restore.location;
@@ -125,9 +124,7 @@ static struct restore_decision with_earlier_request(const struct restore_facts *
                                               : step(STEP_FOLLOW, REASON_RESTORE_IN_PROGRESS, NULL);
 }
 
-/* --- the members
- * -------------------------------------------------------------------------------------------------------------------------
- */
+/* --- the members -------------------------------------------------------------------------------------------------- */
 /* A pod that does not exist runs no etcd, so only its data is in question. */
 static bool is_lost(const struct restore_facts *facts, const struct member_facts *member)
 {
@@ -218,9 +215,7 @@ static const char *find(const struct restore_facts *facts,
     return NULL;
 }
 
-/* --- the source
- * --------------------------------------------------------------------------------------------------------------------------
- */
+/* --- the source --------------------------------------------------------------------------------------------------- */
 /* Applied entries were committed, so the volume with the highest applied index has everything that the others have. */
 static struct restore_decision choose_volume(const struct restore_facts *facts)
 {

@@ -9,7 +9,7 @@ int snapshot_name_compare(const void *a, const void *b)
     return first->revision == second->revision ? 0 : first->revision < second->revision ? -1 : 1;
 }
 
-/* Of equals the latest. */
+/* Returns the index of the highest revision; the latest if there is a tie. */
 static size_t find_highest(const struct snapshot_name *names, size_t count)
 {
     size_t highest = 0;
@@ -34,7 +34,7 @@ enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, s
         if (!cluster_id_equals(names[at].cluster, cluster)) {
             if (other == count)
                 other = at;
-        } else if (other < count) { /* it wrote before the other one did, and after it */
+        } else if (other < count) { /* this cluster wrote both before and after the other one */
             *out_other = other;
             return SNAPSHOT_NEWEST_OF_TWO;
         }

@@ -5,9 +5,7 @@ static struct order_decision decided(enum order_action action, enum reason reaso
     return (struct order_decision){.action = action, .reason = reason, .target = target};
 }
 
-/* --- what may pass
- * -----------------------------------------------------------------------------------------------------------------------
- */
+/* --- transient conditions ----------------------------------------------------------------------------------------- */
 static enum reason awaited_of(const struct verify_facts *facts, size_t index)
 {
     const struct cluster_view *view = facts->view;
@@ -50,9 +48,7 @@ bool verify_lists_agree(const struct member_list *a, const struct member_list *b
     return a->count == b->count;
 }
 
-/* --- the keys
- * ----------------------------------------------------------------------------------------------------------------------------
- */
+/* --- the keys ----------------------------------------------------------------------------------------------------- */
 static bool differ(const struct key_hash *a, const struct key_hash *b)
 {
     return a->answer == KEYS_HASHED && b->answer == KEYS_HASHED && a->compacted == b->compacted && a->hash != b->hash;
@@ -92,7 +88,7 @@ static struct order_decision judge_keys(const struct verify_facts *facts)
                : decided(ORDER_REFUSE, REASON_VERIFY_KEYS_DIFFER, (struct member_id){0});
 }
 
-/* Whoever gave no hash that can be compared with the others': nobody may take that for "the same". */
+/* Reports a voter that returned no comparable hash, which must not pass as equal. */
 static struct order_decision judge_gaps(const struct verify_facts *facts)
 {
     const struct member_list *list = &facts->view->list;
@@ -112,9 +108,7 @@ static struct order_decision judge_gaps(const struct verify_facts *facts)
     return gap;
 }
 
-/* --- all of it
- * ---------------------------------------------------------------------------------------------------------------------------
- */
+/* --- the verdict -------------------------------------------------------------------------------------------------- */
 static bool has_alarm(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)

@@ -3,7 +3,7 @@
 #include "usher/core/operate/snapshot_decision.h"
 #include "usher/core/sidecar/no_space_decision.h"
 
-/* Half of the file is empty, or the quota is near and a fifth is. */
+/* Defragmentation is worthwhile if half of the file is free, or a fifth if the file is near the quota. */
 enum { EMPTY_PERCENT = 50, NEAR_QUOTA_PERCENT = 80, EMPTY_NEAR_QUOTA_PERCENT = 20 };
 
 static bool is_within(struct day_span span, int minute)
@@ -32,8 +32,8 @@ static bool is_worth_it(const struct endpoint_view *endpoint, int64_t quota_byte
 bool room_wants_shrink(const struct room_facts *facts)
 {
     const struct cluster_view *view = facts->cluster->view;
-    bool is_any = no_space_alarms(view) !=
-                  NULL; /* while no writes are taken, etcd does not count: what is not known may be worth it */
+    /* While etcd rejects writes it does not update the size in use, so assume that defragmentation is worthwhile. */
+    bool is_any = no_space_alarms(view) != NULL;
 
     if (!room_is_hour(facts) || facts->snapshot_is_read || view->live != LIVE_REACHABLE ||
         member_list_learner_count(&view->list) > 0)

@@ -5,7 +5,7 @@
 #include "usher/core/sidecar/leave_proof.h"
 #include "usher/core/sidecar/member_owner.h"
 
-/* Is this the StatefulSet that our own pod, which stays, belongs to? */
+/* True if the StatefulSet owns our pod and still wants it, and the pod is not terminating. */
 static bool set_is_ours(const struct ghost_facts *facts)
 {
     const struct pod_facts *pod = &facts->own_pod;
@@ -45,7 +45,7 @@ struct member_id ghost_suspect(const struct ghost_facts *facts, int64_t *out_ord
     return choose(facts, false, out_ordinal);
 }
 
-/* Added, and its pod was gone before its etcd ever ran. It serves nobody, and bars the way for each joiner. */
+/* A learner whose pod was deleted before its etcd ever ran. It serves no clients, and blocks every join. */
 static bool never_started(const struct cluster_view *view, struct member_id id)
 {
     const struct member *member = member_list_find(&view->list, id);
@@ -59,7 +59,7 @@ struct dead_decision ghost_decide(struct dead_watch *watch, struct member_id tar
 
     if (!member_id_is_known(target) || facts->pod == API_FOUND || facts->dead.gauge == GAUGE_CONNECTED)
         return dead_forget(watch);
-    if (facts->pod != API_NOT_FOUND) { /* not known: the time goes on for a while, and nothing is done */
+    if (facts->pod != API_NOT_FOUND) { /* unknown: do nothing, but keep the timer for up to DEAD_GAP_MS */
         dead_watch_turn_to(watch, target);
         return (struct dead_decision){DEAD_WAIT, REASON_GHOST_WAIT};
     }

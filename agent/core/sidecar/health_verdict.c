@@ -62,8 +62,9 @@ static enum reason unready_reason(const struct health_facts *facts)
     return REASON_READY;
 }
 
-/* etcd's own livenessProbe: fails when etcd should run, has had its minute to start, and its port has not accepted for
- * as long; and when it runs although the plan holds it back: started anew, it waits. */
+/* The livenessProbe of etcd's container. It fails if etcd should be running, has had a minute to start, and has
+ * accepted no connection for a minute. It also fails if etcd runs although the plan forbids it: after the restart, the
+ * launcher waits. */
 static bool etcd_is_live(const struct health_facts *facts)
 {
     if (facts->etcd_expected_since_ms < 0)

@@ -1,7 +1,6 @@
 #include "usher/core/sidecar/leader_site_decision.h"
 
-/* A restart, a join, a removal, or a member that nobody hears: whoever moves the leadership then adds to the trouble.
- */
+/* A leadership transfer would add to the disruption of a restart, a join, a removal or an unresponsive member. */
 static bool is_calm(const struct lead_facts *facts)
 {
     const struct member_list *list = &facts->seen->view->list;
@@ -12,8 +11,8 @@ static bool is_calm(const struct lead_facts *facts)
     return true;
 }
 
-/* Of several that want it, the one with the lowest ID is the first to ask, and each other one a minute behind: by then
- * it sees who leads. */
+/* Returns how long we wait. Of several candidates the lowest ID asks first, and each further one a minute later, by
+ * when it sees the new leader. */
 static int64_t turn_of(const struct lead_facts *facts)
 {
     const struct leave_facts *seen = facts->seen;
@@ -40,7 +39,7 @@ enum lead_verdict lead_decide(const struct lead_facts *facts)
     if (leader == NULL || member_list_find(&view->list, seen->ours) == NULL)
         return LEAD_LATER;
     if (member_id_equals(seen->leader, seen->ours) || facts->told[leader - view->list.members].wants_to_lead)
-        return LEAD_STAYS; /* also where two sides want it: whoever leads keeps it */
+        return LEAD_STAYS; /* if two sites want the leadership, the current leader keeps it */
     if (!is_calm(facts) || !leave_is_caught_up(seen, seen->ours))
         return LEAD_LATER;
     if (!facts->told[leader - view->list.members].was_heard)

@@ -1,7 +1,8 @@
-/* A dead colleague goes first, when we cannot leave without that, or when nobody of our set stays to do it later. */
+/* Removes a dead peer before our own member leaves, if we cannot leave otherwise, or if no member of our set remains to
+ * remove it later. */
 #include "usher/core/sidecar/leave_decision.h"
 
-/* We cannot go without it, or the whole set ends and nobody would take it out later. */
+/* True if the quorum rule blocks our leave, or if the whole set is stopping and could not remove the peer later. */
 static bool dead_matter(const struct leave_facts *facts, const struct leave_decision *decision)
 {
     bool may_pass;

@@ -7,7 +7,7 @@ static struct leave_decision decided(enum leave_action action, enum reason reaso
     return (struct leave_decision){.action = action, .reason = reason};
 }
 
-/* Until the deadline `waiting`, then a STAY for `staying`. */
+/* Returns WAIT with the reason `waiting` until the deadline, then STAY with `staying`. */
 static struct leave_decision wait_then_stay(const struct leave_facts *facts, enum reason waiting, enum reason staying)
 {
     struct leave_decision decision =
@@ -21,9 +21,9 @@ static struct leave_decision wait_or_stay(const struct leave_facts *facts, enum 
     return wait_then_stay(facts, reason, reason == REASON_LEAVE_UNPROVEN ? REASON_STAY_UNPROVEN : reason);
 }
 
-/* --leave=always needs no proof. Where there is an API, its word is waited for, because a liveness restart runs the
- * hook and restarts the sidecar, too. When nobody says anything until the deadline an exec hook is believed; HTTP is
- * not, and a signal needs etcd's end beside it. */
+/* --leave=always needs no proof. But if there is a Kubernetes API, we wait for its response, because a liveness restart
+ * also runs the hook and restarts the sidecar. Without a response by the deadline, an exec hook is trusted, an HTTP
+ * request is not, and a signal only if etcd has stopped too. */
 static enum reason always_objection(const struct leave_facts *facts, bool *out_may_pass)
 {
     if (facts->pod_is_deleted == TRI_YES)
@@ -49,8 +49,8 @@ static bool has_slot(const struct leave_facts *facts, int64_t ordinal)
     return false;
 }
 
-/* Each pod of the set that exists has told the record its ID: whoever is not in there is of another set. Nobody counts
- * the pods of a set that is gone: then our own slot has to do. */
+/* True if every existing pod of the set has recorded its member ID, so that any unrecorded member belongs to another
+ * set. A deleted StatefulSet has no pod count, so our own slot must suffice. */
 static bool record_knows_all_pods(const struct leave_facts *facts)
 {
     int64_t end;
@@ -70,9 +70,9 @@ static bool record_knows_all_pods(const struct leave_facts *facts)
     return true;
 }
 
-/* --leave=proven. Replicas 0 is a pause, unless the voters outside our set can carry the cluster alone (the end of a
- * move). That they cannot just now may pass (an election, a pod that restarts), and so may a record that is not read or
- * written yet: a STAY would be for good. */
+/* --leave=proven. Zero replicas is a pause, unless the voters outside our set can run the cluster alone (the end of a
+ * migration). Their lack of a quorum may be transient (an election, a pod restart), and so may a record that is not
+ * read or written yet. Both wait, because STAY is final. */
 static enum reason pause_objection(const struct leave_facts *facts, bool *out_may_pass)
 {
     const struct seat_book book = leave_seat_book(facts);
@@ -136,14 +136,14 @@ enum reason leave_objection(const struct leave_facts *facts, bool *out_may_pass)
     return REASON_STAY_UNPROVEN;
 }
 
-/* Its own sidecar waits for a turn to join, say: nothing has to be taken out. */
+/* There is no member to remove, for example because the sidecar is still waiting to join. */
 static bool has_never_joined(const struct leave_facts *facts)
 {
     return !member_id_is_known(facts->ours) && facts->view != NULL && facts->view->live == LIVE_REACHABLE &&
            facts->peer_urls != NULL && member_list_find_by_peer_url(&facts->view->list, facts->peer_urls) == NULL;
 }
 
-/* Tried at least once, and not for ever: a request that has ended must not take the member out later. */
+/* Tries at least once, but not past the deadline: an expired request must not remove the member later. */
 static struct leave_decision remove_ours(const struct leave_facts *facts, enum reason reason)
 {
     struct leave_decision decision;
@@ -221,9 +221,9 @@ static struct leave_decision go(const struct leave_facts *facts)
     ours = member_list_find(&facts->view->list, facts->ours);
     if (ours == NULL)
         return decided(LEAVE_GONE, REASON_LEFT);
-    if (facts->view->access != REASON_UNKNOWN) /* we may look, and change nothing */
+    if (facts->view->access != REASON_UNKNOWN) /* we may read, but not change the membership */
         return wait_or_stay(facts, facts->view->access);
-    if (facts->list_age_ms > LEAVE_LIST_FRESH_MS) /* quorum rule: a barrier read right before the call */
+    if (facts->list_age_ms > LEAVE_LIST_FRESH_MS) /* the quorum rule needs a recent linearizable read */
         return wait_or_stay(facts, REASON_LEAVE_LIST_OLD);
     if (ours->is_learner)
         return remove_ours(facts, REASON_LEAVE_LEARNER);
@@ -247,7 +247,7 @@ static struct leave_decision go(const struct leave_facts *facts)
     return remove_ours(facts, REASON_LEAVE_REMOVE);
 }
 
-/* False while it is not known, too. */
+/* Also false if the member list is unknown. */
 static bool is_listed(const struct leave_facts *facts)
 {
     return facts->view != NULL && facts->view->live == LIVE_REACHABLE &&

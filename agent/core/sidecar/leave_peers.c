@@ -1,5 +1,5 @@
-/* The others, as somebody sees them who leaves: who can lead, and is any of our set left? The dead are in leave_dead.c.
- */
+/* What a leaving member needs to know about its peers: which one can lead, and whether any of our set remain. Dead
+ * peers are handled in leave_dead.c. */
 #include <string.h>
 
 #include "usher/core/sidecar/leave_decision.h"
@@ -9,9 +9,7 @@ struct seat_book leave_seat_book(const struct leave_facts *facts)
     return (struct seat_book){.record = facts->record, .set = facts->set, .peer_urls = facts->peer_urls};
 }
 
-/* --- the next leader
- * ---------------------------------------------------------------------------------------------------------------------
- */
+/* --- the next leader ---------------------------------------------------------------------------------------------- */
 static bool is_preferred(const char *preference, const struct member *member)
 {
     uint64_t id;
@@ -26,7 +24,7 @@ size_t leave_preference_rank(const struct leave_facts *facts, const struct membe
     return facts->preference_count;
 }
 
-/* A large one where its name has none. Low ordinals leave last. */
+/* Returns INT64_MAX if the name has no ordinal. Low ordinals are scaled down last. */
 static int64_t ordinal_of(const struct member *member)
 {
     const struct stateful_set_facts set = stateful_set_named(member->name);
@@ -35,8 +33,8 @@ static int64_t ordinal_of(const struct member *member)
     return ordinal < 0 ? INT64_MAX : ordinal;
 }
 
-/* Is `a` the better leader? Preference, then members outside our set (we are leaving; they are likely to stay), then
- * low ordinals. */
+/* True if `a` is the better leader. Compares by preference, then favours members outside our set (which are likely to
+ * stay), then low ordinals. */
 static bool is_better(const struct leave_facts *facts, const struct seat_book *book, const struct member *a,
                       const struct member *b)
 {
@@ -75,8 +73,7 @@ struct member_id leave_choose_leader(const struct leave_facts *facts)
     return best == NULL ? (struct member_id){0} : best->id;
 }
 
-/* --- the set, and the list
- * --------------------------------------------------------------------------------------------------------------- */
+/* --- the set and the member list ---------------------------------------------------------------------------------- */
 bool leave_was_last_of_set(const struct leave_facts *facts)
 {
     const struct seat_book book = leave_seat_book(facts);

@@ -16,7 +16,7 @@ enum tri leave_pod_is_deleted(const struct pod_facts *pod, const char *our_uid)
     return pod->is_deleted ? TRI_YES : TRI_NO;
 }
 
-/* Its data goes with it, all of it: nobody can come back with this member's identity. */
+/* True if both data and WAL are deleted with the pod, so that this member can never return. */
 static bool data_goes(const struct pod_facts *pod)
 {
     return pod->data_volume == VOLUME_GOES_WITH_POD && pod->wal_volume == VOLUME_GOES_WITH_POD;
@@ -31,11 +31,11 @@ enum leave_proof leave_prove(const struct pod_facts *pod, const struct stateful_
     if (data_goes(pod))
         return PROOF_SEAT_GIVEN_UP;
     if (pod->set_uid[0] == '\0' || set->answer == API_UNKNOWN)
-        return PROOF_UNKNOWN;   /* orphaned: who knows what was meant */
-    if (stateful_set_ends(set)) /* an uninstall keeps the volumes, and an install finds them again: as replicas 0 */
+        return PROOF_UNKNOWN;   /* an orphaned pod, or no response: the intent is unknown */
+    if (stateful_set_ends(set)) /* like zero replicas: an uninstall keeps the volumes for the next install */
         return PROOF_PAUSED;
     if (strcmp(set->uid, pod->set_uid) !=
-        0) /* ours is gone, and another one has its name: a pod in our place finds our volume */
+        0) /* The StatefulSet was recreated under the same name, and our successor would find our volume. */
         return stateful_set_gave_up(set, pod->ordinal) == TRI_NO ? PROOF_NONE : PROOF_PAUSED;
     switch (stateful_set_gave_up(set, pod->ordinal)) {
     case TRI_YES:

@@ -60,8 +60,7 @@ static bool has_record(const struct seat_book *book)
     return book->record != NULL && book->record->state == RECORD_CLUSTER;
 }
 
-/* "etcd.space.svc:2380" behind the pod's own name, or "etcd:2380": only the DNS of our own cluster knows such a name.
- */
+/* True if the domain after the pod name is local to our Kubernetes cluster: "etcd.space.svc:2380" or "etcd:2380". */
 static bool is_private(const char *domain)
 {
     size_t length = strcspn(domain, ":/");
@@ -69,11 +68,10 @@ static bool is_private(const char *domain)
 
     if (memchr(domain, '.', length) == NULL)
         return true;
-    return service != NULL && service < domain + length &&
-           strchr(".:/", service[4]) != NULL; /* with the end of the text */
+    return service != NULL && service < domain + length && strchr(".:/", service[4]) != NULL; /* also matches the NUL */
 }
 
-/* Where "http://etcd-1.peers:2380" says "1.peers:2380"; NULL when it is no pod of that set. */
+/* Returns "1.peers:2380" for "http://etcd-1.peers:2380", or NULL if the URL is not that of a pod of the set. */
 static const char *after_name(const char *set_name, const char *url)
 {
     const char *host = strstr(url, "://");
@@ -93,11 +91,11 @@ static bool names_ordinal(const struct seat_book *book, int64_t ordinal)
     return false;
 }
 
-/* What a name like ours, but for the ordinal, has to have beside it: both sides of a move may share a DNS zone. */
+/* The evidence required in addition to a matching host name, since both sites of a migration may share a DNS zone. */
 enum ground { BY_PRIVATE_NAME, BY_RECORD_TOO, BY_ANY_NAME };
 
-/* The ordinal in `theirs` when it is ours but for that, and the name is private, or the record names the seat where
- * that will do, too; else -1. */
+/* Returns the ordinal in `theirs` if the rest of the URL equals `ours` and the required evidence exists, otherwise
+ * -1. */
 static int64_t ordinal_beside(const struct seat_book *book, const char *ours, const char *theirs, enum ground ground)
 {
     const char *our_rest = after_name(book->set->name, ours), *their_rest = after_name(book->set->name, theirs);
@@ -170,10 +168,11 @@ bool seat_is_left(const struct seat_book *book, const struct member *member, int
         if (!member_id_equals(slot->id, member->id))
             continue;
         ordinal = stateful_set_ordinal(book->set->name, slot->name);
-        if (!is_unwanted(book->set, ordinal)) /* of two slots one may be wanted, or another set's */
+        if (!is_unwanted(book->set, ordinal)) /* of two slots, one may be wanted or belong to another set */
             return false;
     }
-    if (ordinal < 0) /* a slot that was ours once may be another cluster's pod by now, in a DNS zone that both share */
+    /* In a shared DNS zone, a name that was once ours may now belong to a pod of another Kubernetes cluster. */
+    if (ordinal < 0)
         ordinal = ordinal_by_url(book, member, BY_PRIVATE_NAME);
     if (!is_unwanted(book->set, ordinal))
         return false;
@@ -198,9 +197,9 @@ static bool answers(const struct seat_book *book, struct member_id id)
     return book->view != NULL && cluster_view_who_answers_as(book->view, book->cluster, id) != NULL;
 }
 
-/* That slot's pod came up with an empty volume, whoever was its member; or with a former member's, which runs there
- * now: a backup was put back. Of a slot that never told its member the volume may have been empty before it joined:
- * while its pod is not wanted, it may hold a voter, and the pod would tell. */
+/* True if the slot's pod came up without this voter's data: with an empty volume, or with a former member's data that
+ * now runs there (a restored volume backup). If the slot never recorded a member, its volume may only have been empty
+ * before it joined. While that pod is not wanted it cannot update the record, so it may still hold a voter. */
 static bool came_up_without(const struct seat_book *book, int64_t ordinal, struct member_id voter)
 {
     for (size_t i = 0; has_record(book) && i < book->record->slot_count; i++) {
@@ -223,7 +222,7 @@ static void insert_sorted(struct missing_seats *seats, int64_t ordinal)
     seats->ordinals[at] = ordinal;
 }
 
-/* The nearest seats first: those behind the wanted ones, then those before them. */
+/* Extends the wanted range by the nearest missing ordinals: first the higher ones, then the lower ones. */
 static void reach_out(const struct stateful_set_facts *set, size_t needed, struct missing_seats *out)
 {
     int64_t start = set->start, end = set->start + set->replicas;
@@ -242,8 +241,8 @@ static void reach_out(const struct stateful_set_facts *set, size_t needed, struc
     out->replicas = end - start;
 }
 
-/* Whose volume holds a voter: by its ID in the record, else by its name. -1: nobody's of our set, as far as is known.
- */
+/* Returns the ordinal of the pod that holds a voter, by the record or else by its URL; -1 if none of our set is
+ * known. */
 static int64_t ordinal_of_voter(const struct seat_book *book, const struct record_slot *slot, const char *peer_url,
                                 bool *out_is_guess)
 {
@@ -269,7 +268,7 @@ bool seat_find_missing(const struct seat_book *book, const struct member_id *vot
     for (size_t i = 0; i < voter_count; i++) {
         const struct record_slot *slot = has_record(book) ? set_record_find(book->record, voters[i]) : NULL;
         int64_t ordinal;
-        if (slot != NULL && slot->has_left) /* since the list was seen from here */
+        if (slot != NULL && slot->has_left) /* it left after we last read the member list */
             continue;
         count++;
         if (answers(book, voters[i])) {
@@ -278,7 +277,7 @@ bool seat_find_missing(const struct seat_book *book, const struct member_id *vot
         }
         ordinal = ordinal_of_voter(book, slot, peer_urls[i], &seats.is_guess);
         if (ordinal < 0 ||
-            came_up_without(book, ordinal, voters[i])) /* a voter all the same, which nobody brings back */
+            came_up_without(book, ordinal, voters[i])) /* still a voter, but no scale-up brings it back */
             continue;
         if (ordinal >= book->set->start && ordinal - book->set->start < book->set->replicas)
             wanted++;

@@ -3,7 +3,7 @@
 #include "usher/core/operate/snapshot_decision.h"
 #include "usher/core/sidecar/defrag_schedule_decision.h"
 
-/* So much less than NEARLY_FULL_PERCENT that a file which is written anew ends below that. */
+/* Far enough below NEARLY_FULL_PERCENT that a defragmented file ends up below that limit. */
 enum { MOSTLY_IN_USE_PERCENT = 80 };
 
 bool quota_is_taken(int64_t bytes, int64_t quota_bytes, int percent)
@@ -24,7 +24,7 @@ static struct no_space_decision decided(enum no_space_action action, enum reason
     return (struct no_space_decision){action, reason, target};
 }
 
-/* What keeps us from judging, or from touching anything. */
+/* Returns WAIT if a member is unhealthy, or if its sizes or quota are unknown. */
 static struct no_space_decision object(const struct no_space_facts *facts)
 {
     const struct cluster_view *view = facts->cluster->view;
@@ -40,7 +40,7 @@ static struct no_space_decision object(const struct no_space_facts *facts)
     return decided(NO_SPACE_UNKNOWN, REASON_UNKNOWN, (struct member_id){0});
 }
 
-/* The first member whose file, or what is in use of it, takes more of its quota than that; 0 = nobody's does. */
+/* Returns the first member whose file size, or size in use, reaches `percent` of its quota; 0 if there is none. */
 static struct member_id who_takes(const struct no_space_facts *facts, bool is_in_use, int percent)
 {
     const struct cluster_view *view = facts->cluster->view;

@@ -34,7 +34,7 @@ struct promote_decision orphan_decide(struct orphan_watch *watch, struct member_
     if (facts->now_ms - watch->ready_since_ms < after_ms)
         decision.action = PROMOTE_WAIT;
     else if (decision.action != PROMOTE_NOW)
-        return decision; /* due, and silence forbids it */
+        return decision; /* due, but the learner is not connected or not reachable */
     decision.reason = REASON_PROMOTE_ORPHAN;
     return decision;
 }

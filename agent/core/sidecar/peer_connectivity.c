@@ -2,12 +2,12 @@
 
 #include "usher/core/sidecar/quorum.h"
 
-enum { HEARD_TWICE = 2 }; /* one such row may be the last words of an etcd that ended a moment ago */
+enum { HEARD_TWICE = 2 }; /* one pair may show the last messages of an etcd that has just exited */
 
 void gauge_watch_reset(struct gauge_watch *watch) { *watch = (struct gauge_watch){.first_at_ms = -1}; }
 
-/* One etcd's word counts once: a client URL that leads elsewhere, to us or to all in turn, stands in the list for each
- * who advertises it. */
+/* Each etcd must count once, although several members may advertise one client URL, such as localhost or a load
+ * balancer. */
 static bool is_asked(const struct gauge_asked *asked, const char *address)
 {
     for (size_t i = 0; i < asked->count; i++)
@@ -65,9 +65,9 @@ static void remember_first(struct gauge_watch *watch, const struct gauge_asked *
     }
 }
 
-/* The leader exchanges heartbeats with every member many times a second: no byte from one in 2 s is silence on the
- * wire, whatever the leaking gauge says, and more bytes are an etcd that runs. In another term somebody else may have
- * led in between, and followers hear little of each other. */
+/* The leader exchanges heartbeats with every member many times a second. So no byte in 2 s means that the member is
+ * disconnected, whatever a leaked gauge says, and new bytes mean that it runs. This holds only within one term:
+ * otherwise another member may have led in between, and followers exchange little traffic. */
 static enum tri leader_heard(const struct gauge_watch *watch, const struct gauge_asked *asked)
 {
     for (size_t i = 0; i < asked->count && asked->raft_term == watch->raft_term; i++) {
@@ -110,7 +110,7 @@ static enum gauge_verdict judge(const struct gauge_watch *watch, const struct ga
     return is_second && twice_down >= quorum_size(voters) ? GAUGE_DOWN : GAUGE_UNKNOWN;
 }
 
-/* How old the first read of this target is; -1 = none that could still be the first of two. */
+/* Returns the age of the first read of this target, or -1 if there is none or it is stale. */
 static int64_t age_of_first_ms(const struct gauge_watch *watch, struct member_id target, int64_t now_ms)
 {
     int64_t age_ms =
@@ -133,7 +133,7 @@ enum gauge_verdict gauge_judge(struct gauge_watch *watch, const struct gauge_ask
     if (heard != TRI_UNKNOWN)
         watch->heard_in_a_row = heard == TRI_YES ? watch->heard_in_a_row + 1 : 0;
     if (age_of_first_ms(watch, target, now_ms) < 0 || (is_second && verdict != GAUGE_DOWN))
-        remember_first(watch, asked, target, now_ms); /* a read that proves nothing starts the two seconds anew */
+        remember_first(watch, asked, target, now_ms); /* an inconclusive read starts a new pair */
     return verdict;
 }
 

@@ -16,7 +16,7 @@ static bool is_seen(const struct promote_facts *facts)
            member_id_is_known(facts->own_leader);
 }
 
-/* What its etcd writes is progress before it says a word. */
+/* Until etcd responds, growth on disk counts as progress. */
 static void remember_disk(struct promote_progress *progress, const struct promote_facts *facts)
 {
     if (progress->has_start || facts->own_answers || facts->disk_bytes <= progress->most_disk_bytes)
@@ -29,7 +29,7 @@ static void remember_disk(struct promote_progress *progress, const struct promot
     progress->most_disk_bytes = facts->disk_bytes;
 }
 
-/* Silence is no progress, whoever is silent. */
+/* A poll in which the learner or the leader does not respond is no progress. */
 static void remember_progress(struct promote_progress *progress, const struct promote_facts *facts)
 {
     bool is_caught_up = entries_to_go(facts) == 0 && facts->leader_hears != TRI_NO;
@@ -55,14 +55,14 @@ static void remember_progress(struct promote_progress *progress, const struct pr
                                      : 0;
 }
 
-/* "In a row" means seen, each time: a poll that could not see starts the row anew. */
+/* Samples must be consecutive, so a failed poll restarts the count. */
 static void start_over(struct promote_progress *progress)
 {
     progress->in_sync_in_a_row = 0;
     progress->has_target = false;
 }
 
-/* One sample: the target of an earlier poll is reached in time, missed, or still open. */
+/* Takes one sample: the target index is either reached in time, missed, or still pending. */
 static void take_sample(struct promote_progress *progress, const struct promote_facts *facts)
 {
     if (!progress->has_target) {
@@ -88,8 +88,8 @@ static void add_figures_by_bytes(struct promote_decision *decision, const struct
     if (facts->own_answers || all <= 0 || done == 0 || facts->leader_committed == 0)
         return;
     decision->is_measured = true;
-    decision->percent =
-        done >= all ? 99 : (unsigned)((double)done / (double)all * 99); /* all of it is only there when etcd says so */
+    /* Only etcd itself can confirm 100%. */
+    decision->percent = done >= all ? 99 : (unsigned)((double)done / (double)all * 99);
     decision->bytes_to_go = done >= all ? 0 : all - done;
     decision->entries_to_go =
         facts->leader_committed - (uint64_t)((double)facts->leader_committed / 100 * decision->percent);
@@ -97,7 +97,7 @@ static void add_figures_by_bytes(struct promote_decision *decision, const struct
         decision->eta_ms = (int64_t)((double)decision->bytes_to_go / (double)grown * (double)took_ms);
 }
 
-/* As last seen; what is not seen now has no estimate. */
+/* Reports the last observed values. There is no ETA unless this poll succeeded. */
 static void add_figures(struct promote_decision *decision, const struct promote_progress *progress,
                         const struct promote_facts *facts)
 {
@@ -149,7 +149,7 @@ struct promote_decision promote_decide(struct promote_progress *progress, const 
     if (!is_seen(facts))
         start_over(progress);
     if (facts->list_shows_learner == TRI_NO && facts->own_answers && !facts->own_is_learner) {
-        *progress = (struct promote_progress){0}; /* should it ever be a learner again, that is another way */
+        *progress = (struct promote_progress){0}; /* start afresh if it ever becomes a learner again */
         return decided(PROMOTE_DONE, REASON_IS_VOTER, 0);
     }
     if (facts->list_shows_learner == TRI_NO)

@@ -2,7 +2,7 @@
 
 #include "usher/core/sidecar/quorum.h"
 
-/* etcd dials for a second and an election timeout, which is to be ten times the way there and back. */
+/* etcd's dial times out after a second plus an election timeout, which should be ten round trips. */
 enum { DIAL_MS = 1500, ELECTION_WAYS = 10 };
 
 size_t reached_needed(size_t other_voters) { return quorum_size(other_voters + 1) - 1; }
@@ -19,7 +19,7 @@ static struct reached_up follow(const struct reached_watch *watch, const struct 
     return up;
 }
 
-/* Its own connection was there before, and has outlasted a handshake; or its gauge every dial. */
+/* True if the voter's own connection has outlasted a handshake, or its gauge has outlasted any pending dial. */
 static bool reaches(const struct reached_facts *facts, const struct reached_voter *voter, const struct reached_up *up)
 {
     int64_t hangs_ms = DIAL_MS + ELECTION_WAYS * up->way_ms, steady_ms = REACHED_STEADY_MS;

@@ -2,10 +2,10 @@
 
 #include "usher/core/sidecar/leave_proof.h"
 
-enum { SPARING_VOTERS = 3 }; /* of fewer none can be spared, whoever waits */
+enum { SPARING_VOTERS = 3 }; /* with fewer voters, none can stop without losing the quorum */
 
-/* Is our etcd about to stop, and can we do something before it does? A signal reaches etcd as well, an order stops no
- * etcd, and over the network anybody can ask. */
+/* True if our etcd is about to stop, and waits for us first. A signal reaches etcd at the same time, an admin command
+ * does not stop etcd, and an HTTP request could come from any host. */
 static bool stops_after_us(const struct restart_facts *facts)
 {
     const struct leave_facts *leave = facts->leave;
@@ -16,15 +16,15 @@ static bool stops_after_us(const struct restart_facts *facts)
     return leave->asked == LEAVE_ASKED_HOOK || (leave->asked == LEAVE_ASKED_HTTP && leave->pod_is_deleted == TRI_YES);
 }
 
-/* OrderedReady: each pod is made when those below are ready, and none while a lower one ends. */
+/* With OrderedReady, a pod is created only when all lower ones are ready and none of them is terminating. */
 static bool is_ordered(const struct restart_facts *facts)
 {
     const struct stateful_set_facts *set = facts->leave->set;
     return set != NULL && set->answer == API_FOUND && set->is_ordered;
 }
 
-/* Of two that end at once: set after set, and within ours whom the controller makes first. With Parallel that is all
- * the same, and a roll-out begins at the highest. */
+/* Orders two terminating pods: by set, and within our set in the order in which the controller recreates them. With
+ * Parallel any order works, so follow a rolling update, which starts at the highest ordinal. */
 static bool goes_first(const struct restart_facts *facts, const struct other_pod *pod)
 {
     if (pod->set_order != 0)
@@ -32,8 +32,8 @@ static bool goes_first(const struct restart_facts *facts, const struct other_pod
     return is_ordered(facts) ? pod->ordinal < facts->leave->ordinal : pod->ordinal > facts->leave->ordinal;
 }
 
-/* Who goes first counts as down until he is back. Any other who ends may have been let go before he could see our end:
- * a moment later his etcd is down, or he waits for us. */
+/* A member that goes first counts as down until it is back. Any other terminating member may have been released before
+ * it saw our termination. After RESTART_MOMENT_MS it is either down, or waiting for us. */
 static bool is_missed(const struct restart_facts *facts, size_t index)
 {
     const struct other_pod *pod = &facts->others[index];
@@ -115,9 +115,9 @@ bool restart_waits_for(const struct restart_facts *facts, size_t index)
     return is_missed(facts, index) && can_come(facts, index);
 }
 
-/* When will this member be rolled? A set is rolled from the highest ordinal down: who stands above us has been, and the
- * lowest comes last. Members of another set come behind them: they may live far away, and nobody would bring the
- * leadership back. */
+/* Ranks a candidate for leader; lower is better. A rolling update runs from the highest ordinal down, so higher
+ * ordinals than ours are done, and of the rest the lowest restarts last. Members of other sets rank last: they may be
+ * far away, and nothing would transfer the leadership back. */
 static int64_t turn_of(const struct leave_facts *leave, const struct member *member)
 {
     enum { YET_TO_BE_ROLLED = 1 << 30 };
@@ -175,7 +175,7 @@ static struct restart_decision judge_voters(const struct restart_facts *facts)
     struct restart_decision hold = {
         .action = RESTART_HOLD, .reason = REASON_RESTART_QUORUM, .voters = member_list_voter_count(list)};
     size_t learners = count_coming_learners(facts) + (restart_awaits_replacement(facts) ? 1 : 0);
-    size_t back = 0; /* who serves when all have come for whom one can wait */
+    size_t back = 0; /* the voters that serve once all that can return have returned */
 
     if (ours == NULL || ours->is_learner)
         return (struct restart_decision){0};

@@ -61,8 +61,8 @@ static bool stands_before_us(const struct leave_facts *cluster, const struct mem
     return member_id_equals(cluster->ours, cluster->leader) || member->id.value < cluster->ours.value;
 }
 
-/* Who keeps silent may live all the same, where its client URL leads nowhere from here: for the little that it gets all
- * would else begin at once. */
+/* Returns the head start that this member has over us. An unresponsive member gets a short one, because it may be alive
+ * and only its client URL unreachable from here. Otherwise all members would start at once. */
 static int64_t gets_ms(const struct leave_facts *cluster, const struct member *member, int64_t every_ms)
 {
     if (!stands_before_us(cluster, member))
@@ -72,8 +72,7 @@ static int64_t gets_ms(const struct leave_facts *cluster, const struct member *m
     return cluster->health.is_healthy[member - cluster->view->list.members] ? 0 : part_of(every_ms) / SCHEDULE_PARTS;
 }
 
-/* After the first failure soon, then after twice as long each time; never longer than until the next one is due anyway.
- */
+/* Exponential backoff, capped at the snapshot interval. */
 static int64_t pause_ms(int64_t every_ms, unsigned failures)
 {
     int64_t first_ms = part_of(every_ms) < SCHEDULE_RETRY_MS ? part_of(every_ms) : SCHEDULE_RETRY_MS;
@@ -82,7 +81,7 @@ static int64_t pause_ms(int64_t every_ms, unsigned failures)
     return pause < every_ms ? pause : every_ms;
 }
 
-/* Everything may look otherwise soon: who goes before us dies, the learner votes. */
+/* Caps the wait, because the situation may change: a member ahead of us fails, or the learner is promoted. */
 static struct schedule_decision wait_for(int64_t left_ms, int64_t every_ms, enum reason reason)
 {
     int64_t look_ms = part_of(every_ms) < SCHEDULE_LOOK_MS ? part_of(every_ms) : SCHEDULE_LOOK_MS;

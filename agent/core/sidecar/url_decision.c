@@ -24,7 +24,7 @@ bool url_entry_is_stale(const struct url_facts *facts)
     return ours != NULL && facts->peer_urls != NULL && url_has_moved(&ours->peer_urls, facts->peer_urls);
 }
 
-/* http://a:2380 and https://a:2380 are one port, which speaks one of the two. */
+/* Ignores the scheme: http://a:2380 and https://a:2380 are the same port, which serves only one of them. */
 static bool is_same_place(const char *a, const char *b)
 {
     const char *host_a = strstr(a, "://"), *host_b = strstr(b, "://");
@@ -47,7 +47,7 @@ bool url_scheme_is_stale(const struct url_facts *facts)
     return true;
 }
 
-/* etcd's default: each of the others finds itself there. */
+/* A loopback URL, such as etcd's default, leads every peer to itself. */
 static bool is_local(const char *url)
 {
     static const char *const hosts[] = {"://localhost:", "://127.0.0.1:", "://[::1]:"};
@@ -70,7 +70,8 @@ static bool former_url_works(const struct url_facts *facts, const struct member 
     return false;
 }
 
-/* Should the others not find us at the new place, they have to carry the quorum alone. Of two voters none ever can. */
+/* If the peers cannot reach our new URL, they must keep the quorum without us. With two voters or fewer that is never
+ * possible, so waiting would not help. */
 static bool others_carry(const struct url_facts *facts)
 {
     const struct member_list *list = &facts->view->list;
@@ -110,7 +111,7 @@ bool url_respell(const char *url, char out_url[URL_BYTES])
     return true;
 }
 
-/* It answers as itself, and on another host than our URLs have: two volumes changed places, say. */
+/* True if the member is healthy, and on a different host than our URLs, for example after two volumes were swapped. */
 static bool lives_elsewhere(const struct url_facts *facts, const struct member *member)
 {
     bool is_healthy = false;
@@ -135,7 +136,7 @@ struct url_decision url_decide(const struct url_facts *facts)
     for (size_t i = 0; i < facts->peer_urls->count; i++)
         if (facts->reach[i] != REACH_ACCEPTS)
             return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_UNREACHABLE};
-    /* Where the former URL is dead, too, nothing can get worse. */
+    /* If the old URL does not work either, the update cannot make things worse. */
     if (former_url_works(facts, ours) && !others_carry(facts))
         return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_WAITS};
     return (struct url_decision){

@@ -1,40 +1,40 @@
-/* `etcd-usher import-v2`: what becomes in v3 of one key of the v2 API. Beside each key that it brought there it leaves
- * a note, which tells its own keys from those of others, and what it has done already from what is still to do, also
- * after a kill. */
+/* Decides what `etcd-usher import-v2` does in v3 for one v2 key. The import stores a marker ("note") beside each key
+ * that it copies. The markers distinguish its keys from those of other clients, and let it resume after an
+ * interruption. */
 #ifndef USHER_CORE_IMPORT_DECISION_H
 #define USHER_CORE_IMPORT_DECISION_H
 
 #include "usher/core/operate/admin_decision.h"
 
-/* Zeroed: nobody has it, and nothing is done. */
+/* Zeroed = the key exists nowhere, and nothing is done. */
 struct import_facts {
-    bool is_wanted;          /* the v2 API has it */
-    bool has_note, is_noted; /* there is a note; and it is of the very value and end that the v2 API has now */
-    bool is_there;           /* v3 has it */
-    bool is_changed;         /* there, and somebody wrote it after the note */
-    bool is_adopted;  /* by the note: v3 had this value already. It is not ours to delete, nor to take its lease */
-    enum tri is_same; /* v3 has the value that the v2 API has; needed only where it is not ours to write */
+    bool is_wanted;          /* the key exists in v2 */
+    bool has_note, is_noted; /* a marker exists; it matches the current v2 value and expiry */
+    bool is_there;           /* the key exists in v3 */
+    bool is_changed;         /* a client wrote the v3 key after the marker */
+    bool is_adopted;  /* by the marker, v3 already had this value: we must not delete the key or take over its lease */
+    enum tri is_same; /* the v2 and v3 values are equal; needed only if we do not own the key */
 };
 
 enum import_action {
-    IMPORT_UNKNOWN = 0, /* nothing: too little is known */
-    IMPORT_LEAVE,       /* all is as it should be, or it is somebody else's */
-    IMPORT_WRITE,       /* value and note */
-    IMPORT_ADOPT,       /* the note alone: the value is there */
-    IMPORT_DELETE,      /* key and note */
-    IMPORT_FORGET,      /* the note alone */
-    IMPORT_REFUSE,      /* v3 has another value, and it is not ours */
+    IMPORT_UNKNOWN = 0, /* too little is known: do nothing */
+    IMPORT_LEAVE,       /* the key is up to date, or belongs to another client */
+    IMPORT_WRITE,       /* write the value and the marker */
+    IMPORT_ADOPT,       /* write only the marker: the value exists */
+    IMPORT_DELETE,      /* delete the key and the marker */
+    IMPORT_FORGET,      /* delete only the marker */
+    IMPORT_REFUSE,      /* v3 has a different value that we did not write */
 };
 
 enum import_action import_decide(const struct import_facts *facts);
 
-/* Would so many deletions, of all keys that were brought to v3, be somebody who clears the v2 API rather than a client
- * who works with it? */
+/* True if so many of the `brought` imported keys were deleted that the v2 store is probably being cleared, rather than
+ * used by a client. */
 bool import_is_clearance(size_t deletions, size_t brought);
 
-/* Before anything is read: do all members agree? WAIT while one keeps silent, or is more than one entry of raft's log
- * behind the newest that anybody had at the first look, which is kept in *index (0 before it). Under writes no two
- * members ever tell the same number. */
+/* Checks that all members are in sync before the import reads anything. Returns ORDER_WAIT while a member is
+ * unresponsive, or more than one Raft entry behind *index. The first call, with *index 0, sets it to the highest index
+ * of any member. The target is fixed because, under writes, no two members ever report the same index. */
 struct order_decision import_awaits(const struct cluster_view *view, uint64_t *index);
 
 #endif

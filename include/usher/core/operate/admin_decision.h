@@ -1,5 +1,5 @@
-/* What a person orders of a cluster (`etcd-usher handover`, say) is done step by step, each decided anew from a fresh
- * look (docs/design.md, Orders). */
+/* Types and checks shared by the admin commands, such as `etcd-usher handover`. A command runs step by step, and
+ * decides each step from a fresh poll (docs/design.md, Admin commands). */
 #ifndef USHER_CORE_ADMIN_DECISION_H
 #define USHER_CORE_ADMIN_DECISION_H
 
@@ -7,17 +7,17 @@
 #include "usher/core/reasons/reason.h"
 
 enum order_action {
-    ORDER_UNKNOWN = 0, /* nothing */
+    ORDER_UNKNOWN = 0, /* no action */
     ORDER_DONE,
-    ORDER_WAIT,        /* look again, until the deadline */
-    ORDER_REFUSE,      /* no waiting helps: a person must decide */
-    ORDER_MOVE_LEADER, /* to `target` */
-    ORDER_REMOVE,      /* `target` from the member list */
-    ORDER_READ,        /* all that `target` holds */
-    ORDER_LEAVE_ALONE, /* nothing is done about `target`, and that is told */
-    ORDER_COMPACT,     /* drop the history of keys */
-    ORDER_RECOUNT,     /* everybody counts what is free in its file */
-    ORDER_DEFRAGMENT,  /* `target` writes its file anew */
+    ORDER_WAIT,        /* poll again, until the deadline */
+    ORDER_REFUSE,      /* waiting cannot help: an operator must decide */
+    ORDER_MOVE_LEADER, /* transfer the leadership to `target` */
+    ORDER_REMOVE,      /* remove `target` from the member list */
+    ORDER_READ,        /* read the whole database of `target` */
+    ORDER_LEAVE_ALONE, /* skip `target`, and report that */
+    ORDER_COMPACT,     /* discard the key history */
+    ORDER_RECOUNT,     /* make every member update its database size in use */
+    ORDER_DEFRAGMENT,  /* defragment `target` */
     ORDER_LOCK,        /* take the lock that one run holds while it pauses or removes a member */
 };
 
@@ -27,16 +27,16 @@ struct order_decision {
     struct member_id target;
 };
 
-/* What keeps any order from going on: no quorum, no leader, no right to change something. UNKNOWN = nothing. */
+/* Checks what every admin command needs: a quorum, a leader and write permission. ORDER_UNKNOWN = no objection. */
 struct order_decision order_objection(const struct cluster_view *view);
-/* The leadership goes to `to`, for this reason; a refusal about who leads where its etcd cannot do that. */
+/* Returns a leadership transfer to `to` with `reason`, or a refusal that names the leader if its etcd is too old. */
 struct order_decision order_move_leader(const struct cluster_view *view, enum reason reason, struct member_id to);
 
-/* Whom a person means by a word: an ID in hex, a name, a client or peer URL, or the host in one (both sides of a move
- * have an "etcd-0", and one of them alone has the host "etcd-0.west.example"). An ID or a URL counts before a name.
- * Returns how many members it fits; *out_id is written when one. */
+/* Resolves a command-line argument to a member. It may be a hex ID, a name, a client or peer URL, or the host of such a
+ * URL: both sites of a migration may have an "etcd-0", but only one has "etcd-0.west.example". An ID or a URL takes
+ * precedence over a name. Returns the number of matches, and writes *out_id if there is exactly one. */
 size_t order_find_member(const struct member_list *list, const char *word, struct member_id *out_id);
-/* By name, URL or host. */
+/* True if `word` is the member's name, one of its URLs, or the host of one. */
 bool order_word_fits(const struct member *member, const char *word);
 
 #endif

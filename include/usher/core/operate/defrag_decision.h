@@ -1,42 +1,42 @@
-/* Making the database small: who writes its file anew next, and may it stand still for that? (docs/design.md, Orders)
- */
+/* Decides the next step of `etcd-usher shrink`: which member is defragmented next, and whether the cluster can spare it
+ * meanwhile (docs/design.md, Admin commands). */
 #ifndef USHER_CORE_DEFRAG_DECISION_H
 #define USHER_CORE_DEFRAG_DECISION_H
 
 #include "usher/core/operate/admin_decision.h"
 #include "usher/core/sidecar/leave_decision.h"
 
-/* What this order has done so far. Zeroed = nothing. */
+/* What this run has done so far. Zeroed = nothing. */
 struct shrink_progress {
-    bool history_is_settled; /* dropped on every voter, the room inside their files included; or it was said that it
-                                stays */
-    bool is_counted; /* what is in use: etcd tells of it as of the last write but one, which on a quiet cluster was long
-                        ago */
+    bool history_is_settled; /* every voter has compacted and freed the pages, or compaction was reported as skipped */
+    /* The sizes in use are current. etcd reports them as of the last write but one, which may be long ago in an idle
+     * cluster. */
+    bool is_counted;
     size_t done_count;
-    struct member_id done[MEMBERS_MAX]; /* written anew, or left alone */
-    struct member_id open;              /* it was told to begin, and did not say that it is done */
-    unsigned tries;                     /* of that one */
+    struct member_id done[MEMBERS_MAX]; /* defragmented or skipped */
+    struct member_id open;              /* the member whose defragmentation was requested, but not confirmed */
+    unsigned tries;                     /* attempts for `open` */
 };
 
 struct shrink_facts {
-    const struct leave_facts *seen; /* of these the view, health, cluster, leader, record and preferences */
-    bool drops_history;             /* all revisions but the last `keep` */
+    const struct leave_facts *seen; /* only view, health, cluster, leader, record and preferences are used */
+    bool drops_history;             /* compact all revisions except the last `keep` */
     uint64_t keep;
     const struct shrink_progress *progress;
     const int64_t *free_bytes; /* on each member's volume, by index in the list; -1, or NULL for all, = unknown */
     bool holds_lock;           /* taken before `seen` was polled */
 };
 
-/* LEAVE_ALONE, COMPACT, RECOUNT and DEFRAGMENT are to be noted in the progress; the next look then leads to the next
- * step. A WAIT names whom it is for. */
+/* Returns the next step. The caller must record LEAVE_ALONE, COMPACT, RECOUNT and DEFRAGMENT in the progress, and poll
+ * again. The target of a WAIT is the member that it waits for. */
 struct order_decision shrink_decide(const struct shrink_facts *facts);
 
 /* The free space that a defragmentation needs: a copy of the data in use, and etcd's next WAL segment. 0 = unknown. */
 int64_t shrink_needs_bytes(const struct endpoint_view *endpoint);
-/* Does the volume of the member at `index` have it? */
+/* Returns whether the volume of the member at `index` has that much free space. */
 enum tri shrink_has_space(const struct shrink_facts *facts, size_t index);
 
-/* The oldest revision that stays; 0 = nothing is older. */
+/* Returns the revision to compact to, or 0 if there is nothing to compact. */
 uint64_t shrink_compacts_to(const struct shrink_facts *facts);
 
 enum { SHRINK_TRIES_MAX = 2 };

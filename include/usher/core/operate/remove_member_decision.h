@@ -1,7 +1,7 @@
-/* May these members be taken out of the cluster, because a person said so (docs/design.md, Orders)? They have no
- * etcd-usher that would do it: old machines, a plain StatefulSet, a control plane of kubeadm. A wrong yes destroys
- * somebody's cluster. So it is asked twice: whose each of them is, once, before anything is changed; then one step
- * after another, each by a new list. */
+/* Decides whether and in which order to remove the members that an operator names (docs/design.md, Admin commands).
+ * These members have no agent to remove them: old machines, a plain StatefulSet, a kubeadm control plane. A wrong
+ * removal destroys a cluster, so there are two checks. The owner of every member is checked once, before any change.
+ * Then each step is decided from a fresh member list. */
 #ifndef USHER_CORE_REMOVE_MEMBER_DECISION_H
 #define USHER_CORE_REMOVE_MEMBER_DECISION_H
 
@@ -9,27 +9,27 @@
 #include "usher/core/sidecar/leave_decision.h"
 
 struct retire_facts {
-    const struct cluster_view *view; /* with a list */
+    const struct cluster_view *view; /* must have a member list */
     struct seat_book book;           /* of this pod's own set; its record is never NULL */
     struct member_id ours;           /* this pod's own member; 0 = not known */
-    bool by_side;                    /* --other-side: nobody named them */
+    bool by_side;                    /* selected by --other-side, not named individually */
     /* By index in the view's list. */
-    bool has_agent[MEMBERS_MAX]; /* an etcd-usher answers beside it */
-    bool is_dead[MEMBERS_MAX];   /* nothing answers as it, and the gauges of a quorum show it down */
+    bool has_agent[MEMBERS_MAX]; /* its agent responds */
+    bool is_dead[MEMBERS_MAX];   /* it does not respond, and the peer metrics of a quorum show it as disconnected */
 };
 
-/* Is it of this pod's own set, by all that is known? A no is no proof: see retire_objection(). */
+/* True if the member is known to be of this pod's set. False does not prove the opposite: see retire_objection(). */
 bool retire_is_ours(const struct retire_facts *facts, size_t index);
 
-/* What speaks against taking out this member, however healthy the rest is; UNKNOWN = nothing. Of a member that was
- * named by nobody it has to be sure that it is not ours. */
+/* Returns why the member must not be removed, regardless of the cluster's health; REASON_UNKNOWN = no objection. A
+ * member that was not named individually must be proven not to be ours. */
 enum reason retire_objection(const struct retire_facts *facts, size_t index);
 
-/* The next step, for those of `whom` that the list still has: who is gone is done, so a run that was killed goes on by
- * the same IDs. Of the facts it takes the view, the health, cluster, leader, record and preferences. */
+/* Returns the next step for those of `whom` that are still listed, so an interrupted run can resume with the same IDs.
+ * Uses only view, health, cluster, leader, record and preferences of `facts`. */
 struct order_decision retire_decide(const struct leave_facts *facts, const struct member_id *whom, size_t whom_count);
 
-/* The voters when `target` is out, and how many of them may fail then. */
+/* The number of voters after `target` is removed, and how many of them may then fail. */
 struct retire_rest {
     size_t voters, may_fail;
 };

@@ -8,8 +8,8 @@
 #include "usher/core/sidecar/leave_decision.h"
 
 struct replace_facts {
-    const struct leave_facts
-        *cluster; /* view, health, leader, record, set, peer_urls and preferences; none may be NULL */
+    /* view, health, leader, record, set, peer_urls and preferences; none may be NULL */
+    const struct leave_facts *cluster;
     const char *pod;
     bool may_rejoin;
     bool holds_lock;            /* the maintenance lock, taken before `cluster` was polled */

@@ -1,8 +1,7 @@
-/* `etcd-usher rescue`: a quorum is lost for good. Whose volume has the newest data, and may a cluster be made of it?
- * Pure.
- *
- * What a member has applied was committed, and what was committed is the same everywhere: the volume with the highest
- * applied index has all that the others have. A volume that nobody hears of may have more. */
+/* Decides, for `etcd-usher rescue` after a permanent loss of quorum, which volume has the newest data and whether a
+ * cluster may be restored from it. Pure. Applied entries were committed, and committed entries are the same everywhere,
+ * so the volume with the highest applied index has everything that the others have. A volume that has not been reported
+ * may have more. */
 #ifndef USHER_CORE_RESCUE_DECISION_H
 #define USHER_CORE_RESCUE_DECISION_H
 
@@ -10,14 +9,14 @@
 #include "usher/core/cluster/set_record.h"
 #include "usher/core/operate/admin_decision.h"
 
-/* The word of the etcd-usher beside a volume. */
+/* What an agent reports about its volume. */
 struct told_volume {
-    char url[URL_BYTES]; /* the client URL at whose host it was asked */
+    char url[URL_BYTES]; /* the client URL on whose host the agent was queried */
     struct cluster_id cluster;
-    struct member_id member; /* whose data it holds; 0 = nobody's, or nobody answers */
+    struct member_id member; /* the owner of the data; 0 = none, or no response */
     char slot[NAME_BYTES];
-    bool is_empty;         /* the member never had any data there */
-    bool has_quorum;       /* its etcd had one a moment ago */
+    bool is_empty;         /* the member never had any data on it */
+    bool has_quorum;       /* its etcd recently had a quorum */
     int64_t quorum_at_s;   /* when it last had one, in seconds since 1970; 0 = not since its agent started */
     bool has_agent;        /* an agent answered, with or without a member */
     bool takes_requests;   /* that agent supports restore requests */
@@ -31,23 +30,23 @@ struct told_volume {
 };
 
 enum volume_fate {
-    VOLUME_SILENT = 0, /* nobody is heard of beside it: it may come back, and be newer */
-    VOLUME_UNREAD, /* somebody is, and does not tell how new it is: not yet, never (an older release), or it is damaged
-                    */
+    VOLUME_SILENT = 0, /* no agent reports on it: it may return, with newer data */
+    VOLUME_UNREAD,     /* its agent reports no applied index: not yet, never (an older release), or it is damaged */
     VOLUME_HERE,
-    VOLUME_LOST, /* it is empty; or its slot came up with an empty one, by the set record */
+    VOLUME_LOST, /* it is empty, or the set record says that its slot came up with an empty one */
 };
 
 struct rescue_facts {
     enum live_cluster live;
-    bool has_quorum;       /* an etcd-usher says so, be its etcd out of our reach */
-    bool awaits_restore;   /* the cluster was given up for a snapshot, and the next one is to come */
-    bool has_two_clusters; /* and no set record to say which one is meant */
-    struct member_list
-        list; /* as the newest volume has it; then, as no voters, all others that the record or a volume tells of */
-    size_t listed_count;                 /* so many of them are in the newest volume's list */
-    enum volume_fate fates[MEMBERS_MAX]; /* by its index, as all that follow */
-    bool is_given_up[MEMBERS_MAX];       /* a person says that its etcd never serves again (--gone) */
+    bool has_quorum;       /* according to any agent, even if we cannot reach its etcd */
+    bool awaits_restore;   /* the cluster was abandoned for a restore, which has not finished */
+    bool has_two_clusters; /* the volumes belong to two clusters, and no set record selects one */
+    /* The member list of the newest volume, followed by all other members that the record or a volume names, marked as
+     * learners. */
+    struct member_list list;
+    size_t listed_count;                 /* how many entries come from the newest volume */
+    enum volume_fate fates[MEMBERS_MAX]; /* by index in `list`, like the following arrays */
+    bool is_given_up[MEMBERS_MAX];       /* an operator declared that its etcd will never serve again (--gone) */
     uint64_t applied[MEMBERS_MAX], revisions[MEMBERS_MAX];
     int64_t quorum_at_s[MEMBERS_MAX];
 };
@@ -61,9 +60,9 @@ bool told_volume_succeeds(const struct told_volume *volume, struct cluster_id ol
 void rescue_gather(const struct told_volume *volumes, size_t count, const struct set_record *record,
                    struct rescue_facts *out);
 
-/* READ: `target` has the newest data that is left. REFUSE: a quorum lives, or its volumes are there; or `target` may
- * have newer data. Who is given up is not waited for, and is no part of a quorum; what its volume tells counts all the
- * same. */
+/* ORDER_READ: `target` has the newest surviving data. ORDER_REFUSE: a quorum or its volumes still exist, or `target`
+ * may have newer data. A member named by --gone is not awaited and counts towards no quorum, but the data on its volume
+ * is still considered. */
 struct order_decision rescue_decide(const struct rescue_facts *facts);
 
 #endif

@@ -21,7 +21,7 @@ enum restore_mode {
 
 enum restore_step {
     STEP_UNKNOWN = 0,
-    STEP_REFUSE,    /* nothing was changed; a person has to decide */
+    STEP_REFUSE,    /* nothing was changed; an operator must decide */
     STEP_FAIL,      /* the request did not lead to the restored cluster */
     STEP_WAIT,      /* observe again */
     STEP_ELSEWHERE, /* run the same command in the pod of `slot` */
@@ -45,8 +45,8 @@ struct restore_facts {
     bool is_again;      /* --again */
     const char *folder; /* the backup location, if the user asked for its newest snapshot; else NULL */
 
-    const struct join_facts
-        *local; /* this member's own; local->record is the set record, local->snapshot the staged file */
+    /* this member's own; local->record is the set record, local->snapshot the staged file */
+    const struct join_facts *local;
     bool is_staged;
     bool has_request_file;        /* the snapshot of the record's request is on this volume */
     struct restore_source chosen; /* its name is set before it is staged, its revision afterwards */

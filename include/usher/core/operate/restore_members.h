@@ -36,8 +36,8 @@ struct agent_answers {
     size_t count;
     const char *const *urls;
     const struct told_volume *volumes;
-    const bool *is_our_pod; /* it is known to be the pod of that name in our StatefulSet: other sites have pods of the
-                               same names */
+    /* it is known to be the pod of that name in our StatefulSet: other sites have pods of the same names */
+    const bool *is_our_pod;
 };
 
 /* The pods that the StatefulSet wants; none where there is no StatefulSet. */

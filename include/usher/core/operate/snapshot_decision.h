@@ -1,5 +1,5 @@
-/* `etcd-usher snapshot`: whom is it read from? Reading costs a member disk and network for as long as it takes, and
- * what it lacks, the copy lacks. */
+/* Chooses the member from which `etcd-usher snapshot` reads. The read loads that member's disk and network, and the
+ * snapshot lacks any writes that the member has not applied. */
 #ifndef USHER_CORE_SNAPSHOT_DECISION_H
 #define USHER_CORE_SNAPSHOT_DECISION_H
 
@@ -13,13 +13,13 @@ struct snapshot_request {
     struct member_id damaged[MEMBERS_MAX];
 };
 
-/* READ from `target`: `from`, or, where it is 0, the voter that has applied most, and the leader only when there is
- * nobody else. Without a quorum only from whom a person named. */
+/* Returns ORDER_READ from `from` or, if that is 0, from the voter with the highest applied index. The leader is chosen
+ * only if no other voter qualifies. Without a quorum, only an explicitly named member is read. */
 struct order_decision snapshot_decide(const struct leave_facts *facts, const struct snapshot_request *request);
 /* May it be taken during a CORRUPT alarm? The alarm can name the wrong member, so only a deliberate copy is allowed:
  * from a named member, to a named file or object. */
 bool snapshot_overrides_alarm(const struct snapshot_request *request);
-/* A voter that answers and has all keys, while no CORRUPT alarm is active. */
+/* True for a healthy voter that has caught up, while no CORRUPT alarm is active. */
 bool snapshot_is_fit(const struct leave_facts *facts, const struct member *member);
 
 #endif

@@ -10,8 +10,8 @@ enum { RETENTION_HOLD_S = 7 * 24 * 60 * 60 };
 struct snapshot_retention {
     unsigned keep;                 /* 0 = all */
     struct snapshot_name verified; /* the snapshot that was just written and verified; its time is "now" */
-    const struct set_record
-        *record; /* names the clusters that a restore replaced; NULL, unread or of another cluster = none */
+    /* names the clusters that a restore replaced; NULL, unread or of another cluster = none */
+    const struct set_record *record;
 };
 
 /* Sets out_deletes[i] for each of `names`, which are sorted by snapshot_name_compare().

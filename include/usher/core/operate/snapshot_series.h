@@ -1,4 +1,4 @@
-/* The snapshots in one location, as their names tell: which is the newest? A wrong answer restores the keys of another
+/* Finds the newest snapshot in a backup location from the names alone. A wrong choice would restore the keys of another
  * cluster. */
 #ifndef USHER_CORE_SNAPSHOT_SERIES_H
 #define USHER_CORE_SNAPSHOT_SERIES_H
@@ -16,19 +16,20 @@ struct snapshot_name {
 enum snapshot_newest {
     SNAPSHOT_NEWEST_UNKNOWN = 0, /* there is none */
     SNAPSHOT_NEWEST_FOUND,
-    /* Two clusters write to this place, each between two snapshots of the other: only a person knows whose keys are
-     * wanted. One cluster after another (the second was restored from the first) is fine. */
+    /* The snapshots of two clusters are interleaved, so only an operator knows which is wanted. One cluster followed by
+     * another, as after a restore, is accepted. */
     SNAPSHOT_NEWEST_OF_TWO,
-    /* The latest has fewer writes behind it than an earlier one: a clock was wrong, or a cluster began with nothing
-       after the old one was lost. */
+    /* The latest snapshot has a lower revision than an earlier one: a clock was wrong, or an empty cluster was
+     * bootstrapped after the old one was lost. */
     SNAPSHOT_NEWEST_LACKS_WRITES,
 };
 
-/* By time, then by revision: negative, 0 or positive, as qsort() wants it. */
+/* Compares two struct snapshot_name by time, then by revision, for qsort(). */
 int snapshot_name_compare(const void *a, const void *b);
 
-/* `names` are in that order. *out_at is the newest; *out_other, of OF_TWO, the newest of the other cluster, and of
- * LACKS_WRITES the one with the highest revision. */
+/* Stores the index of the latest snapshot in *out_at. `names` must be sorted by snapshot_name_compare(). *out_other
+ * receives the other cluster's newest snapshot for SNAPSHOT_NEWEST_OF_TWO, and the one with the highest revision for
+ * SNAPSHOT_NEWEST_LACKS_WRITES. */
 enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, size_t count, size_t *out_at,
                                             size_t *out_other);
 

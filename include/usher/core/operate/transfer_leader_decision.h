@@ -1,12 +1,12 @@
-/* May the leadership go to this member? (docs/design.md, Orders) */
+/* Decides the next step of a leadership transfer (docs/design.md, Admin commands). */
 #ifndef USHER_CORE_TRANSFER_LEADER_DECISION_H
 #define USHER_CORE_TRANSFER_LEADER_DECISION_H
 
 #include "usher/core/operate/admin_decision.h"
 #include "usher/core/sidecar/leave_decision.h"
 
-/* `to`: who shall lead. Unknown: anybody who is fit but `facts->ours`, which is then whom the leadership shall leave.
- * Of the facts it takes the view, the health, cluster, leader, record and preferences. */
+/* `to` is the new leader. If it is 0, the leadership moves from `facts->ours` to any voter that is healthy and caught
+ * up. Uses only view, health, cluster, leader, record and preferences of `facts`. */
 struct order_decision handover_decide(const struct leave_facts *facts, struct member_id to);
 
 #endif

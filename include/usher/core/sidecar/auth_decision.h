@@ -17,9 +17,9 @@ struct auth_facts {
 
 enum auth_action {
     AUTH_NOTHING = 0,
-    AUTH_WARN,     /* disabled, and the agent may not enable it */
-    AUTH_POSTPONE, /* disabled, but not all voters are known to belong to this StatefulSet; a newer set record may
-                      change that */
+    AUTH_WARN, /* disabled, and the agent may not enable it */
+    /* disabled, but not all voters are known to belong to this StatefulSet; a newer set record may change that */
+    AUTH_POSTPONE,
     AUTH_ENABLE,
 };
 

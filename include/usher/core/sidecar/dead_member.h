@@ -1,6 +1,6 @@
-/* May a member that seems dead be taken out by somebody else? What the two cares for dead members share
- * (ghost_decision.h, janitor_decision.h): it was down in every round for long enough, the gauges of a quorum of voters
- * show it down, and enough healthy voters stay without it. */
+/* Decides whether an agent may remove another member that appears dead. Both removal tasks (ghost_decision.h,
+ * janitor_decision.h) share this rule: the member was down in every round for long enough, the peer metrics of a quorum
+ * of voters show it as disconnected, and enough healthy voters remain without it. */
 #ifndef USHER_CORE_DEAD_MEMBER_H
 #define USHER_CORE_DEAD_MEMBER_H
 
@@ -8,33 +8,33 @@
 #include "usher/core/reasons/reason.h"
 #include "usher/core/sidecar/quorum.h"
 
-/* After so long without a round that saw it down the time starts anew: nobody knows what was in between. */
+/* A longer gap between two rounds restarts the timer, because the member may have been up in between. */
 enum { DEAD_GAP_MS = 100 * 1000 };
 
-/* What is remembered between rounds: one member at a time. Zeroed = nothing. */
+/* State kept between rounds, for one member at a time. Zeroed = no member is tracked. */
 struct dead_watch {
-    struct member_id target; /* another one starts anew */
+    struct member_id target; /* a new target resets the state */
     bool was_seen;
-    int64_t since_ms, seen_ms; /* the first and the last round of an unbroken row, when was_seen */
+    int64_t since_ms, seen_ms; /* first and last consecutive round that saw it down; valid if was_seen */
 };
 
 struct dead_facts {
-    const struct cluster_view *view; /* a barrier read */
-    enum gauge_verdict gauge;        /* about the target */
+    const struct cluster_view *view; /* from a linearizable read */
+    enum gauge_verdict gauge;        /* the target's connectivity, by the peer metrics */
     struct quorum_health health;
     int64_t now_ms;
 };
 
-/* What each step is called by whoever asks. */
+/* The reasons that the calling task reports for each step. */
 struct dead_reasons {
     enum reason wait, quorum, remove;
 };
 
 enum dead_action {
     DEAD_UNKNOWN = 0, /* nothing to do */
-    DEAD_WAIT,        /* look again */
-    DEAD_READ_GAUGES, /* due: only the gauges are missing */
-    DEAD_REMOVE,      /* the watch's target */
+    DEAD_WAIT,        /* poll again */
+    DEAD_READ_GAUGES, /* removal is due, but the peer metrics have not confirmed it yet */
+    DEAD_REMOVE,      /* remove the watch's target */
 };
 
 struct dead_decision {
@@ -42,13 +42,13 @@ struct dead_decision {
     enum reason reason;
 };
 
-/* The watch starts anew; nothing to do. */
+/* Resets the watch, and returns DEAD_UNKNOWN. */
 struct dead_decision dead_forget(struct dead_watch *watch);
 
-/* The watch is about `target` from now on: what it holds about another one is dropped. */
+/* Makes the watch track `target`. Any state about another member is dropped. */
 void dead_watch_turn_to(struct dead_watch *watch, struct member_id target);
 
-/* A round that saw `target` down. */
+/* Records a round in which `target` was down, and returns the next step. Removal is due after `after_ms`. */
 struct dead_decision dead_decide(struct dead_watch *watch, struct member_id target, const struct dead_facts *facts,
                                  int64_t after_ms, const struct dead_reasons *reasons);
 

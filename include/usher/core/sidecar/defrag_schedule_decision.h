@@ -1,6 +1,6 @@
-/* Room on disk (--shrink-at; docs/design.md, Room): etcd's file never gets smaller by itself, and its quota counts the
- * file, however empty it is. Is it worth to have all of them written anew now? The one beside the leader decides;
- * `etcd-usher shrink` does the work, by rules of its own. */
+/* Decides whether to start a scheduled defragmentation (--shrink-at; docs/design.md, Defragmentation). etcd's database
+ * file never shrinks by itself, and the quota counts its free pages too. The leader's sidecar decides whether to start;
+ * `etcd-usher shrink` does the work, by its own rules. */
 #ifndef USHER_CORE_DEFRAG_SCHEDULE_DECISION_H
 #define USHER_CORE_DEFRAG_SCHEDULE_DECISION_H
 
@@ -8,30 +8,30 @@
 
 enum {
     DAY_MINUTES = 24 * 60,
-    ROOM_LED_MS = 60 * 1000, /* for so long: who took over from a shrink's own step does not begin another one */
-    ROOM_AGAIN_MS = 20 * 60 * 60 * 1000, /* after one, well or not: once in a night */
+    /* Minimum time as leader, so that a member that became leader during a run does not start another one. */
+    ROOM_LED_MS = 60 * 1000,
+    ROOM_AGAIN_MS = 20 * 60 * 60 * 1000, /* between runs, successful or not: at most one per night */
     ROOM_LEAST_BYTES = 100 * 1000 * 1000,
 };
 
-/* Minutes of the day, in UTC: from the first on, and not the last; across midnight where it is the smaller one. Both 0
- * = never. */
+/* The daily window [from, until), in minutes since midnight UTC. It spans midnight if until < from. Both 0 = never. */
 struct day_span {
     int from, until;
 };
 
 struct room_facts {
-    const struct leave_facts *cluster; /* of a look at all members: who is healthy, and how far */
+    const struct leave_facts *cluster; /* from a poll of all members, with their health and progress */
     struct day_span span;
-    int minute;            /* of the day, now */
-    int64_t led_ms;        /* our etcd leads for so long; -1 = it does not */
-    int64_t since_last_ms; /* this sidecar began one; -1 = it never did */
-    int64_t quota_bytes;   /* 0 = not known */
-    bool snapshot_is_read; /* from some member, now: one that writes its file anew waits for its readers */
+    int minute;            /* the current minute of the day */
+    int64_t led_ms;        /* how long the local etcd has been leader; -1 = it is not */
+    int64_t since_last_ms; /* since this sidecar last started a run; -1 = never */
+    int64_t quota_bytes;   /* 0 = unknown */
+    bool snapshot_is_read; /* a member is streaming a snapshot, which would block its defragmentation */
 };
 
-/* By all that is known without asking anybody: is it the hour, and our turn? */
+/* True if the window is open and this sidecar may start a run. Does not read `cluster`, so it needs no poll. */
 bool room_is_hour(const struct room_facts *facts);
-/* And is it worth it, and safe, for the cluster as it is seen? False also for whatever is not known. */
+/* True if, in addition, defragmentation is worthwhile and safe for the cluster. False if anything is unknown. */
 bool room_wants_shrink(const struct room_facts *facts);
 
 #endif

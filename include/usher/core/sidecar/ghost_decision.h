@@ -1,9 +1,11 @@
-/* A seat that was given up without its member leaving (docs/design.md, Dead members, --ghost-after): its node died in
- * the middle of a scale-down, say. A voter's sidecar takes such a member out when everything speaks for it, without a
- * break, for as long as --ghost-after: it is of our own set record, the StatefulSet that owns our own pod no longer
- * wants its slot, its pod is gone (the API's 404), nothing answers as its ID, and the gauges of a quorum of voters show
- * it down. One that never started goes as soon as that is known: it bars the way for each joiner. Never while replicas
- * is 0, or while that set is deleted, missing or another one. Each doubt waits. */
+/* Decides whether to remove a dead member left by a scale-down, for example because its node failed meanwhile
+ * (docs/design.md, Dead members; --ghost-after).
+ *
+ * A voter's sidecar removes the member once all of this has held continuously for --ghost-after: it is in our set
+ * record, our pod's StatefulSet no longer wants its ordinal, its pod is gone (404), no endpoint responds with its ID,
+ * and the peer metrics of a quorum of voters show it as disconnected. A learner that never started is removed without
+ * the delay, because it blocks every join. Nothing is removed while replicas is 0, while the StatefulSet is deleted,
+ * missing or replaced, or while any fact is unknown. */
 #ifndef USHER_CORE_GHOST_DECISION_H
 #define USHER_CORE_GHOST_DECISION_H
 
@@ -16,22 +18,23 @@ struct ghost_facts {
     const struct set_record *record;
     const struct url_list *peer_urls; /* ours */
     struct member_id ours;
-    const char *our_uid; /* of our pod's life */
+    const char *our_uid; /* the UID of our pod */
     struct pod_facts own_pod;
     struct stateful_set_facts set;
-    bool is_down[MEMBERS_MAX]; /* by index in the view's list: asked just now, and nothing answered as its ID */
-    enum api_answer pod;       /* the target's */
+    bool is_down[MEMBERS_MAX]; /* by index in the view's list: just probed, and no endpoint responded with its ID */
+    enum api_answer pod;       /* the API's response for the target's pod */
 };
 
-/* The first member of our set (member_owner.h), ours aside, that is down and whose seat was given up; *out_ordinal is
- * its pod's. 0 = none, or anything is not known. Needs all facts but pod, and the dead's gauge and health. */
+/* Returns the first other member of our set (member_owner.h) that is down and was scaled down, and stores its pod's
+ * ordinal in *out_ordinal. Returns 0 if there is none, or if anything is unknown. Needs all facts except `pod`,
+ * `dead.gauge` and `dead.health`. */
 struct member_id ghost_choose(const struct ghost_facts *facts, int64_t *out_ordinal);
 
-/* The same of a started member that nothing proves to be of our set (seat_may_be_left): it is never removed, and a
- * person is told of it. */
+/* Like ghost_choose(), for a started member that is not proven to be of our set (seat_may_be_left). Such a member is
+ * only reported to the operator, never removed. */
 struct member_id ghost_suspect(const struct ghost_facts *facts, int64_t *out_ordinal);
 
-/* One round about `target` (0 = there is none: the watch forgets). */
+/* Runs one round for `target`. A target of 0 resets the watch. */
 struct dead_decision ghost_decide(struct dead_watch *watch, struct member_id target, const struct ghost_facts *facts,
                                   int64_t after_ms);
 

@@ -1,6 +1,7 @@
-/* Does the leadership come to our member (`--leader-side=ours`; docs/design.md, Who leads)? Restarts, and elections
- * after a failure, take it wherever they like, and each write of a client pays for the way to the leader. Where the
- * clients are only a person knows; so it comes back to the side that was named, in a calm minute. */
+/* Decides whether to transfer the leadership to our member (`--leader-side=ours`; docs/design.md, Leader placement).
+ * Restarts and elections can move the leadership anywhere, and every write pays the round trip to the leader. Only the
+ * operator knows where the clients are, so the leadership returns to the configured site once the cluster has been
+ * stable for a minute. */
 #ifndef USHER_CORE_LEADER_SITE_DECISION_H
 #define USHER_CORE_LEADER_SITE_DECISION_H
 
@@ -8,15 +9,15 @@
 #include "usher/core/sidecar/leave_decision.h"
 
 struct lead_facts {
-    const struct leave_facts *seen; /* a fresh look at all members: view, cluster, ours, leader, health */
-    const struct told_end *told;    /* what the etcd-usher beside each says, by index in the view's list */
-    int64_t led_for_ms;             /* the same member leads, in the same term, and our etcd has a quorum */
+    const struct leave_facts *seen; /* a fresh poll of all members: view, cluster, ours, leader, health */
+    const struct told_end *told;    /* what each member's agent reports, by index in the view's list */
+    int64_t led_for_ms;             /* how long leader and term have been unchanged while the local etcd had a quorum */
 };
 
 enum lead_verdict {
-    LEAD_LATER = 0, /* ask again in a while */
-    LEAD_STAYS,     /* until another one leads */
-    LEAD_UNTOLD,    /* as LATER: whether the leader's side wants it, too, nobody says */
+    LEAD_LATER = 0, /* decide again later */
+    LEAD_STAYS,     /* no transfer until the leader changes */
+    LEAD_UNTOLD,    /* like LEAD_LATER: the leader's agent has not reported whether its site wants to lead */
     LEAD_COMES,
 };
 

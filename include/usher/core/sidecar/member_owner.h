@@ -1,5 +1,6 @@
-/* Whose seat does a member fill? A set is the pods of one StatefulSet, or the machines of one set record. A move has
- * two: their pods may have the same names, and even one DNS zone, with other ordinals in it. */
+/* Determines which set, and which of its pods, owns a member. A set is the pods of one StatefulSet, or the machines of
+ * one set record. A migration involves two sets. Their pods may have the same names, or even share a DNS zone and
+ * differ only in their ordinals. */
 #ifndef USHER_CORE_MEMBER_OWNER_H
 #define USHER_CORE_MEMBER_OWNER_H
 
@@ -7,73 +8,74 @@
 #include "usher/core/cluster/cluster_view.h"
 #include "usher/core/cluster/set_record.h"
 
-/* What tells the seats of our set; borrowed, each may be NULL. */
+/* The facts that identify the members of our set. All pointers are borrowed, and may be NULL. */
 struct seat_book {
-    const struct set_record
-        *record; /* whose slots hold the members' IDs; another state than RECORD_CLUSTER tells nothing */
-    const struct stateful_set_facts *set; /* its name, and which ordinals it wants */
-    const struct url_list *peer_urls;     /* of one pod of the set: ours */
-    const struct cluster_view *view;      /* who answers, of `cluster` */
+    /* maps slots to member IDs; ignored unless its state is RECORD_CLUSTER */
+    const struct set_record *record;
+    const struct stateful_set_facts *set; /* its name, and the ordinals that it wants */
+    const struct url_list *peer_urls;     /* ours, as the pattern for the set's other pods */
+    const struct cluster_view *view;      /* shows which members of `cluster` respond */
     struct cluster_id cluster;
 };
 
-/* Is this member of our set? By its ID in the record; else by its peer URL, when that differs from ours in the ordinal
- * alone and the record's slots name that ordinal, or the name means nothing outside our Kubernetes cluster
- * (etcd-3.etcd.space.svc): a pod that came and went while the API was away left no other trace. */
+/* True if the member belongs to our set. Either the record has its ID, or its peer URL differs from ours only in the
+ * ordinal. In that case the record must name the ordinal, or the host name must be local to our Kubernetes cluster
+ * (etcd-3.etcd.space.svc). The URL is the only trace of a pod that came and went while the API was unavailable. */
 bool seat_is_ours(const struct seat_book *book, const struct member *member);
 
-/* Of our set, or perhaps: its name is like ours but for the ordinal, which another set may have in a DNS zone that both
- * share. */
+/* Like seat_is_ours(), but also true for any peer URL that differs from ours only in the ordinal. In a shared DNS zone,
+ * such a member may belong to another set. */
 bool seat_may_be_ours(const struct seat_book *book, const struct member *member);
 
-/* The ordinal in its peer URL, if that URL is like ours in everything else; otherwise -1. */
+/* Returns the ordinal in the member's peer URL if the rest of the URL equals ours, otherwise -1. */
 int64_t seat_ordinal_by_name(const struct seat_book *book, const struct member *member);
 
-/* Nobody will come back to this member's seat: the StatefulSet no longer wants any slot that the record gives to it,
- * or, of a member that the record does not know, the one that its private name says. A set that was scaled to 0, or
- * deleted, wants nobody. False where anything is not known. out_ordinal may be NULL. */
+/* True if the member was scaled down: the StatefulSet wants none of the slots that the record assigns to it or, for an
+ * unrecorded member, the ordinal in its cluster-local host name. A set that was scaled to 0 or deleted wants no slot.
+ * False if anything is unknown. out_ordinal may be NULL. */
 bool seat_is_left(const struct seat_book *book, const struct member *member, int64_t *out_ordinal);
 
-/* Has it a name like ours but for the ordinal, and does the set not want that one? No proof: the record does not know
- * the member, and in a DNS zone that both sides of a move share it may be the other set's. A person can look.
- * out_ordinal is written when true. */
+/* True if the member is not in the record, and its peer URL differs from ours only by an ordinal that the set does not
+ * want. This is a hint for the operator, not a proof: if both sites of a migration share a DNS zone, the member may
+ * belong to the other set. Writes *out_ordinal only if true. */
 bool seat_may_be_left(const struct seat_book *book, const struct member *member, int64_t *out_ordinal);
 
-/* Scaled to 0, being deleted, or gone. False while not known. */
+/* True if the StatefulSet is scaled to 0, being deleted, or gone. False if unknown. */
 bool stateful_set_ends(const struct stateful_set_facts *set);
 
-/* Does it want a pod beside this one? False while not known. */
+/* True if the StatefulSet wants any pod other than `ordinal`. False if unknown. */
 bool stateful_set_wants_others(const struct stateful_set_facts *set, int64_t ordinal);
 
-/* KEP-3335: is this ordinal outside [start, start + replicas)? Unknown while replicas is 0 (a pause), the set is
- * deleted, or anything is not known. */
+/* Returns whether the ordinal is outside [start, start + replicas) (KEP-3335). TRI_UNKNOWN if replicas is 0 (a pause),
+ * the set is deleted, or anything is unknown. */
 enum tri stateful_set_gave_up(const struct stateful_set_facts *set, int64_t ordinal);
 
-/* The number at the end of "NAME-7" when what stands before it is `set_name`; -1 otherwise. */
+/* Returns 7 for the pod "NAME-7" if NAME is `set_name`, otherwise -1. */
 int64_t stateful_set_ordinal(const char *set_name, const char *pod_name);
 
-/* "etcd" of a pod "etcd-0", and nothing else: by what a member's URL is compared with ours, before the API said
- * anything. */
+/* Returns facts with only the name set: "etcd" for the pod "etcd-0". That is enough to compare peer URLs before the API
+ * has responded. */
 struct stateful_set_facts stateful_set_named(const char *pod_name);
 
-/* Pods are still to be made, and each only when those below are ready: one that needs them for a quorum waits for ever.
- * False while not known. */
+/* True if pods remain to be created, each only after the lower ones are ready (OrderedReady). A pod that needs them for
+ * a quorum would wait forever. False if unknown. */
 bool stateful_set_waits_for_us(const struct stateful_set_facts *set);
 
-/* A quorum that no waiting brings back, because the set does not want the pods whose volumes hold its voters. */
+/* Describes a quorum that cannot return by itself, because the pods whose volumes hold its voters were scaled down. */
 struct missing_seats {
     int64_t start,
-        replicas; /* the smallest change that brings a quorum: ordinals.start, which stays where it can, and replicas */
-    size_t count; /* of the voters whose pods are not wanted, by ordinal, lowest first */
+        /* The smallest change to ordinals.start and replicas that restores the quorum. It keeps `start` if possible. */
+        replicas;
+    size_t count; /* of `ordinals`: the voters whose pods are not wanted, lowest first */
     int64_t ordinals[MEMBERS_MAX];
-    bool is_guess; /* one of them is known by a public name alone: another set may have it, in a DNS zone that both
-                      share */
+    bool is_guess; /* one is identified only by a public host name, which another set in the same DNS zone may own */
 };
 
-/* `voters`, and one peer URL of each ("" = not known): as remembered beside the data. Each is looked for among the
- * record's slots; where these lack it (the record was emptied, or could not be written) its name tells. Who is of no
- * slot of ours lives elsewhere, and whose slot came up empty is lost: no number of replicas brings them. Who answers is
- * there. False: the set wants enough of them, or it is not known. */
+/* Finds the scaled-down pods that a quorum needs. `voters` and one peer URL of each ("" = unknown) come from the member
+ * state file. A voter is looked up in the record, or by its URL if the record was emptied or could not be written.
+ * Voters that respond count as present. No number of replicas brings back a voter of another set, or one whose pod came
+ * up with an empty volume. Returns false if the set wants enough voters, if scaling up would not help, or if that is
+ * unknown. */
 bool seat_find_missing(const struct seat_book *book, const struct member_id *voters, const char (*peer_urls)[URL_BYTES],
                        size_t voter_count, struct missing_seats *out);
 

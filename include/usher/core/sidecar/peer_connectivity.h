@@ -1,5 +1,5 @@
-/* Is a member dead? Judges what etcd_network_active_peers{Remote=target} showed on the voters over time. One read can
- * show life; only two reads of the same voters, 2 s apart and not much more, each showing it down, can show death
+/* Decides whether a member is dead, from the voters' etcd_network_active_peers{Remote=target} over time. One read can
+ * prove it alive. To prove it dead, the same voters must report it as disconnected in two reads, 2 to 6 s apart
  * (docs/design.md, Dead members). */
 #ifndef USHER_CORE_PEER_CONNECTIVITY_H
 #define USHER_CORE_PEER_CONNECTIVITY_H
@@ -10,7 +10,8 @@
 
 enum { GAUGE_APART_MS = 2000, GAUGE_STALE_MS = 6000 };
 
-/* Who is asked in one read, and what each showed. Zeroed before gauge_choose; the addresses belong to the view. */
+/* The voters queried in one read, and their results. Zero it before gauge_choose(). The addresses point into the
+ * view. */
 struct gauge_asked {
     size_t count;
     const char *addresses[MEMBERS_MAX];
@@ -20,13 +21,13 @@ struct gauge_asked {
     struct gauge_reading readings[MEMBERS_MAX];
 };
 
-/* The first of two reads. Reset it before its first use. */
+/* Holds the first of two reads. Call gauge_watch_reset() before the first use. */
 struct gauge_watch {
-    struct member_id target; /* of the read below; another target starts anew */
+    struct member_id target; /* of the stored read; a new target resets the watch */
     int64_t first_at_ms;     /* -1 = none */
     uint64_t raft_term;
-    unsigned
-        heard_in_a_row; /* pairs of reads between which the leader received bytes from the target; silence makes it 0 */
+    /* consecutive pairs of reads between which the leader received bytes from the target */
+    unsigned heard_in_a_row;
     size_t voter_count;
     struct {
         struct member_id voter;
@@ -38,23 +39,25 @@ struct gauge_watch {
 
 void gauge_watch_reset(struct gauge_watch *watch);
 
-/* Each voter of the view but `target` itself, at the address it answers at, else its first client URL; each address
- * once. */
+/* Selects every voter except `target`, at the address where it responded or else its first client URL. No address is
+ * selected twice. */
 void gauge_choose(struct gauge_asked *asked, const struct cluster_view *view, struct member_id target);
 
-/* Would a read now be the second of two? 2 s after the first of the same target, and not more than 6. */
+/* True if a read now would complete a pair: 2 to 6 s after the first read of the same target. */
 bool gauge_is_second(const struct gauge_watch *watch, struct member_id target, int64_t now_ms);
 
-/* What is known after this read. DOWN needs a quorum of `voters`, the number of all voters, read twice. CONNECTED: at
- * least one voter shows it so in this read, and nothing speaks against it. The gauge can leak on every version (a
- * joiner is counted as remote and as peer: one join by snapshot in ten to twenty) and then shows a dead member as
- * connected for ever; so a leader that received nothing from it for 2 s of one raft term outweighs the gauge. Keeps the
- * read as the first of two when it is one. */
+/* Evaluates one read, and stores it if it starts a new pair. GAUGE_DOWN needs two reads from a quorum of `voters`, the
+ * number of all voters. GAUGE_CONNECTED: at least one voter reports a connection in this read, and nothing contradicts
+ * it.
+ *
+ * Every etcd version can leak the gauge, which then shows a dead member as connected forever: a joining member is
+ * counted both as a remote and as a peer, in one of ten to twenty joins by snapshot. So the gauge is overridden if the
+ * leader received nothing from the member for 2 s within one Raft term. */
 enum gauge_verdict gauge_judge(struct gauge_watch *watch, const struct gauge_asked *asked, size_t voters,
                                struct member_id target, int64_t now_ms);
 
-/* Does an etcd run as `target`? The leader received bytes from it in two such pairs of reads. A gauge alone never shows
- * that. */
+/* True if an etcd is running as `target`: the leader received bytes from it in two consecutive pairs of reads. The
+ * gauge alone never proves that. */
 bool gauge_hears(const struct gauge_watch *watch, struct member_id target);
 
 #endif

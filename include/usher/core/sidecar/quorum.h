@@ -1,26 +1,26 @@
-/* May this member be removed? (docs/design.md, Quorum rule)
+/* Decides whether a member can be removed without losing the quorum (docs/design.md, Quorum rule).
  *
- * A voter may go when, in the voter set AFTER the change, at least a quorum is healthy. Healthy = answers as its own ID
- * in this cluster, and sees a leader; or it cannot be asked from here, and the leader hears it (join/observe.h). Adding
- * a learner or removing one changes no quorum: a barrier read is enough. The last voter is never removed. etcd's own
- * 5-second rule is left to etcd: its refusal is a wait.
+ * A voter may be removed if a quorum of the remaining voters is healthy. A member is healthy if it responds with its
+ * own ID in this cluster and has a leader or, if we cannot query it, the leader receives traffic from it
+ * (join/observe.h). Adding or removing a learner does not affect the quorum, and needs only a linearizable read. The
+ * last voter is never removed. etcd enforces its own 5-second rule; the agent waits if etcd refuses.
  *
- * A promotion needs no such rule: raft commits it by a quorum of the voters before it, and with one healthy voter more
- * that is a quorum of those after it. */
+ * Promotions need no such rule. Raft commits one with a quorum of the old voters, and those plus the healthy new voter
+ * are a quorum of the new configuration. */
 #ifndef USHER_CORE_QUORUM_H
 #define USHER_CORE_QUORUM_H
 
 #include "usher/core/cluster/cluster_view.h"
 
-size_t quorum_size(size_t voters); /* voters / 2 + 1; 0 voters: 1, which nothing can reach */
+size_t quorum_size(size_t voters); /* voters / 2 + 1; for 0 voters that is 1, which can never be met */
 
-/* Which members are healthy, by index in the view's list. Zeroed = nobody known to be. */
+/* Which members are healthy, by index in the view's list. Zeroed = none is known to be. */
 struct quorum_health {
     bool is_healthy[MEMBERS_MAX];
 };
 
-/* From the look alone: every endpoint that answered as a member of the list's cluster (serving or learner).
- * observe_health() asks the others for their status. */
+/* Marks the members whose endpoints responded in this poll, as serving voters or learners of the list's cluster.
+ * observe_health() also queries the remaining members. */
 void quorum_health_from_view(const struct cluster_view *view, struct quorum_health *out);
 
 enum quorum_change {
@@ -29,7 +29,7 @@ enum quorum_change {
 };
 
 enum quorum_verdict {
-    QUORUM_UNKNOWN = 0, /* no barrier read: decide nothing */
+    QUORUM_UNKNOWN = 0, /* no linearizable read: decide nothing */
     QUORUM_ALLOWED,
     QUORUM_TOO_FEW_LEFT,   /* healthy(after) < quorum(after) */
     QUORUM_LAST_VOTER,     /* it is the only voter */

@@ -1,14 +1,13 @@
-/* Do the other voters reach a member at the peer URL that it advertises?
+/* Decides whether the other voters can reach a member at its advertised peer URL.
  *
- * Raft gets along with connections that were opened from one side only: a member that nobody can dial is heard as long
- * as it dials the others itself, and two such members cannot speak with each other. So each restart with a flawed
- * certificate, and each joiner under a wrong name, looks well until the last member that can be dialled goes, and the
- * quorum with it.
+ * Raft works over connections opened from one side only. A member that cannot be dialled participates as long as it
+ * dials the others, but two such members cannot communicate. So restarts with a bad certificate, or joins under a wrong
+ * name, appear to work until the last reachable member stops and the quorum is lost.
  *
- * What tells is etcd_network_active_peers{Remote=ID} at the others. Their etcd sets it when the member has dialled
- * them, and takes it back when its own dial fails, which it repeats ten times a second; from then on it stays down
- * (measured with 3.4 and 3.6). So a gauge that stays up means reached. Where an address keeps silent that dial hangs
- * for a second and an election timeout, and the gauge is up for as long. It does not hang where the voter is seen to
+ * The evidence is etcd_network_active_peers{Remote=ID} on the other voters. etcd sets this gauge when the member dials
+ * in, and clears it when its own dial fails, which it retries ten times a second. It then stays 0 (measured with etcd
+ * 3.4 and 3.6), so a gauge that stays set proves reachability. If the address drops packets, the dial hangs for a
+ * second plus an election timeout, and the gauge stays set for that long. That is ruled out if the voter is seen to
  * hold a connection to the member's peer port. */
 #ifndef USHER_CORE_REACHED_H
 #define USHER_CORE_REACHED_H
@@ -16,50 +15,50 @@
 #include "usher/core/cluster/member_list.h"
 
 enum {
-    REACHED_STEADY_MS = 250,         /* up for so long where a dial fails at once; a handshake that ends with a refused
-                                        certificate is over by then, too */
-    REACHED_STEADY_SILENT_MS = 2500, /* where it may hang, at least: an election timeout is to be ten times the way
-                                        there and back, or a second */
-    REACHED_GAP_MS = 5000,           /* between two reads: a longer one starts anew */
-    REACHED_UNASKED_MS =
-        10 * 1000, /* nobody says no, and who would have to say yes cannot be asked: that long, then it counts */
+    /* How long the gauge must stay set if a dial fails immediately. Also covers a handshake that rejects a
+     * certificate. */
+    REACHED_STEADY_MS = 250,
+    /* The minimum if a dial may hang. An election timeout should be ten round trips, or one second. */
+    REACHED_STEADY_SILENT_MS = 2500,
+    REACHED_GAP_MS = 5000, /* a longer gap between two reads resets the watch */
+    /* If the needed voters cannot be queried and none reports a failure, assume reachability after this time. */
+    REACHED_UNASKED_MS = 10 * 1000,
 };
 
 struct reached_voter {
     struct member_id id;
-    enum tri is_up;  /* its gauge for the member; UNKNOWN = it could not be asked */
-    int64_t way_ms;  /* there and back: how long its answer took */
-    bool is_here;    /* it runs beside the member, in one network: no dial hangs */
-    int64_t held_ms; /* for so long it has been seen to hold one connection to the member's peer port; 0 = not yet, or
-                        nobody can tell */
+    enum tri is_up;  /* its gauge for the member; TRI_UNKNOWN = it could not be queried */
+    int64_t way_ms;  /* its response time */
+    bool is_here;    /* it is on the member's own network, so its dial cannot hang */
+    int64_t held_ms; /* how long it has held one connection to the member's peer port; 0 = none, or unknown */
 };
 
 struct reached_facts {
     struct member_id target;
-    bool may_hang; /* its address is not known to accept or refuse at once */
-    bool is_plain; /* without TLS: no certificate can be refused after the connection was taken */
+    bool may_hang; /* its address is not known to accept or refuse connections immediately */
+    bool is_plain; /* no TLS, so no certificate can be rejected after a connection is accepted */
     size_t voter_count;
-    struct reached_voter voters[MEMBERS_MAX]; /* all voters but the target, each time all of them */
+    struct reached_voter voters[MEMBERS_MAX]; /* all voters except the target, in every read */
     int64_t now_ms;
 };
 
-/* What was read of one member. Zeroed = nothing yet. */
+/* State kept between the reads for one member. Zeroed = initial state. */
 struct reached_watch {
     struct member_id target;
     bool has_begun;
-    int64_t unasked_since_ms, read_at_ms; /* since when nobody has said no */
+    int64_t unasked_since_ms, read_at_ms; /* unasked_since_ms: since when no voter has reported a failure */
     size_t up_count;
     struct reached_up {
         struct member_id id;
-        int64_t since_ms, way_ms; /* the shortest */
-    } up[MEMBERS_MAX];            /* in each read since */
+        int64_t since_ms, way_ms; /* way_ms: the shortest response time */
+    } up[MEMBERS_MAX];            /* the voters whose gauge was set in every read since since_ms */
 };
 
-/* How many of the others a member counts on: with it they are a quorum, it being a voter. */
+/* Returns how many other voters must reach a member so that, with it as a voter, they form a quorum. */
 size_t reached_needed(size_t other_voters);
 
-/* One read. YES: enough voters reach it. NO: too few, and one of them says that it does not. UNKNOWN: cannot be told
- * yet. */
+/* Evaluates one read. TRI_YES: enough voters reach the member. TRI_NO: too few do, and at least one reports it as
+ * disconnected. TRI_UNKNOWN: undecided so far. */
 enum tri reached_judge(struct reached_watch *watch, const struct reached_facts *facts);
 
 #endif

@@ -1,42 +1,41 @@
-/* What the set record means for a member that runs (docs/design.md, Founding), and whether a running pod lost its seat.
- */
+/* Interprets the set record for a running member (docs/design.md, Bootstrap), and detects that member's removal. */
 #ifndef USHER_CORE_RECORD_VERDICT_H
 #define USHER_CORE_RECORD_VERDICT_H
 
 #include "usher/core/cluster/set_record.h"
 
 enum record_verdict {
-    RECORD_SAYS_NOTHING = 0, /* not read, or not readable: nothing is written, nothing is concluded */
-    RECORD_TAKES_OURS,       /* it holds our cluster, or none: our slot may be written there (ADOPT) */
-    RECORD_NAMES_ANOTHER,    /* another cluster stands there: never written over without a permit */
-    RECORD_FORGOT_OURS,      /* a person declared our cluster gone for good */
+    RECORD_SAYS_NOTHING = 0, /* not read, or unreadable: write nothing, conclude nothing */
+    RECORD_TAKES_OURS,       /* it names our cluster or none, so our slot may be written (ADOPT) */
+    RECORD_NAMES_ANOTHER,    /* it names another cluster, and is never overwritten without a permit */
+    RECORD_FORGOT_OURS,      /* an operator declared our cluster permanently lost */
 };
 
-/* `ours` not known: nothing. */
+/* Compares the record with our cluster ID. Returns RECORD_SAYS_NOTHING if `ours` is unknown. */
 enum record_verdict record_judge(const struct set_record *record, struct cluster_id ours);
 
-/* What could not be read takes nothing back: who was held back stays so until the record takes our cluster. */
+/* Keeps a conflict in force until the record accepts our cluster. A failed read does not clear it. */
 bool record_still_names_another(bool did_so_before, enum record_verdict verdict);
 
-/* We founded, and have not been a voter of a recorded cluster yet: not ready until the record holds our cluster, and
- * another one there ends it. `nonce` is what lies beside the data. A member of old serves on, whatever somebody writes
- * into the record; its next start asks a person (G4). */
+/* True if we bootstrapped the cluster and have not yet been a voter of a recorded cluster. Such a member is not ready
+ * until the record names its cluster, and must stop if it names another. `nonce` is the one stored with the data. An
+ * established member keeps serving whatever the record says; its next start needs an operator (G4). */
 bool founding_is_unconfirmed(const char *nonce, bool was_voter);
 bool founding_must_stop(enum record_verdict verdict, bool is_unconfirmed);
 
-/* What a running pod knows about its seat. */
+/* What a running pod knows about its membership. */
 struct seat_facts {
-    bool list_is_fresh; /* a barrier read of our cluster, in this turn */
-    bool is_listed;     /* it holds our ID */
-    bool etcd_answers;  /* as us */
+    bool list_is_fresh; /* from a linearizable read of our cluster in this iteration */
+    bool is_listed;     /* the list has our ID */
+    bool etcd_answers;  /* with our ID */
     bool plan_says_start;
-    bool has_ids;           /* our WAL */
-    bool removal_was_asked; /* by us */
-    bool is_settled;        /* we know already: left, or removed */
+    bool has_ids;           /* our WAL has a cluster ID and a member ID */
+    bool removal_was_asked; /* by this agent */
+    bool is_settled;        /* we already know that the member left or was removed */
 };
 
-/* Did somebody, or we ourselves, take our member out while this pod runs? An entry that never started and is gone is no
- * removal: that pod joins again, unless it was we who took it back. */
+/* True if our member was removed while this pod was running, by this agent or otherwise. The loss of an entry that
+ * never started does not count, and the pod joins again, unless this agent requested the removal. */
 bool seat_is_lost(const struct seat_facts *facts);
 
 #endif

@@ -14,34 +14,34 @@
 
 #include "usher/core/sidecar/leave_decision.h"
 
-/* Another member's pod: of our set, as the API told of it last, or of another set, as its own etcd-usher did. Zeroed =
- * nobody told. */
+/* Another member's pod, as last reported by the Kubernetes API (our set) or by its agent (other sets). Zeroed = no
+ * report. */
 struct other_pod {
     enum api_answer answer; /* NOT_FOUND only for a pod of our set */
     bool is_ending;
     bool is_unread; /* a pod of our set that the API has just failed to report on, so it may be terminating */
     int64_t ordinal;
-    int64_t gone_for_ms; /* NOT_FOUND: since that was heard first */
-    int set_order; /* 0 = of our set; below 0 its set goes before ours, above 0 behind it: the same in everybody's eyes
-                    */
+    int64_t gone_for_ms; /* API_NOT_FOUND: time since that was first reported */
+    /* 0 = our set; negative if its set restarts before ours, positive if after. All agents agree on it. */
+    int set_order;
 };
 
 struct restart_facts {
-    const struct leave_facts *leave; /* as the verdict STAY rested on; its `health` is not read */
+    const struct leave_facts *leave; /* the facts that led to LEAVE_STAY; its `health` is not read */
     struct quorum_health health;
-    bool has_api;              /* there is a Kubernetes API that may tell, be it that it does not answer just now */
-    bool set_ends;             /* all of it: scaled to 0, deleted, gone */
+    bool has_api;              /* a Kubernetes API is configured, even if it is unavailable now */
+    bool set_ends;             /* the whole StatefulSet is scaled to 0, being deleted, or gone */
     bool is_orphaned;          /* our pod has no StatefulSet, so no controller recreates the pods of our set */
     bool has_lost_third_voter; /* two voters are left, and there were more within RESTART_REPLACEMENT_MS */
-    int64_t without_quorum_ms; /* since our etcd last answered a quorum read; -1 = it never did */
+    int64_t without_quorum_ms; /* since the local etcd last served a linearizable read; -1 = never */
     struct other_pod others[MEMBERS_MAX]; /* by index in the view's list */
-    int64_t others_end_for_ms;            /* from when the first of them was seen to end until `health` was observed */
+    int64_t others_end_for_ms; /* from when the first of them was seen terminating until `health` was observed */
 };
 
 enum restart_action {
     RESTART_GO = 0, /* nothing to wait for */
     RESTART_HOLD,
-    RESTART_MOVE_LEADER, /* to `target`, at ourselves; then decide again */
+    RESTART_MOVE_LEADER, /* transfer the leadership to `target` through the local etcd, then decide again */
 };
 
 struct restart_decision {
@@ -53,18 +53,18 @@ struct restart_decision {
 
 struct restart_decision restart_decide(const struct restart_facts *facts);
 
-/* Does this member keep us waiting: a voter that is down and may come back, or whose pod ends before ours; a learner
- * that has to become the third voter first? `index` in the view's list. */
+/* True if we are waiting for the member at `index` in the view's list. It is either a voter that is down and may
+ * return, a voter whose pod terminates before ours, or a learner that must first become the third voter. */
 bool restart_waits_for(const struct restart_facts *facts, size_t index);
 
 /* Is a removed voter expected to be replaced by a pod that is not in the member list yet? */
 bool restart_awaits_replacement(const struct restart_facts *facts);
 
-/* A quorum that is missing for longer does not come back because we stay. */
+/* If the quorum has been lost for longer than this, holding our pod will not bring it back. */
 enum { RESTART_ELECTION_MS = ELECTION_OVER_MS };
 /* A pod that replaces a removed voter adds its learner within this time, including a slow start. */
 enum { RESTART_REPLACEMENT_MS = 2 * 60 * 1000 };
-/* Who was let go a moment before we saw his pod's end has closed his etcd by then. */
+/* A pod that was released just before we saw it terminating has stopped its etcd within this time. */
 enum { RESTART_MOMENT_MS = 2000 };
 /* A controller recreates a missing pod within this time. It applies only if our pod is orphaned, or if all pods of our
  * set are terminating. */

@@ -1,7 +1,7 @@
-/* Snapshots by a schedule (--snapshot-every; docs/design.md, Snapshots): is one due, and who takes it? Each sidecar
- * decides by itself, from the member list and the newest snapshot that it knows of. Nobody agrees with anybody: two at
- * once do no harm, since their names differ. So a clock that is wrong costs a snapshot more, and never all that would
- * follow. */
+/* Decides whether a scheduled snapshot is due, and which member takes it (--snapshot-every; docs/design.md, Snapshots).
+ * Each sidecar decides alone, from the member list and the newest snapshot that it knows. No coordination is needed:
+ * two simultaneous snapshots have different names, and do no harm. A wrong clock therefore causes an extra snapshot,
+ * but never suppresses later ones. */
 #ifndef USHER_CORE_SCHEDULE_DECISION_H
 #define USHER_CORE_SCHEDULE_DECISION_H
 
@@ -9,26 +9,26 @@
 #include "usher/core/sidecar/leave_decision.h"
 
 enum {
-    SCHEDULE_PARTS = 8, /* of --snapshot-every: so much later begins each further member */
+    SCHEDULE_PARTS = 8, /* each further member starts 1/8 of --snapshot-every later */
     SCHEDULE_LEAST_MS = 1000,
     SCHEDULE_LOOK_MS = 60 * 1000,
     SCHEDULE_RETRY_MS = 15 * 1000,
 };
 
 struct schedule_facts {
-    const struct leave_facts *cluster; /* of a look at all members: who is healthy, and how far */
+    const struct leave_facts *cluster; /* from a poll of all members, with their health and progress */
     int64_t every_ms;
-    int64_t due_for_ms;                 /* since this sidecar first saw that one is due */
-    bool another_takes;                 /* a snapshot, now: by its own word */
+    int64_t due_for_ms;                 /* since this sidecar first saw that a snapshot is due */
+    bool another_takes;                 /* another sidecar reports that it is taking a snapshot */
     bool stores_elsewhere[MEMBERS_MAX]; /* by index: its sidecar has another destination, and so another schedule */
-    unsigned failures;                  /* our own, since then */
+    unsigned failures;                  /* our failed attempts since it became due */
     int64_t since_failure_ms;
 };
 
 enum schedule_action {
-    SCHEDULE_UNKNOWN = 0, /* nothing is done */
+    SCHEDULE_UNKNOWN = 0, /* do nothing */
     SCHEDULE_WAIT,
-    SCHEDULE_TAKE, /* one of our own member */
+    SCHEDULE_TAKE, /* take a snapshot of the local member */
 };
 
 struct schedule_decision {
@@ -37,11 +37,11 @@ struct schedule_decision {
     int64_t again_in_ms; /* WAIT */
 };
 
-/* By the clock `now_s`. A snapshot that is more than one schedule ahead of it is nobody's word about time: one is due.
- */
+/* True if a snapshot is due at the wall-clock time `now_s`. If `last` is more than one interval in the future, its time
+ * is not trusted, and a snapshot is due. */
 bool schedule_is_due(const struct taken_snapshot *last, int64_t every_ms, int64_t now_s);
 
-/* Is `told` of our cluster, and news beside `known`? */
+/* True if the reported snapshot `told` is of our cluster, has a credible time, and is newer than `known`. */
 bool schedule_is_news(const struct taken_snapshot *told, const struct taken_snapshot *known, struct cluster_id ours,
                       int64_t every_ms, int64_t now_s);
 
@@ -53,13 +53,14 @@ bool schedule_is_stored_in(const struct taken_snapshot *snapshot, const char *fo
  * the same text can mean another volume or another S3 server. Without a record all members share one. */
 bool schedule_is_of_our_set(const struct set_record *record_or_null, struct member_id ours, struct member_id id);
 
-/* One is due: whose turn is it? The fit members of our set go in the order of their IDs, who leads last, each a part of
- * the schedule after the one before it. Who keeps silent gets an eighth of a part, and while a learner joins all begin
- * a part later. Who hears that another one is at it waits: a large database takes longer than a part. */
+/* Decides whether this member takes a snapshot that is due. The healthy members of our set start in the order of their
+ * IDs, the leader last, one part of the interval (SCHEDULE_PARTS) apart. An unresponsive member is given an eighth of a
+ * part. While a learner joins, all start one part later. A member waits while another reports that it is taking one,
+ * because a large database takes longer than a part. */
 struct schedule_decision schedule_decide(const struct schedule_facts *facts);
 
-/* One is being read from our member, and its etcd has answered no quorum read for so long: it is given up. A
- * defragmentation waits for every reader, and all that the member does waits for the defragmentation. */
+/* True if a running snapshot must be aborted, because the local etcd has served no linearizable read for too long. A
+ * defragmentation waits for all readers, and blocks all other requests meanwhile. */
 bool schedule_must_let_go(int64_t since_quorum_read_ms);
 
 #endif

@@ -1,10 +1,11 @@
-/* Does the member list still name our own member where it is? A peer URL changes when TLS is switched on, with another
- * machine or network, or when the first member was started with etcd's default http://localhost:2380. etcd then goes by
- * the list alone: the others look for us at the old URL, and the etcd of whoever joins next does not start. So a voter
- * corrects its own entry, through its own etcd, while it has the quorum.
+/* Decides whether to correct our member's peer URLs in the member list.
  *
- * Only to where it can be reached, one member at a time, and never with an empty list; a learner's entry is made anew
- * instead (J3). An entry that names some of our URLs is left alone: operators add further ones by hand. */
+ * A peer URL changes when TLS is enabled, when the machine or network changes, or when the first member was started
+ * with etcd's default http://localhost:2380. etcd uses only the list, so peers keep dialling the old URL, and the next
+ * joining etcd fails to start. A voter therefore updates its own entry, through the local etcd, while it has a quorum.
+ * It does so only for reachable URLs, one member at a time, and never with an empty list. A learner's entry is
+ * recreated instead (J3). An entry that has any of our URLs is left alone, because operators add further URLs by
+ * hand. */
 #ifndef USHER_CORE_URL_DECISION_H
 #define USHER_CORE_URL_DECISION_H
 
@@ -14,34 +15,34 @@
 #include "usher/core/sidecar/quorum.h"
 
 struct url_facts {
-    const struct cluster_view *view; /* a barrier read of this turn */
+    const struct cluster_view *view; /* from a linearizable read in this iteration */
     struct cluster_id cluster;
     struct member_id ours;
-    const struct url_list *peer_urls;         /* as we were told to advertise them */
-    enum reach reach[MEMBER_URLS_MAX];        /* theirs, from here; all UNKNOWN = not asked yet */
-    enum reach former_reach[MEMBER_URLS_MAX]; /* of those that the list names */
-    struct url_holder holder;                 /* another member that they lead to */
+    const struct url_list *peer_urls;         /* the URLs that we are configured to advertise */
+    enum reach reach[MEMBER_URLS_MAX];        /* of peer_urls, from here; all REACH_UNKNOWN = not probed yet */
+    enum reach former_reach[MEMBER_URLS_MAX]; /* of the URLs in the member list */
+    struct url_holder holder;                 /* another member to which peer_urls resolve */
     struct quorum_health health;
 };
 
 enum url_action {
-    URL_NOTHING = 0, /* or nothing that could be done */
+    URL_NOTHING = 0, /* nothing needs to be done, or nothing can be */
     URL_UPDATE,
-    URL_WAIT, /* for what the reason says */
+    URL_WAIT, /* see `reason` */
 };
 
 struct url_decision {
     enum url_action action;
     enum reason reason;
-    bool needs_other_spelling; /* of UPDATE: another member, which lives elsewhere, still has ours in the list, and etcd
-                                  takes none twice */
+    /* URL_UPDATE: a member that has moved is still listed with our URL, and etcd rejects duplicates. */
+    bool needs_other_spelling;
 };
 
-/* The same place in other letters: http://Etcd-0:2380, http://[::ffff:10.0.0.1]:2380. False (out untouched) for an IPv6
- * address. */
+/* Writes an equivalent URL with a different spelling: http://Etcd-0:2380, http://[::ffff:10.0.0.1]:2380. Returns false,
+ * and leaves out_url untouched, for an IPv6 address or a URL that is malformed or too long. */
 USHER_MUST_CHECK bool url_respell(const char *url, char out_url[URL_BYTES]);
 
-/* Does the list name our voter, and none of its URLs? The rest needs to be known only then. */
+/* True if our member is listed as a voter, but with none of our URLs. Only then are the other facts needed. */
 bool url_entry_is_stale(const struct url_facts *facts);
 
 /* True if the entry is stale only in its scheme: TLS was switched on or off at the same hosts and ports. The leader
@@ -51,8 +52,8 @@ bool url_scheme_is_stale(const struct url_facts *facts);
 
 struct url_decision url_decide(const struct url_facts *facts);
 
-/* Was this member registered where it no longer is? `registered`: its entry when it last saw one (usher.json); false
- * while nothing is known. */
+/* True if none of `peer_urls` is in `registered`, the member's entry as last seen (usher.json). False if either list is
+ * empty. */
 bool url_has_moved(const struct url_list *registered, const struct url_list *peer_urls);
 
 #endif
