@@ -47,7 +47,7 @@ static bool has_host(const char *url, const char *word)
            (host[3 + length] == ':' || host[3 + length] == '\0');
 }
 
-static bool lives_at(const struct member *member, const char *word)
+static bool has_address(const struct member *member, const char *word)
 {
     const struct url_list *urls[] = {&member->client_urls, &member->peer_urls};
 
@@ -65,7 +65,7 @@ static bool has_name(const struct member *member, const char *word)
 
 bool order_word_fits(const struct member *member, const char *word)
 {
-    return lives_at(member, word) || has_name(member, word);
+    return has_address(member, word) || has_name(member, word);
 }
 
 size_t order_find_member(const struct member_list *list, const char *word, struct member_id *out_id)
@@ -79,10 +79,10 @@ size_t order_find_member(const struct member_list *list, const char *word, struc
         return 1;
     }
     for (size_t i = 0; i < list->count; i++)
-        is_address |= lives_at(&list->members[i], word);
+        is_address |= has_address(&list->members[i], word);
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
-        if (is_address ? !lives_at(member, word) : !has_name(member, word))
+        if (is_address ? !has_address(member, word) : !has_name(member, word))
             continue;
         found = member->id;
         named++;

@@ -1,7 +1,7 @@
 #include "usher/core/operate/defrag_decision.h"
 
 /* A member serves no requests while it copies its data, so skip one that would gain little. */
-enum { MOSTLY_IN_USE_PERCENT = 90, LITTLE_BYTES = 1000 * 1000 };
+enum { MOSTLY_IN_USE_PERCENT = 90, MIN_RECLAIM_BYTES = 1000 * 1000 };
 enum { WAL_SEGMENT_BYTES = 64 * 1024 * 1024 };
 
 static struct order_decision decided(enum order_action action, enum reason reason, struct member_id target)
@@ -9,7 +9,7 @@ static struct order_decision decided(enum order_action action, enum reason reaso
     return (struct order_decision){.action = action, .reason = reason, .target = target};
 }
 
-static bool is_open(const struct shrink_facts *facts, struct member_id id)
+static bool is_unconfirmed(const struct shrink_facts *facts, struct member_id id)
 {
     return member_id_is_known(id) && member_id_equals(facts->progress->open, id);
 }
@@ -24,7 +24,7 @@ static bool is_done(const struct shrink_progress *progress, struct member_id id)
 
 /* Learners count too: a member that is sending one a snapshot cannot defragment until that ends, and would be blocked
  * for as long. */
-static bool is_fit(const struct leave_facts *seen, size_t i)
+static bool is_in_sync(const struct leave_facts *seen, size_t i)
 {
     const struct endpoint_view *endpoint =
         cluster_view_who_answers_as(seen->view, seen->cluster, seen->view->list.members[i].id);
@@ -42,9 +42,9 @@ static struct order_decision wait_for_all(const struct shrink_facts *facts)
 
     for (size_t i = 0; i < list->count; i++) {
         struct member_id id = list->members[i].id;
-        if (is_fit(facts->seen, i))
+        if (is_in_sync(facts->seen, i))
             continue;
-        if (is_open(facts, id))
+        if (is_unconfirmed(facts, id))
             return decided(ORDER_WAIT, REASON_SHRINK_OPEN, id);
         waits = decided(ORDER_WAIT, REASON_SHRINK_NOT_FIT, id);
     }
@@ -94,12 +94,12 @@ static const struct member *choose_next(const struct shrink_facts *facts)
 
 /* True if defragmentation would gain little. During a NOSPACE alarm etcd does not update the size in use, and an
  * unknown gain counts as worthwhile. */
-static bool is_lean(const struct cluster_view *view, const struct endpoint_view *endpoint)
+static bool has_little_to_reclaim(const struct cluster_view *view, const struct endpoint_view *endpoint)
 {
     int64_t size = endpoint->db_size_bytes, in_use = endpoint->db_in_use_bytes;
 
     return size > 0 && in_use > 0 && !has_alarm(view, false) &&
-           (size - in_use < LITTLE_BYTES || in_use >= size / 100 * MOSTLY_IN_USE_PERCENT);
+           (size - in_use < MIN_RECLAIM_BYTES || in_use >= size / 100 * MOSTLY_IN_USE_PERCENT);
 }
 
 /* etcd fills the pages of the copy to nine tenths. Without the size in use, the file's size is the upper bound. */
@@ -138,14 +138,14 @@ static struct order_decision check_space(const struct shrink_facts *facts)
             continue;
         if (!facts->progress->is_counted && !has_alarm(view, false))
             return decided(ORDER_RECOUNT, REASON_SHRINK_RECOUNT, (struct member_id){0});
-        if (!is_lean(view, endpoint))
+        if (!has_little_to_reclaim(view, endpoint))
             return decided(ORDER_REFUSE, REASON_SHRINK_NO_SPACE, member->id);
     }
     return (struct order_decision){0};
 }
 
 /* All other members are done or skipped, so the new leader will not have to transfer the leadership again. */
-static struct order_decision hand_over(const struct leave_facts *seen)
+static struct order_decision transfer_leader(const struct leave_facts *seen)
 {
     struct leave_facts leaving = *seen;
     struct member_id next;
@@ -164,18 +164,18 @@ static struct order_decision judge(const struct shrink_facts *facts, const struc
 
     if (member->is_learner)
         return decided(ORDER_LEAVE_ALONE, REASON_SHRINK_LEARNER, member->id);
-    if (endpoint != NULL && is_lean(seen->view, endpoint) && !facts->progress->is_counted)
+    if (endpoint != NULL && has_little_to_reclaim(seen->view, endpoint) && !facts->progress->is_counted)
         return decided(ORDER_RECOUNT, REASON_SHRINK_RECOUNT, (struct member_id){0});
-    if (endpoint != NULL && is_lean(seen->view, endpoint))
-        return decided(ORDER_LEAVE_ALONE, is_open(facts, member->id) ? REASON_SHRINK_AFTER_ALL : REASON_SHRINK_LEAN,
-                       member->id);
-    if (is_open(facts, member->id) && facts->progress->tries >= SHRINK_TRIES_MAX)
+    if (endpoint != NULL && has_little_to_reclaim(seen->view, endpoint))
+        return decided(ORDER_LEAVE_ALONE,
+                       is_unconfirmed(facts, member->id) ? REASON_SHRINK_AFTER_ALL : REASON_SHRINK_LEAN, member->id);
+    if (is_unconfirmed(facts, member->id) && facts->progress->tries >= SHRINK_TRIES_MAX)
         return decided(ORDER_REFUSE, REASON_SHRINK_FAILED, member->id);
     switch (quorum_judge(seen->view, &seen->health, QUORUM_REMOVE, member->id)) {
     case QUORUM_ALLOWED:
         if (!facts->holds_lock) /* also for the transfer: another run may be about to pause the new leader */
             return decided(ORDER_LOCK, REASON_SHRINK_LOCK, (struct member_id){0});
-        return member_id_equals(seen->leader, member->id) ? hand_over(seen)
+        return member_id_equals(seen->leader, member->id) ? transfer_leader(seen)
                                                           : decided(ORDER_DEFRAGMENT, REASON_SHRINK_NEXT, member->id);
     case QUORUM_LAST_VOTER:
         return decided(ORDER_DEFRAGMENT, REASON_SHRINK_ALONE, member->id);

@@ -45,15 +45,15 @@ static size_t target_size(const struct move_facts *facts)
     return (size_t)(facts->target.replicas > facts->target.whole ? facts->target.replicas : facts->target.whole);
 }
 
-static struct move_decision grow(const struct move_facts *facts, const struct move_counts *counts)
+static struct move_decision scale_up_target(const struct move_facts *facts, const struct move_counts *counts)
 {
-    size_t there = counts->target_voters + counts->target_learners;
+    size_t joined = counts->target_voters + counts->target_learners;
 
     if (facts->source.replicas < facts->source.whole && (size_t)facts->source.replicas < counts->source)
         return scale(MOVE_REFUSE, REASON_MOVE_SOURCE_AWAY, facts->source.whole);
-    if (!facts->target.has_agent && there < target_size(facts))
+    if (!facts->target.has_agent && joined < target_size(facts))
         return decided(MOVE_REFUSE, REASON_MOVE_NO_WAY_BACK);
-    if (there == 0 && facts->target.replicas == 0 && !facts->is_prepared)
+    if (joined == 0 && facts->target.replicas == 0 && !facts->is_prepared)
         return decided(MOVE_PREPARE, REASON_MOVE_PREPARE);
     if (facts->target.replicas < facts->target.whole)
         return scale(MOVE_SCALE_TARGET, REASON_MOVE_GROW, facts->target.whole);
@@ -71,20 +71,20 @@ static bool target_is_healthy(const struct move_facts *facts)
 }
 
 /* --- scaling down the source -------------------------------------------------------------------------------------- */
-static struct move_decision hand_over(const struct move_facts *facts)
+static struct move_decision transfer_leader(const struct move_facts *facts)
 {
     const struct member_list *list = &facts->seen->view->list;
     struct move_decision decision = decided(MOVE_WAIT, REASON_HANDOVER_NOBODY_FIT);
 
     for (size_t i = 0; i < list->count && decision.step == MOVE_WAIT; i++) {
-        struct order_decision order = {0};
+        struct order_decision transfer = {0};
         if (!is_of_source(facts, &list->members[i]))
-            order = handover_decide(facts->seen, list->members[i].id);
-        if (order.action == ORDER_MOVE_LEADER)
+            transfer = handover_decide(facts->seen, list->members[i].id);
+        if (transfer.action == ORDER_MOVE_LEADER)
             decision = decided(MOVE_HANDOVER, REASON_MOVE_LEADER);
-        else if (order.reason == REASON_HANDOVER_TOO_OLD)
-            decision = decided(MOVE_REFUSE, order.reason);
-        decision.member = order.target;
+        else if (transfer.reason == REASON_HANDOVER_TOO_OLD)
+            decision = decided(MOVE_REFUSE, transfer.reason);
+        decision.member = transfer.target;
     }
     return decision;
 }
@@ -130,7 +130,7 @@ static bool is_dead(const struct move_facts *facts, const struct member *member)
     return false;
 }
 
-static struct move_decision retire(const struct member *member)
+static struct move_decision remove_member(const struct member *member)
 {
     struct move_decision decision = decided(MOVE_RETIRE, REASON_MOVE_LEAVE);
 
@@ -139,13 +139,13 @@ static struct move_decision retire(const struct member *member)
 }
 
 /* Removes a member of the source whose pod was deleted without removing it. */
-static struct move_decision retire_dead_or_wait(const struct move_facts *facts, enum reason reason)
+static struct move_decision remove_dead_or_wait(const struct move_facts *facts, enum reason reason)
 {
     const struct member_list *list = &facts->seen->view->list;
 
     for (size_t i = list->count; i-- > 0;)
         if (is_of_source(facts, &list->members[i]) && is_dead(facts, &list->members[i]))
-            return retire(&list->members[i]);
+            return remove_member(&list->members[i]);
     return decided(MOVE_WAIT, reason);
 }
 
@@ -178,18 +178,18 @@ static const struct member *one_of_two(const struct move_facts *facts)
 
 /* Removes one member at a time. The pod is deleted first: with an agent it removes its own member, and without one the
  * scripts of many charts would add the member again when its container restarts. */
-static struct move_decision shrink(const struct move_facts *facts, const struct move_counts *counts)
+static struct move_decision scale_down_source(const struct move_facts *facts, const struct move_counts *counts)
 {
     const struct member *before_its_pod;
 
     if (counts->source > (size_t)facts->source.whole)
         return decided(MOVE_REFUSE, REASON_MOVE_STRANGERS);
     if ((size_t)facts->source.replicas < counts->source)
-        return retire_dead_or_wait(facts, REASON_MOVE_LEAVING);
+        return remove_dead_or_wait(facts, REASON_MOVE_LEAVING);
     if (facts->source.has_agent || can_scale_to(facts, counts->source - 1))
         return scale(MOVE_SCALE_SOURCE, REASON_MOVE_LEAVE, (int64_t)counts->source - 1);
     before_its_pod = one_of_two(facts);
-    return before_its_pod != NULL ? retire(before_its_pod) : retire_dead_or_wait(facts, REASON_MOVE_NOT_HEALTHY);
+    return before_its_pod != NULL ? remove_member(before_its_pod) : remove_dead_or_wait(facts, REASON_MOVE_NOT_HEALTHY);
 }
 
 /* Returns what prevents any step; MOVE_UNKNOWN if nothing does. */
@@ -237,18 +237,18 @@ struct move_decision move_decide(const struct move_facts *facts)
     if (facts->we_are_source && counts.target_voters + counts.target_learners > target_size(facts))
         return decided(MOVE_WAIT, REASON_MOVE_NO_RECORD);
     if (counts.target_voters < target_size(facts) || facts->target.replicas < facts->target.whole)
-        return grow(facts, &counts);
+        return scale_up_target(facts, &counts);
     if (counts.target_learners > 0)
         return decided(MOVE_WAIT, REASON_MOVE_JOINING);
     if (!target_is_healthy(facts))
         return decided(MOVE_WAIT, REASON_MOVE_NOT_HEALTHY);
     leader = member_list_find(&facts->seen->view->list, facts->seen->leader);
     if (leader != NULL && is_of_source(facts, leader))
-        return hand_over(facts);
+        return transfer_leader(facts);
     if (counts.source > 0 && !facts->clients_have_moved)
         return decided(MOVE_CLIENTS, REASON_MOVE_CLIENTS);
     if (counts.source > 0)
-        return shrink(facts, &counts);
+        return scale_down_source(facts, &counts);
     if (facts->source.replicas > 0)
         return scale(MOVE_SCALE_SOURCE, REASON_MOVE_OFF, 0);
     return decided(MOVE_DONE, REASON_MOVE_DONE);

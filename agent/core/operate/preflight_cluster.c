@@ -10,11 +10,11 @@
 
 enum { SNAPSHOT_ENTRIES = 10000 }; /* etcd's default --snapshot-count since 3.6 */
 
-static bool nobody_answers(const struct preflight_facts *facts, struct finding *finding)
+static bool no_member_responds(const struct preflight_facts *facts, struct finding *finding)
 {
     const struct cluster_view *view = facts->join->view;
 
-    preflight_doubt_names(facts, finding);
+    preflight_advise_on_names(facts, finding);
     return (view->live == LIVE_UNREACHABLE || view->live == LIVE_NO_QUORUM) && view->access == REASON_UNKNOWN &&
            !cluster_view_anybody_lives(view);
 }
@@ -27,7 +27,7 @@ static bool has_no_quorum(const struct preflight_facts *facts, struct finding *f
     return view->live == LIVE_NO_QUORUM && view->access == REASON_UNKNOWN && cluster_view_anybody_lives(view);
 }
 
-static bool say_reason(struct finding *finding, enum reason reason)
+static bool use_reason(struct finding *finding, enum reason reason)
 {
     finding->name = reason_name(reason);
     finding->sentence = reason_sentence(reason);
@@ -35,9 +35,9 @@ static bool say_reason(struct finding *finding, enum reason reason)
     return reason != REASON_UNKNOWN;
 }
 
-static bool we_are_kept_out(const struct preflight_facts *facts, struct finding *finding)
+static bool access_is_denied(const struct preflight_facts *facts, struct finding *finding)
 {
-    return say_reason(finding, facts->join->view->access);
+    return use_reason(finding, facts->join->view->access);
 }
 
 /* Reports what `init` would say about this pod's data, volume and record. It is only a note if the wait ends by itself.
@@ -52,7 +52,7 @@ static bool init_would_not_join(const struct preflight_facts *facts, struct find
     return (decision->action == JOIN_REFUSE || decision->action == JOIN_WAIT ||
             decision->action == JOIN_HOLD_REMOVED) &&
            is_ours && preflight_list(facts) != NULL && decision->reason != REASON_CLUSTERS_DISAGREE &&
-           say_reason(finding, decision->reason);
+           use_reason(finding, decision->reason);
 }
 
 static bool init_would_remove(const struct preflight_facts *facts, struct finding *finding)
@@ -147,7 +147,7 @@ static bool is_one_newer(const struct preflight_facts *facts, struct finding *fi
            version_parse(facts->join->etcd_version).minor > members.lowest.minor;
 }
 
-static bool is_early_for_ours(const struct preflight_facts *facts, size_t member)
+static bool needs_newer_patch(const struct preflight_facts *facts, size_t member)
 {
     struct etcd_version theirs = version_parse(facts->join->view->list.members[member].version);
 
@@ -155,9 +155,9 @@ static bool is_early_for_ours(const struct preflight_facts *facts, size_t member
            !etcd_has(theirs, ETCD_READY_FOR_NEXT);
 }
 
-static bool some_are_early(const struct preflight_facts *facts, struct finding *finding)
+static bool some_need_newer_patch(const struct preflight_facts *facts, struct finding *finding)
 {
-    return preflight_any(facts, finding, is_early_for_ours) && conflict(facts) == VERSION_CONFLICT_NONE;
+    return preflight_any(facts, finding, needs_newer_patch) && conflict(facts) == VERSION_CONFLICT_NONE;
 }
 
 /* A new member replays the whole log until the leader has taken a Raft snapshot, and only a member's volume shows which
@@ -198,7 +198,7 @@ static bool has_v2_keys(const struct preflight_facts *facts, struct finding *fin
     return facts->join->has_v2_keys == TRI_YES;
 }
 
-static bool version_is_not_told(const struct preflight_facts *facts, struct finding *finding)
+static bool version_is_not_given(const struct preflight_facts *facts, struct finding *finding)
 {
     (void)finding;
     return preflight_list(facts) != NULL && !version_is_known(version_parse(facts->join->etcd_version));
@@ -232,7 +232,7 @@ static const struct member *member_at(const struct preflight_facts *facts, size_
     return &facts->join->view->list.members[member];
 }
 
-static bool is_silent_voter(const struct preflight_facts *facts, size_t member)
+static bool is_unresponsive_voter(const struct preflight_facts *facts, size_t member)
 {
     return !member_at(facts, member)->is_learner && !preflight_hears(facts, member) &&
            !preflight_lives_at_peer_url(facts, member);
@@ -255,34 +255,34 @@ static bool is_started_learner(const struct preflight_facts *facts, size_t membe
 
 /* True if some voter would accept the member add anyway. Each voter decides for itself, and the join tries all in
  * turn. */
-static bool is_taken_all_the_same(const struct preflight_facts *facts)
+static bool add_is_accepted_anyway(const struct preflight_facts *facts)
 {
     const struct member_list *list = preflight_list(facts);
-    size_t there = 0, voters = 0;
+    size_t available = 0, voters = 0;
     bool some_add_by_quorum = false;
 
     for (size_t i = 0; list != NULL && i < list->count; i++) {
         if (list->members[i].is_learner)
             continue;
         voters++;
-        there += is_silent_voter(facts, i) ? 0 : 1;
+        available += is_unresponsive_voter(facts, i) ? 0 : 1;
         some_add_by_quorum |=
             preflight_hears(facts, i) && etcd_has(version_parse(list->members[i].version), ETCD_ADDS_BY_QUORUM);
     }
-    return some_add_by_quorum && there >= quorum_size(voters + 1);
+    return some_add_by_quorum && available >= quorum_size(voters + 1);
 }
 
-static bool a_voter_is_away(const struct preflight_facts *facts, struct finding *finding)
+static bool unavailable_voter_blocks(const struct preflight_facts *facts, struct finding *finding)
 {
-    return preflight_any(facts, finding, is_silent_voter) && !is_taken_all_the_same(facts);
+    return preflight_any(facts, finding, is_unresponsive_voter) && !add_is_accepted_anyway(facts);
 }
 
-static bool a_voter_is_spared(const struct preflight_facts *facts, struct finding *finding)
+static bool unavailable_voter_is_tolerated(const struct preflight_facts *facts, struct finding *finding)
 {
-    return preflight_any(facts, finding, is_silent_voter) && is_taken_all_the_same(facts);
+    return preflight_any(facts, finding, is_unresponsive_voter) && add_is_accepted_anyway(facts);
 }
 
-static bool some_hide_from_clients(const struct preflight_facts *facts, struct finding *finding)
+static bool some_are_closed_to_clients(const struct preflight_facts *facts, struct finding *finding)
 {
     return preflight_any(facts, finding, is_closed_to_clients);
 }
@@ -297,14 +297,14 @@ static bool a_learner_is_before_us(const struct preflight_facts *facts, struct f
     return preflight_any(facts, finding, is_started_learner);
 }
 
-static bool somebody_has_our_name(const struct preflight_facts *facts, size_t member)
+static bool has_our_name(const struct preflight_facts *facts, size_t member)
 {
     return strcmp(member_at(facts, member)->name, facts->join->settings.name) == 0;
 }
 
 static bool names_are_shared(const struct preflight_facts *facts, struct finding *finding)
 {
-    return preflight_any(facts, finding, somebody_has_our_name);
+    return preflight_any(facts, finding, has_our_name);
 }
 
 static bool we_are_a_member(const struct preflight_facts *facts, struct finding *finding)
@@ -318,28 +318,28 @@ static bool is_of_bitnami(const struct preflight_facts *facts, size_t member)
     return facts->members[member].how.is_of_bitnami;
 }
 
-static bool another_chart_rules(const struct preflight_facts *facts, struct finding *finding)
+static bool bitnami_chart_manages(const struct preflight_facts *facts, struct finding *finding)
 {
     return preflight_any(facts, finding, is_of_bitnami);
 }
 
-static bool is_looked_after_by_others(const struct preflight_facts *facts, size_t member)
+static bool has_unknown_manager(const struct preflight_facts *facts, size_t member)
 {
     return preflight_hears(facts, member) && !facts->members[member].has_agent && !is_of_bitnami(facts, member);
 }
 
-static bool others_may_rule(const struct preflight_facts *facts, struct finding *finding)
+static bool others_may_manage(const struct preflight_facts *facts, struct finding *finding)
 {
-    return preflight_any(facts, finding, is_looked_after_by_others);
+    return preflight_any(facts, finding, has_unknown_manager);
 }
 
 static const struct preflight_row rows[] = {
-    {SEVERITY_STOP, "no-cluster", nobody_answers, "no etcd member responds at the given endpoints", "{endpoints}",
+    {SEVERITY_STOP, "no-cluster", no_member_responds, "no etcd member responds at the given endpoints", "{endpoints}",
      "On the source, check that its members are running:\netcdctl endpoint status --cluster --write-out=table"},
     {SEVERITY_STOP, "no-quorum", has_no_quorum, "the cluster has no quorum, so it cannot add a member", "{endpoints}",
      "Start the voters that are down. To see which members respond:\netcdctl endpoint status --cluster "
      "--write-out=table"},
-    {SEVERITY_STOP, "kept-out", we_are_kept_out, "", "{endpoints}", ""},
+    {SEVERITY_STOP, "kept-out", access_is_denied, "", "{endpoints}", ""},
     {SEVERITY_STOP, "clusters-disagree", clusters_disagree, "the endpoints belong to different clusters", "{endpoints}",
      "List the endpoints of only one cluster:\n--endpoints={endpoints-of-cluster}"},
     {SEVERITY_STOP, "version-too-new", is_too_new,
@@ -370,7 +370,7 @@ static const struct preflight_row rows[] = {
     {SEVERITY_STOP, "alarm-corrupt", is_corrupt, "a CORRUPT alarm is active: a new member might receive corrupt data",
      "{alarms}",
      "Find the member whose hash differs, and replace it first:\netcdctl endpoint hashkv --cluster --write-out=table"},
-    {SEVERITY_STOP, "voter-away", a_voter_is_away, "etcd refuses to add a member while a voter is unavailable",
+    {SEVERITY_STOP, "voter-away", unavailable_voter_blocks, "etcd refuses to add a member while a voter is unavailable",
      "No response from {whom}",
      "Start that member again. Only if it is permanently lost, remove it:\netcdctl --endpoints={endpoint} member "
      "remove {id}"},
@@ -381,18 +381,18 @@ static const struct preflight_row rows[] = {
     {SEVERITY_WARN, "would-replace", init_would_remove,
      "this pod would remove an existing member and join as its replacement", "{whom}",
      "If that is not intended, give this pod its own peer URL and set record"},
-    {SEVERITY_WARN, "voter-spared", a_voter_is_spared,
+    {SEVERITY_WARN, "voter-spared", unavailable_voter_is_tolerated,
      "a voter is unavailable, so the cluster tolerates fewer failures during the migration", "No response from {whom}",
      "Start that member again. Only if it is permanently lost, remove it:\netcdctl --endpoints={endpoint} member "
      "remove {id}"},
     {SEVERITY_WARN, "learner-before-us", a_learner_is_before_us,
      "new members must wait until an existing learner is promoted", "{whom}. etcd allows one learner at a time",
      "No action is needed if it catches up. To see its progress:\netcdctl endpoint status --cluster --write-out=table"},
-    {SEVERITY_WARN, "client-url-unreachable", some_hide_from_clients,
+    {SEVERITY_WARN, "client-url-unreachable", some_are_closed_to_clients,
      "no learner can be promoted while one of these members is the leader",
      "{whom}. Promotion uses the leader's client URL, and only their peer URLs are reachable from here",
      "Allow connections from here to their client URLs: {client-urls}"},
-    {SEVERITY_WARN, "version-early", some_are_early,
+    {SEVERITY_WARN, "version-early", some_need_newer_patch,
      "etcd's upgrade guide requires newer patch releases before this minor version joins", "{whom}",
      "First upgrade every 3.5 member to " ETCD_3_5 " or later, and every 3.6 member to " ETCD_3_6 " or later"},
     {SEVERITY_WARN, "version-one-way", is_one_newer,
@@ -406,12 +406,12 @@ static const struct preflight_row rows[] = {
     {SEVERITY_WARN, "version-known-bad", is_known_bad,
      "an etcd version in use has a known bug that affects data or membership", "{known-bad}",
      "Upgrade to a newer patch release of the same minor version before the migration"},
-    {SEVERITY_WARN, "other-chart", another_chart_rules,
+    {SEVERITY_WARN, "other-chart", bitnami_chart_manages,
      "the source's Helm chart removes members that it does not manage",
      "{whom}: started by the bitnami chart's scripts",
      "Add etcd-usher to the source first (docs/drop-in.md), or disable the chart's job and hook:\n--set "
      "preUpgradeJob.enabled=false,removeMemberOnContainerTermination=false"},
-    {SEVERITY_NOTE, "other-changers", others_may_rule,
+    {SEVERITY_NOTE, "other-changers", others_may_manage,
      "not checked: whether other automation on the source adds or removes members",
      "No etcd-usher agent responds for {whom}",
      "Look for jobs, hooks and operators, and disable them until the migration is complete:\nkubectl get "
@@ -420,7 +420,7 @@ static const struct preflight_row rows[] = {
      "{vacant-endpoints}",
      "No action is needed if a member will join there later. Otherwise correct --endpoints; this cluster is "
      "at:\n--endpoints={endpoints-of-cluster}"},
-    {SEVERITY_NOTE, "version-not-told", version_is_not_told,
+    {SEVERITY_NOTE, "version-not-told", version_is_not_given,
      "not checked: whether this pod's etcd version is compatible with the cluster", "The members run {their-versions}",
      "Specify the etcd version that will run here:\n--etcd-version={their-version}"},
     {SEVERITY_NOTE, "name-shared", names_are_shared, "two members will have the same name", "{whom}",

@@ -62,7 +62,7 @@ static const struct {
 size_t preflight_judge_reach(const struct reach_facts *facts, struct finding out_findings[FINDINGS_MAX])
 {
     size_t count = 0, row_count = sizeof reach_rows / sizeof reach_rows[0];
-    bool is_said[PREFLIGHT_URLS_MAX] = {false};
+    bool is_reported[PREFLIGHT_URLS_MAX] = {false};
 
     for (size_t k = 0; k < row_count; k++) {
         struct finding finding = {
@@ -70,9 +70,9 @@ size_t preflight_judge_reach(const struct reach_facts *facts, struct finding out
         for (size_t i = 0; i < facts->count; i++) {
             bool fits = facts->reach[i] == reach_rows[k].reach &&
                         (reach_rows[k].word == PORT_UNKNOWN || reach_rows[k].word == facts->word[i]);
-            if (!fits || is_said[i])
+            if (!fits || is_reported[i])
                 continue;
-            is_said[i] = true;
+            is_reported[i] = true;
             finding.about |= 1U << i;
         }
         if (finding.about != 0)

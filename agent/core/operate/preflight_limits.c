@@ -1,7 +1,7 @@
 /* Preflight checks of disk space, quota and timing, and of the flags that all members should share. */
 #include "preflight_rows.h"
 
-enum { PERCENT_FULL = 80, ROUND_TRIPS_AN_ELECTION = 10, HEARTBEATS_A_ROUND_TRIP = 2, LONGEST_ELECTION_MS = 50000 };
+enum { PERCENT_FULL = 80, ROUND_TRIPS_PER_ELECTION = 10, HEARTBEATS_PER_ROUND_TRIP = 2, LONGEST_ELECTION_MS = 50000 };
 
 /* --- disk space and quota ----------------------------------------------------------------------------------------- */
 int64_t preflight_quota(const struct preflight_facts *facts)
@@ -27,8 +27,8 @@ static bool free_space_is_unknown(const struct preflight_facts *facts, struct fi
 }
 
 /* Downgrades a finding to a warning if it rests on a default that our etcd may not use. */
-static void doubt_default(const struct preflight_facts *facts, enum etcd_flag flag, const char *sentence,
-                          struct finding *finding)
+static void warn_if_default(const struct preflight_facts *facts, enum etcd_flag flag, const char *sentence,
+                            struct finding *finding)
 {
     if (etcd_flags_value(&facts->flags, flag)[0] != '\0')
         return;
@@ -39,8 +39,8 @@ static void doubt_default(const struct preflight_facts *facts, enum etcd_flag fl
 /* etcd compares the file size, not the size in use (storage/quota.go), and its alarm affects the whole cluster. */
 static bool quota_is_below_database(const struct preflight_facts *facts, struct finding *finding)
 {
-    doubt_default(facts, FLAG_QUOTA,
-                  "not checked: the quota of this pod's etcd. The default quota would stop all writes", finding);
+    warn_if_default(facts, FLAG_QUOTA,
+                    "not checked: the quota of this pod's etcd. The default quota would stop all writes", finding);
     return preflight_quota(facts) <= join_size_to_come(facts->join->view);
 }
 
@@ -51,8 +51,9 @@ static bool has_more_quota(const struct preflight_facts *facts, size_t member)
 
 static bool quota_is_below_theirs(const struct preflight_facts *facts, struct finding *finding)
 {
-    doubt_default(facts, FLAG_QUOTA,
-                  "not checked: the quota of this pod's etcd. The default is smaller than the members' quota", finding);
+    warn_if_default(facts, FLAG_QUOTA,
+                    "not checked: the quota of this pod's etcd. The default is smaller than the members' quota",
+                    finding);
     return preflight_quota(facts) > join_size_to_come(facts->join->view) &&
            preflight_any(facts, finding, has_more_quota);
 }
@@ -101,7 +102,7 @@ int64_t preflight_round_trip(const struct preflight_facts *facts, size_t *out_fr
     return longest_ms;
 }
 
-static int64_t longest_way(const struct preflight_facts *facts)
+static int64_t longest_round_trip(const struct preflight_facts *facts)
 {
     size_t from, to;
     return preflight_round_trip(facts, &from, &to);
@@ -120,11 +121,12 @@ static void take_shorter(const struct etcd_flags *flags, struct preflight_timing
 
 struct preflight_timing preflight_timing(const struct preflight_facts *facts)
 {
-    static const struct etcd_flags usual = {.is_whole = true};
+    static const struct etcd_flags defaults = {.is_whole = true};
     const struct member_list *list = preflight_list(facts);
     struct preflight_timing shortest = {
-        .heartbeat_ms = etcd_flags_number(&facts->flags, FLAG_HEARTBEAT, etcd_flags_number(&usual, FLAG_HEARTBEAT, 0)),
-        .election_ms = etcd_flags_number(&facts->flags, FLAG_ELECTION, etcd_flags_number(&usual, FLAG_ELECTION, 0)),
+        .heartbeat_ms =
+            etcd_flags_number(&facts->flags, FLAG_HEARTBEAT, etcd_flags_number(&defaults, FLAG_HEARTBEAT, 0)),
+        .election_ms = etcd_flags_number(&facts->flags, FLAG_ELECTION, etcd_flags_number(&defaults, FLAG_ELECTION, 0)),
     };
 
     for (size_t i = 0; list != NULL && i < list->count; i++)
@@ -137,47 +139,47 @@ static int64_t at_least(int64_t value, int64_t least) { return value > least ? v
 struct preflight_timing preflight_timing_for(int64_t round_trip_ms)
 {
     int64_t heartbeat_ms = at_least((round_trip_ms + 9) / 10 * 10, 100),
-            election_ms = at_least(heartbeat_ms * ROUND_TRIPS_AN_ELECTION, 1000);
+            election_ms = at_least(heartbeat_ms * ROUND_TRIPS_PER_ELECTION, 1000);
 
     return (struct preflight_timing){heartbeat_ms,
                                      election_ms < LONGEST_ELECTION_MS ? election_ms : LONGEST_ELECTION_MS};
 }
 
-static bool way_outlasts_election(const struct preflight_facts *facts)
+static bool round_trip_exceeds_election(const struct preflight_facts *facts)
 {
-    return longest_way(facts) >= preflight_timing(facts).election_ms;
+    return longest_round_trip(facts) >= preflight_timing(facts).election_ms;
 }
 
-static bool gives_up_too_soon(const struct preflight_facts *facts, size_t member)
+static bool times_out_too_soon(const struct preflight_facts *facts, size_t member)
 {
-    return longest_way(facts) >= etcd_flags_number(&facts->members[member].how.flags, FLAG_ELECTION, INT64_MAX);
+    return longest_round_trip(facts) >= etcd_flags_number(&facts->members[member].how.flags, FLAG_ELECTION, INT64_MAX);
 }
 
-static bool no_election_ends(const struct preflight_facts *facts, struct finding *finding)
+static bool election_cannot_finish(const struct preflight_facts *facts, struct finding *finding)
 {
     struct finding unused = {0};
 
-    if (!preflight_any(facts, &unused, gives_up_too_soon))
-        doubt_default(facts, FLAG_ELECTION,
-                      "not checked: the election timeout of this pod's etcd. The default could elect no leader",
-                      finding);
-    return way_outlasts_election(facts);
+    if (!preflight_any(facts, &unused, times_out_too_soon))
+        warn_if_default(facts, FLAG_ELECTION,
+                        "not checked: the election timeout of this pod's etcd. The default could elect no leader",
+                        finding);
+    return round_trip_exceeds_election(facts);
 }
 
 /* etcd recommends a heartbeat interval of 0.5 to 1.5 round trips, and an election timeout of at least ten. */
 bool preflight_timing_is_short(const struct preflight_facts *facts)
 {
     struct preflight_timing timing = preflight_timing(facts);
-    int64_t round_trip_ms = longest_way(facts);
+    int64_t round_trip_ms = longest_round_trip(facts);
 
-    return round_trip_ms > timing.heartbeat_ms * HEARTBEATS_A_ROUND_TRIP ||
-           round_trip_ms * ROUND_TRIPS_AN_ELECTION > timing.election_ms;
+    return round_trip_ms > timing.heartbeat_ms * HEARTBEATS_PER_ROUND_TRIP ||
+           round_trip_ms * ROUND_TRIPS_PER_ELECTION > timing.election_ms;
 }
 
 static bool timing_is_tight(const struct preflight_facts *facts, struct finding *finding)
 {
     (void)finding;
-    return !way_outlasts_election(facts) && preflight_timing_is_short(facts);
+    return !round_trip_exceeds_election(facts) && preflight_timing_is_short(facts);
 }
 
 /* An unavailable member is reported by another row. */
@@ -195,28 +197,28 @@ static bool some_are_not_measured(const struct preflight_facts *facts, struct fi
 static bool is_all_measured(const struct preflight_facts *facts)
 {
     struct finding unused = {0};
-    return longest_way(facts) > 0 && !some_are_not_measured(facts, &unused);
+    return longest_round_trip(facts) > 0 && !some_are_not_measured(facts, &unused);
 }
 
 static bool timing_is_long(const struct preflight_facts *facts, struct finding *finding)
 {
     (void)finding;
     return is_all_measured(facts) && !preflight_timing_is_short(facts) &&
-           preflight_timing(facts).heartbeat_ms * 2 > preflight_timing_for(longest_way(facts)).heartbeat_ms * 3;
+           preflight_timing(facts).heartbeat_ms * 2 > preflight_timing_for(longest_round_trip(facts)).heartbeat_ms * 3;
 }
 
 /* Its timing is unknown, and etcd's defaults are too short for this distance. */
-static bool may_wait_too_little(const struct preflight_facts *facts, size_t member)
+static bool may_have_short_timeouts(const struct preflight_facts *facts, size_t member)
 {
     const struct etcd_flags *flags = &facts->members[member].how.flags;
 
     return (etcd_flags_value(flags, FLAG_HEARTBEAT)[0] == '\0' || etcd_flags_value(flags, FLAG_ELECTION)[0] == '\0') &&
-           preflight_timing_for(longest_way(facts)).election_ms > preflight_timing_for(0).election_ms;
+           preflight_timing_for(longest_round_trip(facts)).election_ms > preflight_timing_for(0).election_ms;
 }
 
 static bool timing_is_unknown(const struct preflight_facts *facts, struct finding *finding)
 {
-    return !preflight_timing_is_short(facts) && preflight_any(facts, finding, may_wait_too_little);
+    return !preflight_timing_is_short(facts) && preflight_any(facts, finding, may_have_short_timeouts);
 }
 
 /* Confirms suitable timeouts explicitly. Flags that were not specified are not assumed to have their defaults. */
@@ -227,7 +229,7 @@ static bool timing_fits(const struct preflight_facts *facts, struct finding *fin
            etcd_flags_value(&facts->flags, FLAG_ELECTION)[0] != '\0';
 }
 
-static bool has_another_clock(const struct preflight_facts *facts, size_t member)
+static bool has_clock_offset(const struct preflight_facts *facts, size_t member)
 {
     int64_t off_ms = facts->members[member].clock_off_ms;
     return off_ms > CLOCK_OFF_MS || off_ms < -CLOCK_OFF_MS;
@@ -235,7 +237,7 @@ static bool has_another_clock(const struct preflight_facts *facts, size_t member
 
 static bool clocks_differ(const struct preflight_facts *facts, struct finding *finding)
 {
-    return preflight_any(facts, finding, has_another_clock);
+    return preflight_any(facts, finding, has_clock_offset);
 }
 
 /* --- flags -------------------------------------------------------------------------------------------------------- */
@@ -272,7 +274,7 @@ static bool flags_are_hidden(const struct preflight_facts *facts, struct finding
     return preflight_any(facts, finding, hides_its_flags);
 }
 
-static bool flags_are_not_told(const struct preflight_facts *facts, struct finding *finding)
+static bool flags_are_not_given(const struct preflight_facts *facts, struct finding *finding)
 {
     (void)finding;
     return preflight_list(facts) != NULL && !facts->flags.is_whole;
@@ -287,7 +289,7 @@ static const struct preflight_row rows[] = {
      "the database exceeds this pod's quota: a NOSPACE alarm would stop all writes",
      "The quota here is {quota}; the database size is {database}",
      "Start etcd here with the same quota as the other members:\n--quota-backend-bytes={their-quota}"},
-    {SEVERITY_STOP, "round-trip-over-election", no_election_ends,
+    {SEVERITY_STOP, "round-trip-over-election", election_cannot_finish,
      "the round-trip time between the sites is too long to elect a leader",
      "{round-trips}; the shortest election timeout is {timing}",
      "Set these flags on all members, starting with the existing ones:\n{better-timing}"},
@@ -315,7 +317,7 @@ static const struct preflight_row rows[] = {
     {SEVERITY_NOTE, "free-space-unknown", free_space_is_unknown,
      "not checked: whether the database fits on this pod's volume", "{disk}",
      "Run this command where the data directory is, or specify it:\n--data-dir=DIR"},
-    {SEVERITY_NOTE, "flags-not-told", flags_are_not_told,
+    {SEVERITY_NOTE, "flags-not-told", flags_are_not_given,
      "not checked: whether this pod's etcd gets the same flags as the members",
      "Only its ETCD_ variables, if any, are visible here. The members run with {their-flags}",
      "Pass the flags of this pod's etcd to this command, for example:\n--etcd-flags='{their-flags}'"},

@@ -27,7 +27,7 @@ bool preflight_was_given(const struct preflight_facts *facts, const char *addres
     return false;
 }
 
-void preflight_doubt_names(const struct preflight_facts *facts, struct finding *finding)
+void preflight_advise_on_names(const struct preflight_facts *facts, struct finding *finding)
 {
     if (cluster_view_lacks_name(facts->join->view))
         finding->fix =
@@ -56,7 +56,7 @@ static bool is_unclear(const struct preflight_facts *facts, size_t member)
 }
 
 /* Without our peer certificate, silence may be the member's answer to our handshake. */
-static bool is_covered_by_a_proxy(const struct preflight_facts *facts, size_t member)
+static bool is_behind_a_proxy(const struct preflight_facts *facts, size_t member)
 {
     return preflight_hears(facts, member) &&
            some_are(ways(facts)->members[member], urls_of(facts, member), REACH_ACCEPTS) &&
@@ -76,7 +76,7 @@ static bool a_member_is_out_of_reach(const struct preflight_facts *facts, struct
 
 static bool a_proxy_is_between(const struct preflight_facts *facts, struct finding *finding)
 {
-    return preflight_any(facts, finding, is_covered_by_a_proxy);
+    return preflight_any(facts, finding, is_behind_a_proxy);
 }
 
 static bool names_are_unclear(const struct preflight_facts *facts, struct finding *finding)
@@ -130,7 +130,7 @@ static bool our_url_leads_elsewhere(const struct preflight_facts *facts, struct 
            !ways(facts)->holder.is_held;
 }
 
-static bool nobody_called(const struct preflight_facts *facts, struct finding *finding)
+static bool no_peer_connected(const struct preflight_facts *facts, struct finding *finding)
 {
     if (facts->waits_for_callers) {
         finding->severity = SEVERITY_WARN;
@@ -139,33 +139,33 @@ static bool nobody_called(const struct preflight_facts *facts, struct finding *f
     return facts->caller_count == 0 && !member_id_is_known(facts->ours);
 }
 
-static bool somebody_called(const struct preflight_facts *facts, struct finding *finding)
+static bool a_peer_connected(const struct preflight_facts *facts, struct finding *finding)
 {
     (void)finding;
     return facts->caller_count > 0;
 }
 
 /* --- certificates ------------------------------------------------------------------------------------------------- */
-static bool speaks_tls(const char *url) { return strncmp(url, "https://", 8) == 0; }
+static bool is_https(const char *url) { return strncmp(url, "https://", 8) == 0; }
 
 static bool wants_tls(const struct preflight_facts *facts, size_t member)
 {
-    return urls_of(facts, member) > 0 && speaks_tls(facts->join->view->list.members[member].peer_urls.url[0]);
+    return urls_of(facts, member) > 0 && is_https(facts->join->view->list.members[member].peer_urls.url[0]);
 }
 
-static bool speaks_otherwise(const struct preflight_facts *facts, size_t member)
+static bool has_other_scheme(const struct preflight_facts *facts, size_t member)
 {
     const struct url_list *ours = &facts->join->settings.peer_urls;
 
-    return ours->count > 0 && urls_of(facts, member) > 0 && wants_tls(facts, member) != speaks_tls(ours->url[0]);
+    return ours->count > 0 && urls_of(facts, member) > 0 && wants_tls(facts, member) != is_https(ours->url[0]);
 }
 
 static bool schemes_differ(const struct preflight_facts *facts, struct finding *finding)
 {
-    return preflight_any(facts, finding, speaks_otherwise);
+    return preflight_any(facts, finding, has_other_scheme);
 }
 
-static bool peer_certificate_is_told(const struct preflight_facts *facts)
+static bool peer_certificate_is_given(const struct preflight_facts *facts)
 {
     return facts->certificates[CERTIFICATE_PEER].state != CERTIFICATE_NOT_TOLD;
 }
@@ -197,25 +197,25 @@ static bool some_are_distrusted(const struct preflight_facts *facts, struct find
 
 static bool peer_certificates_are_unseen(const struct preflight_facts *facts, struct finding *finding)
 {
-    return !peer_certificate_is_told(facts) && preflight_any(facts, finding, wants_tls);
+    return !peer_certificate_is_given(facts) && preflight_any(facts, finding, wants_tls);
 }
 
 /* Sets a bit in `about` for each matching certificate: 1 for the peer certificate, 2 for the server certificate. */
 static bool any_certificate(const struct preflight_facts *facts, struct finding *finding,
-                            bool (*is_so)(const struct certificate_facts *))
+                            bool (*matches)(const struct certificate_facts *))
 {
     finding->about = 0;
     for (unsigned i = 0; i < CERTIFICATES; i++)
-        if (is_so(&facts->certificates[i]))
+        if (matches(&facts->certificates[i]))
             finding->about |= 1U << i;
     return finding->about != 0;
 }
 
-static bool has_ended(const struct certificate_facts *one)
+static bool has_expired(const struct certificate_facts *one)
 {
     return one->state == CERTIFICATE_READ && one->left_s <= 0;
 }
-static bool ends_soon(const struct certificate_facts *one)
+static bool expires_soon(const struct certificate_facts *one)
 {
     return one->state == CERTIFICATE_READ && one->left_s > 0 && one->left_s < CERTIFICATE_SOON_S;
 }
@@ -229,14 +229,14 @@ static bool is_for_clients(const struct certificate_facts *one)
 }
 static bool is_unreadable(const struct certificate_facts *one) { return one->state == CERTIFICATE_UNREADABLE; }
 
-static bool a_certificate_has_ended(const struct preflight_facts *facts, struct finding *finding)
+static bool a_certificate_has_expired(const struct preflight_facts *facts, struct finding *finding)
 {
-    return any_certificate(facts, finding, has_ended);
+    return any_certificate(facts, finding, has_expired);
 }
 
-static bool a_certificate_ends_soon(const struct preflight_facts *facts, struct finding *finding)
+static bool a_certificate_expires_soon(const struct preflight_facts *facts, struct finding *finding)
 {
-    return any_certificate(facts, finding, ends_soon);
+    return any_certificate(facts, finding, expires_soon);
 }
 
 static bool a_certificate_lacks_our_host(const struct preflight_facts *facts, struct finding *finding)
@@ -293,7 +293,7 @@ static const struct preflight_row rows[] = {
      "Put the CAs of both the source and the target into --peer-trusted-ca-file on these members too, and restart them "
      "one at a time: etcd "
      "reads the file at startup"},
-    {SEVERITY_STOP, "certificate-ended", a_certificate_has_ended,
+    {SEVERITY_STOP, "certificate-ended", a_certificate_has_expired,
      "the certificate of this pod's etcd has expired or is not yet valid", "{certificates}", "Renew the certificate"},
     {SEVERITY_STOP, "certificate-for-clients", a_certificate_is_for_clients,
      "the certificate of this pod's etcd is valid only for client authentication", "{certificates}",
@@ -302,7 +302,7 @@ static const struct preflight_row rows[] = {
      "the certificate of this pod's etcd does not include its advertised host", "{certificates}",
      "Issue a certificate that includes the host of the advertised URL; with cert-manager in charts/etcd:\n--set "
      "'tls.certManager.extraDnsNames={{own-hosts}}'"},
-    {SEVERITY_WARN, "certificate-ends-soon", a_certificate_ends_soon,
+    {SEVERITY_WARN, "certificate-ends-soon", a_certificate_expires_soon,
      "the certificate of this pod's etcd expires soon; connections to it will then fail", "{certificates}",
      "Renew the certificate before the migration"},
     {SEVERITY_WARN, "schemes-differ", schemes_differ, "only one of the source and the target uses peer TLS",
@@ -317,9 +317,9 @@ static const struct preflight_row rows[] = {
     {SEVERITY_WARN, "own-url-elsewhere", our_url_leads_elsewhere,
      "members may be unable to connect to this pod: its peer URL does not reach it from here", "{own-port}",
      ASK_FROM_THERE},
-    {SEVERITY_NOTE, "way-back-not-checked", nobody_called, "not checked: whether members reach this pod's peer URL",
+    {SEVERITY_NOTE, "way-back-not-checked", no_peer_connected, "not checked: whether members reach this pod's peer URL",
      "{callers}", ASK_FROM_THERE},
-    {SEVERITY_NOTE, "way-back", somebody_called, "this pod's peer URL is reachable from other hosts", "{callers}",
+    {SEVERITY_NOTE, "way-back", a_peer_connected, "this pod's peer URL is reachable from other hosts", "{callers}",
      "No action is needed if these addresses include all members of the source"},
     {SEVERITY_NOTE, "names-unclear", names_are_unclear,
      "not checked: some peer URLs, because their DNS lookup got no response", "{unclear-urls}",

@@ -6,13 +6,13 @@ const struct member_list *preflight_list(const struct preflight_facts *facts)
     return facts->join->view->live == LIVE_REACHABLE ? &facts->join->view->list : NULL;
 }
 
-bool preflight_any(const struct preflight_facts *facts, struct finding *finding, preflight_question *is_so)
+bool preflight_any(const struct preflight_facts *facts, struct finding *finding, preflight_predicate *matches)
 {
     const struct member_list *list = preflight_list(facts);
 
     finding->about = 0;
     for (size_t i = 0; list != NULL && i < list->count; i++)
-        if (!member_id_equals(list->members[i].id, facts->ours) && is_so(facts, i))
+        if (!member_id_equals(list->members[i].id, facts->ours) && matches(facts, i))
             finding->about |= 1U << i;
     return finding->about != 0;
 }

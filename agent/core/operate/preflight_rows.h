@@ -29,10 +29,10 @@ const char *preflight_fix_on_machines(const struct preflight_row *row);
 /* Returns the linearizable member list, or NULL if there is none. */
 const struct member_list *preflight_list(const struct preflight_facts *facts);
 /* preflight_any() sets a bit in finding->about for each other member that matches, and returns true if any does. */
-typedef bool preflight_question(const struct preflight_facts *facts, size_t member);
-bool preflight_any(const struct preflight_facts *facts, struct finding *finding, preflight_question *is_so);
+typedef bool preflight_predicate(const struct preflight_facts *facts, size_t member);
+bool preflight_any(const struct preflight_facts *facts, struct finding *finding, preflight_predicate *matches);
 /* For a finding that no endpoint responds: if a given host name does not resolve, advises correcting it instead. */
-void preflight_doubt_names(const struct preflight_facts *facts, struct finding *finding);
+void preflight_advise_on_names(const struct preflight_facts *facts, struct finding *finding);
 /* True if a server responds at the member's peer URLs, in any way. */
 bool preflight_lives_at_peer_url(const struct preflight_facts *facts, size_t member);
 

@@ -48,14 +48,14 @@ struct parts {
     size_t voters, healthy, learners; /* of the remaining members */
 };
 
-static struct parts part(const struct leave_facts *facts, const struct member_id *whom, size_t whom_count)
+static struct parts partition(const struct leave_facts *facts, const struct member_id *targets, size_t target_count)
 {
     const struct member_list *list = &facts->view->list;
     struct parts parts = {0};
 
     for (size_t i = 0; i < list->count; i++) {
-        for (size_t k = 0; k < whom_count; k++)
-            parts.goes[i] |= member_id_equals(list->members[i].id, whom[k]);
+        for (size_t k = 0; k < target_count; k++)
+            parts.goes[i] |= member_id_equals(list->members[i].id, targets[k]);
         if (parts.goes[i]) {
             parts.going++;
             parts.going_voters += list->members[i].is_learner ? 0 : 1;
@@ -74,7 +74,7 @@ static struct parts part(const struct leave_facts *facts, const struct member_id
 static bool are_enough(size_t staying, size_t going) { return staying >= ENOUGH_VOTERS || staying >= going; }
 
 /* Objects if too few voters would remain, even with all of them healthy. */
-static enum reason too_much(const struct parts *parts)
+static enum reason check_remaining(const struct parts *parts)
 {
     if (are_enough(parts->voters, parts->going_voters))
         return REASON_UNKNOWN;
@@ -135,7 +135,8 @@ static const struct member *choose(const struct leave_facts *facts, const struct
     return dead != NULL ? dead : living;
 }
 
-struct order_decision retire_decide(const struct leave_facts *facts, const struct member_id *whom, size_t whom_count)
+struct order_decision retire_decide(const struct leave_facts *facts, const struct member_id *targets,
+                                    size_t target_count)
 {
     struct order_decision objection = order_objection(facts->view);
     struct parts parts;
@@ -144,10 +145,10 @@ struct order_decision retire_decide(const struct leave_facts *facts, const struc
 
     if (objection.action != ORDER_UNKNOWN)
         return objection;
-    parts = part(facts, whom, whom_count);
+    parts = partition(facts, targets, target_count);
     if (parts.going == 0)
         return decided(ORDER_DONE, REASON_RETIRE_DONE, (struct member_id){0});
-    reason = too_much(&parts);
+    reason = check_remaining(&parts);
     if (reason != REASON_UNKNOWN && reason != REASON_RETIRE_LEARNER_FIRST)
         return decided(ORDER_REFUSE, reason, (struct member_id){0});
     next = choose(facts, &parts);
@@ -169,7 +170,7 @@ struct order_decision retire_decide(const struct leave_facts *facts, const struc
 
 struct retire_rest retire_rest_without(const struct leave_facts *facts, struct member_id target)
 {
-    const struct parts parts = part(facts, &target, 1);
+    const struct parts parts = partition(facts, &target, 1);
     size_t needed = quorum_size(parts.voters);
 
     return (struct retire_rest){.voters = parts.voters,

@@ -32,12 +32,12 @@ static bool is_wanted(const struct stateful_set_facts *set, const char *pod)
 /* A pod writes its new member into the record only after it was added. Until then, that member could be this pod's. */
 static const struct member *unrecorded_member(const struct leave_facts *cluster, const char *pod)
 {
-    const struct seat_book book = leave_seat_book(cluster);
+    const struct seat_book owners = leave_seat_book(cluster);
     const struct member_list *list = &cluster->view->list;
 
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
-        int64_t ordinal = seat_ordinal_by_name(&book, member);
+        int64_t ordinal = seat_ordinal_by_name(&owners, member);
         bool may_be_its = ordinal >= 0 ? ordinal == stateful_set_ordinal(cluster->set->name, pod) : member->is_learner;
         if (may_be_its && !set_record_has_id(cluster->record, member->id))
             return member;
@@ -58,7 +58,7 @@ static bool every_pod_has_a_member(const struct leave_facts *cluster)
 }
 
 /* A member whose pod was scaled away still looks healthy, but is about to stop. */
-static bool is_scaled_away(const struct leave_facts *cluster, struct member_id id)
+static bool is_scaled_down(const struct leave_facts *cluster, struct member_id id)
 {
     const struct set_record *record = cluster->record;
 
@@ -92,7 +92,7 @@ static struct order_decision object_to_healthy_voter(const struct leave_facts *c
         bool answers = cluster_view_who_answers_as(cluster->view, cluster->view->cluster, other->id) != NULL;
         bool is_fit =
             !other->is_learner && cluster->health.is_healthy[i] && (!answers || leave_is_caught_up(cluster, other->id));
-        if (!member_id_equals(other->id, target) && (!is_fit || is_scaled_away(cluster, other->id)))
+        if (!member_id_equals(other->id, target) && (!is_fit || is_scaled_down(cluster, other->id)))
             return decided(ORDER_REFUSE, REASON_REPLACEMENT_DEGRADED, other->id);
     }
     if (!every_pod_has_a_member(cluster))

@@ -133,7 +133,7 @@ static struct order_decision refuse(enum reason reason, struct member_id target)
     return (struct order_decision){.action = ORDER_REFUSE, .reason = reason, .target = target};
 }
 
-static struct member_id find_fate(const struct rescue_facts *facts, enum volume_fate fate)
+static struct member_id find_by_status(const struct rescue_facts *facts, enum volume_fate fate)
 {
     for (size_t i = 0; i < facts->list.count; i++)
         if (facts->fates[i] == fate && !facts->is_given_up[i])
@@ -159,7 +159,7 @@ static struct member_id find_highest(const struct rescue_facts *facts)
 }
 
 /* A listed learner may have been promoted since its agent last read the list, so the quorum must exist either way. */
-static bool has_its_volumes(const struct rescue_facts *facts)
+static bool has_quorum_of_volumes(const struct rescue_facts *facts)
 {
     size_t voters = member_list_voter_count(&facts->list), voters_here = 0, listed_here = 0;
 
@@ -173,7 +173,7 @@ static bool has_its_volumes(const struct rescue_facts *facts)
 
 struct order_decision rescue_decide(const struct rescue_facts *facts)
 {
-    struct member_id unread = find_fate(facts, VOLUME_UNREAD), silent = find_fate(facts, VOLUME_SILENT),
+    struct member_id unread = find_by_status(facts, VOLUME_UNREAD), silent = find_by_status(facts, VOLUME_SILENT),
                      newest = find_highest(facts);
 
     if (facts->live == LIVE_REACHABLE || facts->has_quorum)
@@ -182,7 +182,7 @@ struct order_decision rescue_decide(const struct rescue_facts *facts)
         return refuse(REASON_RESTORE_AWAITED, (struct member_id){0});
     if (facts->has_two_clusters)
         return refuse(REASON_VERIFY_TWO_CLUSTERS, (struct member_id){0});
-    if (has_its_volumes(facts))
+    if (has_quorum_of_volumes(facts))
         return refuse(REASON_RESCUE_NOT_NEEDED, (struct member_id){0});
     if (member_id_is_known(unread))
         return refuse(REASON_RESCUE_UNREAD, unread);

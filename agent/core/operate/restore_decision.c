@@ -207,10 +207,10 @@ static const char *find_foreign_endpoint(const struct restore_facts *facts)
 
 /* The name of the first member for which `is_so` holds; NULL if there is none. */
 static const char *find(const struct restore_facts *facts,
-                        bool (*is_so)(const struct restore_facts *facts, size_t index))
+                        bool (*matches)(const struct restore_facts *facts, size_t index))
 {
     for (size_t i = 0; i < facts->members.list.count; i++)
-        if (is_so(facts, i))
+        if (matches(facts, i))
             return facts->members.list.members[i].name;
     return NULL;
 }

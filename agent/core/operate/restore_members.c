@@ -39,8 +39,8 @@ static void take_answer(const struct told_volume *volume, struct member_facts *o
 }
 
 /* An agent with an empty volume has no member ID, and is recognized by its slot. */
-static bool speaks_for(const struct told_volume *volume, struct cluster_id cluster, const struct member *member,
-                       bool is_ours)
+static bool describes(const struct told_volume *volume, struct cluster_id cluster, const struct member *member,
+                      bool is_ours)
 {
     if (!member_id_is_known(volume->member))
         return is_ours && volume->has_agent && strcmp(volume->slot, member->name) == 0;
@@ -61,7 +61,7 @@ static void judge_last(struct restore_members *members, struct cluster_id cluste
     bool has_answer_by_id = false;
 
     for (size_t i = 0; i < answers->count; i++)
-        if (!has_answer_by_id && speaks_for(&answers->volumes[i], cluster, member, facts->is_ours)) {
+        if (!has_answer_by_id && describes(&answers->volumes[i], cluster, member, facts->is_ours)) {
             take_answer(&answers->volumes[i], facts);
             has_answer_by_id = member_id_is_known(answers->volumes[i].member);
         }
@@ -82,11 +82,11 @@ static bool add_slot(struct restore_members *members, const char *slot, const st
     return true;
 }
 
-static bool is_spoken_for(const struct restore_members *members, struct cluster_id cluster,
-                          const struct told_volume *volume)
+static bool is_accounted_for(const struct restore_members *members, struct cluster_id cluster,
+                             const struct told_volume *volume)
 {
     for (size_t i = 0; i < members->list.count; i++)
-        if (speaks_for(volume, cluster, &members->list.members[i], members->of[i].is_ours))
+        if (describes(volume, cluster, &members->list.members[i], members->of[i].is_ours))
             return true;
     return volume->has_agent && !member_id_is_known(volume->member);
 }
@@ -108,8 +108,8 @@ static void add_by_url(const struct set_record *record, const struct cluster_vie
             if (url_equals(view->endpoints[k].address, answers->urls[i]) &&
                 cluster_id_equals(view->endpoints[k].cluster, record->cluster))
                 id = view->endpoints[k].member;
-        if (!is_recorded || is_spoken_for(out, record->cluster, volume) || member_list_find(&out->list, id) != NULL ||
-            (member = add(out, NULL, id)) == NULL)
+        if (!is_recorded || is_accounted_for(out, record->cluster, volume) ||
+            member_list_find(&out->list, id) != NULL || (member = add(out, NULL, id)) == NULL)
             continue;
         set_client_url(member, answers->urls[i]);
         judge_last(out, record->cluster, view, answers);

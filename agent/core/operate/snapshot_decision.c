@@ -21,7 +21,7 @@ static bool is_damaged(const struct snapshot_request *request, struct member_id 
     return false;
 }
 
-static bool is_fit(const struct leave_facts *facts, const struct member *member)
+static bool is_in_sync_voter(const struct leave_facts *facts, const struct member *member)
 {
     return !member->is_learner && facts->health.is_healthy[member - facts->view->list.members] &&
            leave_is_caught_up(facts, member->id);
@@ -42,7 +42,7 @@ static bool is_better(const struct leave_facts *facts, const struct member *a, c
 
 bool snapshot_is_fit(const struct leave_facts *facts, const struct member *member)
 {
-    return is_fit(facts, member) && !has_corrupt_alarm(facts->view);
+    return is_in_sync_voter(facts, member) && !has_corrupt_alarm(facts->view);
 }
 
 bool snapshot_overrides_alarm(const struct snapshot_request *request)
@@ -61,7 +61,7 @@ static struct order_decision choose(const struct leave_facts *facts, const struc
         if (member->is_learner || is_damaged(request, member->id))
             continue;
         has_candidate = true;
-        if (is_fit(facts, member) && (best == NULL || is_better(facts, member, best)))
+        if (is_in_sync_voter(facts, member) && (best == NULL || is_better(facts, member, best)))
             best = member;
     }
     if (!has_candidate && request->damaged_count > 0)
@@ -91,6 +91,6 @@ struct order_decision snapshot_decide(const struct leave_facts *facts, const str
         return decided(ORDER_REFUSE, REASON_ORDER_NO_SUCH_MEMBER, from);
     if (member->is_learner)
         return decided(ORDER_REFUSE, REASON_SNAPSHOT_LEARNER, from);
-    return is_fit(facts, member) ? decided(ORDER_READ, REASON_SNAPSHOT_READ, from)
-                                 : decided(ORDER_WAIT, REASON_SNAPSHOT_NOT_FIT, from);
+    return is_in_sync_voter(facts, member) ? decided(ORDER_READ, REASON_SNAPSHOT_READ, from)
+                                           : decided(ORDER_WAIT, REASON_SNAPSHOT_NOT_FIT, from);
 }

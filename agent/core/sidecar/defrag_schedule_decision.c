@@ -19,7 +19,7 @@ bool room_is_hour(const struct room_facts *facts)
            (facts->since_last_ms < 0 || facts->since_last_ms >= ROOM_AGAIN_MS);
 }
 
-static bool is_worth_it(const struct endpoint_view *endpoint, int64_t quota_bytes)
+static bool is_worthwhile(const struct endpoint_view *endpoint, int64_t quota_bytes)
 {
     int64_t size = endpoint->db_size_bytes, empty = size - endpoint->db_in_use_bytes;
     bool is_near_quota = quota_is_taken(size, quota_bytes, NEAR_QUOTA_PERCENT);
@@ -43,7 +43,7 @@ bool room_wants_shrink(const struct room_facts *facts)
         const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, view->cluster, member->id);
         if (endpoint == NULL || !snapshot_is_fit(facts->cluster, member))
             return false;
-        is_any |= is_worth_it(endpoint, facts->quota_bytes);
+        is_any |= is_worthwhile(endpoint, facts->quota_bytes);
     }
     return is_any;
 }

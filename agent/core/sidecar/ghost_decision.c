@@ -17,7 +17,7 @@ static bool set_is_ours(const struct ghost_facts *facts)
 
 static struct member_id choose(const struct ghost_facts *facts, bool is_proven, int64_t *out_ordinal)
 {
-    const struct seat_book book = {.record = facts->record, .set = &facts->set, .peer_urls = facts->peer_urls};
+    const struct seat_book owners = {.record = facts->record, .set = &facts->set, .peer_urls = facts->peer_urls};
     const struct cluster_view *view = facts->dead.view;
     const struct member *ours = member_list_find(&view->list, facts->ours);
 
@@ -29,8 +29,8 @@ static struct member_id choose(const struct ghost_facts *facts, bool is_proven, 
         const struct member *member = &view->list.members[i];
         if (!facts->is_down[i] || member_id_equals(member->id, facts->ours))
             continue;
-        if (is_proven ? seat_is_left(&book, member, out_ordinal)
-                      : member_is_started(member) && seat_may_be_left(&book, member, out_ordinal))
+        if (is_proven ? seat_is_left(&owners, member, out_ordinal)
+                      : member_is_started(member) && seat_may_be_left(&owners, member, out_ordinal))
             return member->id;
     }
     return (struct member_id){0};

@@ -1,6 +1,6 @@
 #include "usher/core/sidecar/janitor_decision.h"
 
-static bool may_go(const struct janitor_facts *facts, size_t index)
+static bool is_removable(const struct janitor_facts *facts, size_t index)
 {
     const struct member_list *list = &facts->dead.view->list;
     const struct member *member = &list->members[index];
@@ -21,7 +21,7 @@ struct member_id janitor_choose(const struct dead_watch *watch, const struct jan
         return chosen;
     for (size_t i = 0; i < view->list.count; i++) {
         struct member_id id = view->list.members[i].id;
-        if (!may_go(facts, i))
+        if (!is_removable(facts, i))
             continue;
         if (member_id_equals(id, watch->target))
             return id;

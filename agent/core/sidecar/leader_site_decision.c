@@ -1,7 +1,7 @@
 #include "usher/core/sidecar/leader_site_decision.h"
 
 /* A leadership transfer would add to the disruption of a restart, a join, a removal or an unresponsive member. */
-static bool is_calm(const struct lead_facts *facts)
+static bool is_stable(const struct lead_facts *facts)
 {
     const struct member_list *list = &facts->seen->view->list;
 
@@ -13,17 +13,17 @@ static bool is_calm(const struct lead_facts *facts)
 
 /* Returns how long we wait. Of several candidates the lowest ID asks first, and each further one a minute later, by
  * when it sees the new leader. */
-static int64_t turn_of(const struct lead_facts *facts)
+static int64_t required_stable_ms(const struct lead_facts *facts)
 {
     const struct leave_facts *seen = facts->seen;
-    int64_t turn_ms = LEAD_CALM_MS;
+    int64_t delay_ms = LEAD_CALM_MS;
 
     for (size_t i = 0; i < seen->view->list.count; i++) {
         struct member_id id = seen->view->list.members[i].id;
         if (id.value < seen->ours.value && facts->told[i].wants_to_lead && leave_is_caught_up(seen, id))
-            turn_ms += LEAD_CALM_MS;
+            delay_ms += LEAD_CALM_MS;
     }
-    return turn_ms;
+    return delay_ms;
 }
 
 enum lead_verdict lead_decide(const struct lead_facts *facts)
@@ -40,9 +40,9 @@ enum lead_verdict lead_decide(const struct lead_facts *facts)
         return LEAD_LATER;
     if (member_id_equals(seen->leader, seen->ours) || facts->told[leader - view->list.members].wants_to_lead)
         return LEAD_STAYS; /* if two sites want the leadership, the current leader keeps it */
-    if (!is_calm(facts) || !leave_is_caught_up(seen, seen->ours))
+    if (!is_stable(facts) || !leave_is_caught_up(seen, seen->ours))
         return LEAD_LATER;
     if (!facts->told[leader - view->list.members].was_heard)
         return LEAD_UNTOLD;
-    return facts->led_for_ms >= turn_of(facts) ? LEAD_COMES : LEAD_LATER;
+    return facts->led_for_ms >= required_stable_ms(facts) ? LEAD_COMES : LEAD_LATER;
 }

@@ -3,7 +3,7 @@
 #include "usher/core/sidecar/leave_decision.h"
 
 /* True if the quorum rule blocks our leave, or if the whole set is stopping and could not remove the peer later. */
-static bool dead_matter(const struct leave_facts *facts, const struct leave_decision *decision)
+static bool must_remove_dead_first(const struct leave_facts *facts, const struct leave_decision *decision)
 {
     bool may_pass;
 
@@ -19,14 +19,14 @@ static bool dead_matter(const struct leave_facts *facts, const struct leave_deci
 struct member_id leave_choose_dead(const struct leave_facts *facts, const struct leave_decision *decision,
                                    int64_t *out_ordinal)
 {
-    const struct seat_book book = leave_seat_book(facts);
+    const struct seat_book owners = leave_seat_book(facts);
 
-    if (!dead_matter(facts, decision))
+    if (!must_remove_dead_first(facts, decision))
         return (struct member_id){0};
     for (size_t i = 0; i < facts->view->list.count; i++) {
         const struct member *member = &facts->view->list.members[i];
         if (!facts->health.is_healthy[i] && !member_id_equals(member->id, facts->ours) &&
-            seat_is_left(&book, member, out_ordinal))
+            seat_is_left(&owners, member, out_ordinal))
             return member->id;
     }
     return (struct member_id){0};

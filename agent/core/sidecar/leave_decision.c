@@ -75,7 +75,7 @@ static bool record_knows_all_pods(const struct leave_facts *facts)
  * read or written yet. Both wait, because STAY is final. */
 static enum reason pause_objection(const struct leave_facts *facts, bool *out_may_pass)
 {
-    const struct seat_book book = leave_seat_book(facts);
+    const struct seat_book owners = leave_seat_book(facts);
     size_t outside = 0, healthy = 0;
 
     if (facts->view == NULL || facts->view->live != LIVE_REACHABLE) {
@@ -84,7 +84,7 @@ static enum reason pause_objection(const struct leave_facts *facts, bool *out_ma
     }
     for (size_t i = 0; i < facts->view->list.count; i++) {
         const struct member *member = &facts->view->list.members[i];
-        if (member->is_learner || member_id_equals(member->id, facts->ours) || seat_is_ours(&book, member))
+        if (member->is_learner || member_id_equals(member->id, facts->ours) || seat_is_ours(&owners, member))
             continue;
         outside++;
         healthy += facts->health.is_healthy[i] ? 1 : 0;
@@ -157,11 +157,11 @@ static struct leave_decision remove_ours(const struct leave_facts *facts, enum r
 
 static bool has_learner_of_another_site(const struct leave_facts *facts)
 {
-    const struct seat_book book = leave_seat_book(facts);
+    const struct seat_book owners = leave_seat_book(facts);
 
     for (size_t i = 0; facts->view != NULL && i < facts->view->list.count; i++) {
         const struct member *member = &facts->view->list.members[i];
-        if (member->is_learner && !member_id_equals(member->id, facts->ours) && !seat_is_ours(&book, member))
+        if (member->is_learner && !member_id_equals(member->id, facts->ours) && !seat_is_ours(&owners, member))
             return true;
     }
     return false;
@@ -207,7 +207,7 @@ static struct leave_decision without_list(const struct leave_facts *facts)
 }
 
 /* The second half: may the member list change now? */
-static struct leave_decision go(const struct leave_facts *facts)
+static struct leave_decision decide_removal(const struct leave_facts *facts)
 {
     struct leave_decision decision;
     const struct member *ours;
@@ -267,6 +267,6 @@ struct leave_decision leave_decide(const struct leave_facts *facts)
 
     if (objection == REASON_UNKNOWN ||
         ((facts->removal_is_open || facts->removal_was_acknowledged) && !is_listed(facts)))
-        return go(facts);
+        return decide_removal(facts);
     return may_pass ? wait_or_stay(facts, objection) : decided(LEAVE_STAY, objection);
 }

@@ -35,15 +35,15 @@ static int64_t ordinal_of(const struct member *member)
 
 /* True if `a` is the better leader. Compares by preference, then favours members outside our set (which are likely to
  * stay), then low ordinals. */
-static bool is_better(const struct leave_facts *facts, const struct seat_book *book, const struct member *a,
+static bool is_better(const struct leave_facts *facts, const struct seat_book *owners, const struct member *a,
                       const struct member *b)
 {
     size_t rank_a = leave_preference_rank(facts, a), rank_b = leave_preference_rank(facts, b);
 
     if (rank_a != rank_b)
         return rank_a < rank_b;
-    if (seat_is_ours(book, a) != seat_is_ours(book, b))
-        return !seat_is_ours(book, a);
+    if (seat_is_ours(owners, a) != seat_is_ours(owners, b))
+        return !seat_is_ours(owners, a);
     return ordinal_of(a) < ordinal_of(b);
 }
 
@@ -59,15 +59,16 @@ bool leave_is_caught_up(const struct leave_facts *facts, struct member_id id)
 
 struct member_id leave_choose_leader(const struct leave_facts *facts)
 {
-    const struct seat_book book = leave_seat_book(facts);
+    const struct seat_book owners = leave_seat_book(facts);
     const struct member *best = NULL;
 
     for (size_t i = 0; i < facts->view->list.count; i++) {
         const struct member *member = &facts->view->list.members[i];
         if (member->is_learner || !member_is_started(member) || member_id_equals(member->id, facts->ours) ||
-            !facts->health.is_healthy[i] || !leave_is_caught_up(facts, member->id) || seat_is_left(&book, member, NULL))
+            !facts->health.is_healthy[i] || !leave_is_caught_up(facts, member->id) ||
+            seat_is_left(&owners, member, NULL))
             continue;
-        if (best == NULL || is_better(facts, &book, member, best))
+        if (best == NULL || is_better(facts, &owners, member, best))
             best = member;
     }
     return best == NULL ? (struct member_id){0} : best->id;
@@ -76,7 +77,7 @@ struct member_id leave_choose_leader(const struct leave_facts *facts)
 /* --- the set and the member list ---------------------------------------------------------------------------------- */
 bool leave_was_last_of_set(const struct leave_facts *facts)
 {
-    const struct seat_book book = leave_seat_book(facts);
+    const struct seat_book owners = leave_seat_book(facts);
 
     if (facts->set == NULL || !stateful_set_ends(facts->set) || facts->view == NULL ||
         facts->view->live != LIVE_REACHABLE || !cluster_id_equals(facts->view->cluster, facts->cluster) ||
@@ -84,7 +85,7 @@ bool leave_was_last_of_set(const struct leave_facts *facts)
         return false;
     for (size_t i = 0; i < facts->view->list.count; i++)
         if (member_id_equals(facts->view->list.members[i].id, facts->ours) ||
-            seat_is_ours(&book, &facts->view->list.members[i]))
+            seat_is_ours(&owners, &facts->view->list.members[i]))
             return false;
     return true;
 }
@@ -98,10 +99,10 @@ void leave_believe_voters(struct cluster_view *view, struct member_id ours)
     for (int round = 0; round < 2; round++)
         for (size_t i = 0; i < view->list.count; i++) {
             struct member *member = &view->list.members[i];
-            const struct endpoint_view *own_word = cluster_view_who_answers_as(view, view->cluster, member->id);
+            const struct endpoint_view *own_status = cluster_view_who_answers_as(view, view->cluster, member->id);
             if (!cluster_view_may_vote(view, view->cluster, member))
                 continue;
-            if (own_word != NULL && own_word->state == ENDPOINT_SERVING)
+            if (own_status != NULL && own_status->state == ENDPOINT_SERVING)
                 is_wrong = true;
             else if (!is_wrong && !member_id_equals(member->id, ours))
                 continue;

@@ -17,7 +17,7 @@ enum tri leave_pod_is_deleted(const struct pod_facts *pod, const char *our_uid)
 }
 
 /* True if both data and WAL are deleted with the pod, so that this member can never return. */
-static bool data_goes(const struct pod_facts *pod)
+static bool data_is_ephemeral(const struct pod_facts *pod)
 {
     return pod->data_volume == VOLUME_GOES_WITH_POD && pod->wal_volume == VOLUME_GOES_WITH_POD;
 }
@@ -28,7 +28,7 @@ enum leave_proof leave_prove(const struct pod_facts *pod, const struct stateful_
         return PROOF_UNKNOWN;
     if (!pod->is_deleted)
         return PROOF_NONE;
-    if (data_goes(pod))
+    if (data_is_ephemeral(pod))
         return PROOF_SEAT_GIVEN_UP;
     if (pod->set_uid[0] == '\0' || set->answer == API_UNKNOWN)
         return PROOF_UNKNOWN;   /* an orphaned pod, or no response: the intent is unknown */

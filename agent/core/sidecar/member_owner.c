@@ -55,13 +55,13 @@ bool stateful_set_waits_for_us(const struct stateful_set_facts *set)
            set->created < set->replicas;
 }
 
-static bool has_record(const struct seat_book *book)
+static bool has_record(const struct seat_book *owners)
 {
-    return book->record != NULL && book->record->state == RECORD_CLUSTER;
+    return owners->record != NULL && owners->record->state == RECORD_CLUSTER;
 }
 
 /* True if the domain after the pod name is local to our Kubernetes cluster: "etcd.space.svc:2380" or "etcd:2380". */
-static bool is_private(const char *domain)
+static bool is_cluster_local(const char *domain)
 {
     size_t length = strcspn(domain, ":/");
     const char *service = strstr(domain, ".svc");
@@ -82,23 +82,24 @@ static const char *after_name(const char *set_name, const char *url)
     return host + 3 + length + 1;
 }
 
-static bool names_ordinal(const struct seat_book *book, int64_t ordinal)
+static bool names_ordinal(const struct seat_book *owners, int64_t ordinal)
 {
-    for (size_t i = 0; has_record(book) && i < book->record->slot_count; i++)
-        if (member_id_is_known(book->record->slots[i].id) &&
-            stateful_set_ordinal(book->set->name, book->record->slots[i].name) == ordinal)
+    for (size_t i = 0; has_record(owners) && i < owners->record->slot_count; i++)
+        if (member_id_is_known(owners->record->slots[i].id) &&
+            stateful_set_ordinal(owners->set->name, owners->record->slots[i].name) == ordinal)
             return true;
     return false;
 }
 
 /* The evidence required in addition to a matching host name, since both sites of a migration may share a DNS zone. */
-enum ground { BY_PRIVATE_NAME, BY_RECORD_TOO, BY_ANY_NAME };
+enum evidence { BY_PRIVATE_NAME, BY_RECORD_TOO, BY_ANY_NAME };
 
 /* Returns the ordinal in `theirs` if the rest of the URL equals `ours` and the required evidence exists, otherwise
  * -1. */
-static int64_t ordinal_beside(const struct seat_book *book, const char *ours, const char *theirs, enum ground ground)
+static int64_t matching_ordinal(const struct seat_book *owners, const char *ours, const char *theirs,
+                                enum evidence evidence)
 {
-    const char *our_rest = after_name(book->set->name, ours), *their_rest = after_name(book->set->name, theirs);
+    const char *our_rest = after_name(owners->set->name, ours), *their_rest = after_name(owners->set->name, theirs);
     int64_t ordinal = 0;
     size_t digits;
 
@@ -110,46 +111,46 @@ static int64_t ordinal_beside(const struct seat_book *book, const char *ours, co
         return -1;
     for (size_t i = 0; i < digits; i++)
         ordinal = ordinal * 10 + (their_rest[i] - '0');
-    return ground == BY_ANY_NAME || is_private(our_rest + 1) ||
-                   (ground == BY_RECORD_TOO && names_ordinal(book, ordinal))
+    return evidence == BY_ANY_NAME || is_cluster_local(our_rest + 1) ||
+                   (evidence == BY_RECORD_TOO && names_ordinal(owners, ordinal))
                ? ordinal
                : -1;
 }
 
-static int64_t ordinal_of_url(const struct seat_book *book, const char *url, enum ground ground)
+static int64_t ordinal_of_url(const struct seat_book *owners, const char *url, enum evidence evidence)
 {
     int64_t ordinal = -1;
 
-    if (book->set == NULL || book->peer_urls == NULL)
+    if (owners->set == NULL || owners->peer_urls == NULL)
         return -1;
-    for (size_t i = 0; i < book->peer_urls->count && ordinal < 0; i++)
-        ordinal = ordinal_beside(book, book->peer_urls->url[i], url, ground);
+    for (size_t i = 0; i < owners->peer_urls->count && ordinal < 0; i++)
+        ordinal = matching_ordinal(owners, owners->peer_urls->url[i], url, evidence);
     return ordinal;
 }
 
-static int64_t ordinal_by_url(const struct seat_book *book, const struct member *member, enum ground ground)
+static int64_t ordinal_by_url(const struct seat_book *owners, const struct member *member, enum evidence evidence)
 {
     int64_t ordinal = -1;
 
     for (size_t i = 0; i < member->peer_urls.count && ordinal < 0; i++)
-        ordinal = ordinal_of_url(book, member->peer_urls.url[i], ground);
+        ordinal = ordinal_of_url(owners, member->peer_urls.url[i], evidence);
     return ordinal;
 }
 
-bool seat_is_ours(const struct seat_book *book, const struct member *member)
+bool seat_is_ours(const struct seat_book *owners, const struct member *member)
 {
-    return (has_record(book) && set_record_has_id(book->record, member->id)) ||
-           ordinal_by_url(book, member, BY_RECORD_TOO) >= 0;
+    return (has_record(owners) && set_record_has_id(owners->record, member->id)) ||
+           ordinal_by_url(owners, member, BY_RECORD_TOO) >= 0;
 }
 
-bool seat_may_be_ours(const struct seat_book *book, const struct member *member)
+bool seat_may_be_ours(const struct seat_book *owners, const struct member *member)
 {
-    return seat_is_ours(book, member) || ordinal_by_url(book, member, BY_ANY_NAME) >= 0;
+    return seat_is_ours(owners, member) || ordinal_by_url(owners, member, BY_ANY_NAME) >= 0;
 }
 
-int64_t seat_ordinal_by_name(const struct seat_book *book, const struct member *member)
+int64_t seat_ordinal_by_name(const struct seat_book *owners, const struct member *member)
 {
-    return ordinal_by_url(book, member, BY_ANY_NAME);
+    return ordinal_by_url(owners, member, BY_ANY_NAME);
 }
 
 static bool is_unwanted(const struct stateful_set_facts *set, int64_t ordinal)
@@ -157,73 +158,73 @@ static bool is_unwanted(const struct stateful_set_facts *set, int64_t ordinal)
     return ordinal >= 0 && (stateful_set_ends(set) || stateful_set_gave_up(set, ordinal) == TRI_YES);
 }
 
-bool seat_is_left(const struct seat_book *book, const struct member *member, int64_t *out_ordinal)
+bool seat_is_left(const struct seat_book *owners, const struct member *member, int64_t *out_ordinal)
 {
     int64_t ordinal = -1;
 
-    if (book->set == NULL)
+    if (owners->set == NULL)
         return false;
-    for (size_t i = 0; has_record(book) && i < book->record->slot_count; i++) {
-        const struct record_slot *slot = &book->record->slots[i];
+    for (size_t i = 0; has_record(owners) && i < owners->record->slot_count; i++) {
+        const struct record_slot *slot = &owners->record->slots[i];
         if (!member_id_equals(slot->id, member->id))
             continue;
-        ordinal = stateful_set_ordinal(book->set->name, slot->name);
-        if (!is_unwanted(book->set, ordinal)) /* of two slots, one may be wanted or belong to another set */
+        ordinal = stateful_set_ordinal(owners->set->name, slot->name);
+        if (!is_unwanted(owners->set, ordinal)) /* of two slots, one may be wanted or belong to another set */
             return false;
     }
     /* In a shared DNS zone, a name that was once ours may now belong to a pod of another Kubernetes cluster. */
     if (ordinal < 0)
-        ordinal = ordinal_by_url(book, member, BY_PRIVATE_NAME);
-    if (!is_unwanted(book->set, ordinal))
+        ordinal = ordinal_by_url(owners, member, BY_PRIVATE_NAME);
+    if (!is_unwanted(owners->set, ordinal))
         return false;
     if (out_ordinal != NULL)
         *out_ordinal = ordinal;
     return true;
 }
 
-bool seat_may_be_left(const struct seat_book *book, const struct member *member, int64_t *out_ordinal)
+bool seat_may_be_left(const struct seat_book *owners, const struct member *member, int64_t *out_ordinal)
 {
-    int64_t ordinal = ordinal_by_url(book, member, BY_ANY_NAME);
+    int64_t ordinal = ordinal_by_url(owners, member, BY_ANY_NAME);
 
-    if ((has_record(book) && set_record_has_id(book->record, member->id)) || book->set == NULL ||
-        !is_unwanted(book->set, ordinal))
+    if ((has_record(owners) && set_record_has_id(owners->record, member->id)) || owners->set == NULL ||
+        !is_unwanted(owners->set, ordinal))
         return false;
     *out_ordinal = ordinal;
     return true;
 }
 
-static bool answers(const struct seat_book *book, struct member_id id)
+static bool answers(const struct seat_book *owners, struct member_id id)
 {
-    return book->view != NULL && cluster_view_who_answers_as(book->view, book->cluster, id) != NULL;
+    return owners->view != NULL && cluster_view_who_answers_as(owners->view, owners->cluster, id) != NULL;
 }
 
 /* True if the slot's pod came up without this voter's data: with an empty volume, or with a former member's data that
  * now runs there (a restored volume backup). If the slot never recorded a member, its volume may only have been empty
  * before it joined. While that pod is not wanted it cannot update the record, so it may still hold a voter. */
-static bool came_up_without(const struct seat_book *book, int64_t ordinal, struct member_id voter)
+static bool came_up_without(const struct seat_book *owners, int64_t ordinal, struct member_id voter)
 {
-    for (size_t i = 0; has_record(book) && i < book->record->slot_count; i++) {
-        const struct record_slot *slot = &book->record->slots[i];
-        if (stateful_set_ordinal(book->set->name, slot->name) != ordinal)
+    for (size_t i = 0; has_record(owners) && i < owners->record->slot_count; i++) {
+        const struct record_slot *slot = &owners->record->slots[i];
+        if (stateful_set_ordinal(owners->set->name, slot->name) != ordinal)
             continue;
         if (slot->is_empty)
-            return member_id_is_known(slot->id) || !is_unwanted(book->set, ordinal);
-        return !member_id_equals(slot->id, voter) && answers(book, slot->id);
+            return member_id_is_known(slot->id) || !is_unwanted(owners->set, ordinal);
+        return !member_id_equals(slot->id, voter) && answers(owners, slot->id);
     }
     return false;
 }
 
-static void insert_sorted(struct missing_seats *seats, int64_t ordinal)
+static void insert_sorted(struct missing_seats *missing, int64_t ordinal)
 {
-    size_t at = seats->count++;
+    size_t at = missing->count++;
 
-    for (; at > 0 && seats->ordinals[at - 1] > ordinal; at--)
-        seats->ordinals[at] = seats->ordinals[at - 1];
-    seats->ordinals[at] = ordinal;
+    for (; at > 0 && missing->ordinals[at - 1] > ordinal; at--)
+        missing->ordinals[at] = missing->ordinals[at - 1];
+    missing->ordinals[at] = ordinal;
 }
 
 /* Extends the wanted range by the nearest missing ordinals: first the higher ones, then the lower ones. */
-static void reach_out(const struct stateful_set_facts *set, size_t needed, struct missing_seats *out)
+static void extend_range(const struct stateful_set_facts *set, size_t needed, struct missing_seats *out)
 {
     int64_t start = set->start, end = set->start + set->replicas;
 
@@ -243,50 +244,50 @@ static void reach_out(const struct stateful_set_facts *set, size_t needed, struc
 
 /* Returns the ordinal of the pod that holds a voter, by the record or else by its URL; -1 if none of our set is
  * known. */
-static int64_t ordinal_of_voter(const struct seat_book *book, const struct record_slot *slot, const char *peer_url,
+static int64_t ordinal_of_voter(const struct seat_book *owners, const struct record_slot *slot, const char *peer_url,
                                 bool *out_is_guess)
 {
-    int64_t ordinal = slot != NULL ? stateful_set_ordinal(book->set->name, slot->name)
-                                   : ordinal_of_url(book, peer_url, BY_RECORD_TOO);
+    int64_t ordinal = slot != NULL ? stateful_set_ordinal(owners->set->name, slot->name)
+                                   : ordinal_of_url(owners, peer_url, BY_RECORD_TOO);
 
     if (slot != NULL || ordinal >= 0)
         return ordinal;
-    ordinal = ordinal_of_url(book, peer_url, BY_ANY_NAME);
-    *out_is_guess |= ordinal >= 0 && stateful_set_gave_up(book->set, ordinal) == TRI_YES;
+    ordinal = ordinal_of_url(owners, peer_url, BY_ANY_NAME);
+    *out_is_guess |= ordinal >= 0 && stateful_set_gave_up(owners->set, ordinal) == TRI_YES;
     return ordinal;
 }
 
-bool seat_find_missing(const struct seat_book *book, const struct member_id *voters, const char (*peer_urls)[URL_BYTES],
-                       size_t voter_count, struct missing_seats *out)
+bool seat_find_missing(const struct seat_book *owners, const struct member_id *voters,
+                       const char (*peer_urls)[URL_BYTES], size_t voter_count, struct missing_seats *out)
 {
-    struct missing_seats seats = {0};
+    struct missing_seats missing = {0};
     size_t wanted = 0, count = 0;
 
-    if (book->set == NULL || book->set->answer != API_FOUND || book->set->is_deleted || book->set->replicas < 0 ||
-        voter_count > MEMBERS_MAX)
+    if (owners->set == NULL || owners->set->answer != API_FOUND || owners->set->is_deleted ||
+        owners->set->replicas < 0 || voter_count > MEMBERS_MAX)
         return false;
     for (size_t i = 0; i < voter_count; i++) {
-        const struct record_slot *slot = has_record(book) ? set_record_find(book->record, voters[i]) : NULL;
+        const struct record_slot *slot = has_record(owners) ? set_record_find(owners->record, voters[i]) : NULL;
         int64_t ordinal;
         if (slot != NULL && slot->has_left) /* it left after we last read the member list */
             continue;
         count++;
-        if (answers(book, voters[i])) {
+        if (answers(owners, voters[i])) {
             wanted++;
             continue;
         }
-        ordinal = ordinal_of_voter(book, slot, peer_urls[i], &seats.is_guess);
+        ordinal = ordinal_of_voter(owners, slot, peer_urls[i], &missing.is_guess);
         if (ordinal < 0 ||
-            came_up_without(book, ordinal, voters[i])) /* still a voter, but no scale-up brings it back */
+            came_up_without(owners, ordinal, voters[i])) /* still a voter, but no scale-up brings it back */
             continue;
-        if (ordinal >= book->set->start && ordinal - book->set->start < book->set->replicas)
+        if (ordinal >= owners->set->start && ordinal - owners->set->start < owners->set->replicas)
             wanted++;
         else
-            insert_sorted(&seats, ordinal);
+            insert_sorted(&missing, ordinal);
     }
-    if (count == 0 || wanted >= quorum_size(count) || wanted + seats.count < quorum_size(count))
+    if (count == 0 || wanted >= quorum_size(count) || wanted + missing.count < quorum_size(count))
         return false;
-    reach_out(book->set, quorum_size(count) - wanted, &seats);
-    *out = seats;
+    extend_range(owners->set, quorum_size(count) - wanted, &missing);
+    *out = missing;
     return true;
 }

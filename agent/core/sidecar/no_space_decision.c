@@ -25,7 +25,7 @@ static struct no_space_decision decided(enum no_space_action action, enum reason
 }
 
 /* Returns WAIT if a member is unhealthy, or if its sizes or quota are unknown. */
-static struct no_space_decision object(const struct no_space_facts *facts)
+static struct no_space_decision objection(const struct no_space_facts *facts)
 {
     const struct cluster_view *view = facts->cluster->view;
 
@@ -41,7 +41,7 @@ static struct no_space_decision object(const struct no_space_facts *facts)
 }
 
 /* Returns the first member whose file size, or size in use, reaches `percent` of its quota; 0 if there is none. */
-static struct member_id who_takes(const struct no_space_facts *facts, bool is_in_use, int percent)
+static struct member_id first_over_quota(const struct no_space_facts *facts, bool is_in_use, int percent)
 {
     const struct cluster_view *view = facts->cluster->view;
 
@@ -61,19 +61,19 @@ struct no_space_decision no_space_decide(const struct no_space_facts *facts)
 {
     const struct cluster_view *view = facts->cluster->view;
     struct no_space_decision decision = {0};
-    struct member_id full, lacks_room;
+    struct member_id full, lacks_space;
 
     if (view->live != LIVE_REACHABLE || view->list.count == 0 || no_space_alarms(view) == NULL)
         return decision;
-    decision = object(facts);
+    decision = objection(facts);
     if (decision.action != NO_SPACE_UNKNOWN)
         return decision;
-    full = who_takes(facts, false, NEARLY_FULL_PERCENT);
-    lacks_room = who_takes(facts, true, MOSTLY_IN_USE_PERCENT);
+    full = first_over_quota(facts, false, NEARLY_FULL_PERCENT);
+    lacks_space = first_over_quota(facts, true, MOSTLY_IN_USE_PERCENT);
     if (!member_id_is_known(full) && !is_within(facts->since_disarm_ms, DISARM_AGAIN_MS))
         return decided(NO_SPACE_DISARM, REASON_ROOM_MADE, full);
-    if (member_id_is_known(lacks_room))
-        return decided(NO_SPACE_WAIT, REASON_ROOM_IN_USE, lacks_room);
+    if (member_id_is_known(lacks_space))
+        return decided(NO_SPACE_WAIT, REASON_ROOM_IN_USE, lacks_space);
     if (!member_id_is_known(full) || is_within(facts->since_shrink_ms, NO_SPACE_AGAIN_MS) ||
         is_within(facts->since_disarm_ms, NO_SPACE_AGAIN_MS))
         return decided(NO_SPACE_WAIT, REASON_ROOM_IN_VAIN, full);

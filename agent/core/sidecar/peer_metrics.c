@@ -8,7 +8,7 @@ void hear_begin(struct hear_watch *watch, struct member_id learner, int64_t now_
 enum tri hear_judge(struct hear_watch *watch, struct member_id leader, struct member_id learner,
                     const struct gauge_reading *reading, int64_t now_ms)
 {
-    bool goes_on;
+    bool is_continuous;
 
     if (!reading->was_read) {
         *watch = (struct hear_watch){.learner = learner};
@@ -16,10 +16,10 @@ enum tri hear_judge(struct hear_watch *watch, struct member_id leader, struct me
     }
     if (!reading->has_received_bytes)
         return reading->shows_connected ? TRI_UNKNOWN : TRI_NO;
-    goes_on = member_id_equals(watch->learner, learner) &&
-              (member_id_equals(watch->leader, leader) || watch->never_ran) &&
-              now_ms - watch->read_at_ms <= HEARD_GAP_MS && reading->received_bytes >= watch->bytes;
-    if (!goes_on) {
+    is_continuous = member_id_equals(watch->learner, learner) &&
+                    (member_id_equals(watch->leader, leader) || watch->never_ran) &&
+                    now_ms - watch->read_at_ms <= HEARD_GAP_MS && reading->received_bytes >= watch->bytes;
+    if (!is_continuous) {
         *watch = (struct hear_watch){.learner = learner, .leader = leader};
     } else if (reading->received_bytes > watch->bytes) {
         watch->was_heard = true;
@@ -43,10 +43,10 @@ bool ear_heard_nothing(const struct ear *before, uint64_t raft_term, struct memb
     return false;
 }
 
-void ear_note(struct ear *ear, struct member_id id, const struct gauge_reading *reading)
+void ear_note(struct ear *counters, struct member_id id, const struct gauge_reading *reading)
 {
-    if (!reading->was_read || ear->count >= MEMBERS_MAX)
+    if (!reading->was_read || counters->count >= MEMBERS_MAX)
         return;
-    ear->of[ear->count].id = id;
-    ear->of[ear->count++].received_bytes = reading->received_bytes;
+    counters->of[counters->count].id = id;
+    counters->of[counters->count++].received_bytes = reading->received_bytes;
 }

@@ -79,8 +79,8 @@ static void take_sample(struct promote_progress *progress, const struct promote_
     }
 }
 
-static void add_figures_by_bytes(struct promote_decision *decision, const struct promote_progress *progress,
-                                 const struct promote_facts *facts)
+static void add_estimates_by_bytes(struct promote_decision *decision, const struct promote_progress *progress,
+                                   const struct promote_facts *facts)
 {
     int64_t all = facts->leader_db_bytes, done = progress->most_disk_bytes;
     int64_t grown = done - progress->start_disk_bytes, took_ms = facts->now_ms - progress->disk_at_ms;
@@ -98,8 +98,8 @@ static void add_figures_by_bytes(struct promote_decision *decision, const struct
 }
 
 /* Reports the last observed values. There is no ETA unless this poll succeeded. */
-static void add_figures(struct promote_decision *decision, const struct promote_progress *progress,
-                        const struct promote_facts *facts)
+static void add_estimates(struct promote_decision *decision, const struct promote_progress *progress,
+                          const struct promote_facts *facts)
 {
     uint64_t committed = progress->last_committed, applied = progress->last_applied;
     uint64_t to_go = committed > applied ? committed - applied : 0;
@@ -108,7 +108,7 @@ static void add_figures(struct promote_decision *decision, const struct promote_
     decision->idle_ms = facts->now_ms - progress->last_progress_at_ms;
     decision->is_stalled = decision->idle_ms >= PROMOTE_STALLED_AFTER_MS;
     if (!progress->has_start) {
-        add_figures_by_bytes(decision, progress, facts);
+        add_estimates_by_bytes(decision, progress, facts);
         return;
     }
     decision->is_measured = true;
@@ -158,6 +158,6 @@ struct promote_decision promote_decide(struct promote_progress *progress, const 
         remember_progress(progress, facts);
     decision = decide_as_learner(progress, facts);
     if (progress->has_begun)
-        add_figures(&decision, progress, facts);
+        add_estimates(&decision, progress, facts);
     return decision;
 }

@@ -3,7 +3,7 @@
 #include "usher/core/sidecar/quorum.h"
 
 /* etcd's dial times out after a second plus an election timeout, which should be ten round trips. */
-enum { DIAL_MS = 1500, ELECTION_WAYS = 10 };
+enum { DIAL_MS = 1500, ELECTION_ROUND_TRIPS = 10 };
 
 size_t reached_needed(size_t other_voters) { return quorum_size(other_voters + 1) - 1; }
 
@@ -22,7 +22,7 @@ static struct reached_up follow(const struct reached_watch *watch, const struct 
 /* True if the voter's own connection has outlasted a handshake, or its gauge has outlasted any pending dial. */
 static bool reaches(const struct reached_facts *facts, const struct reached_voter *voter, const struct reached_up *up)
 {
-    int64_t hangs_ms = DIAL_MS + ELECTION_WAYS * up->way_ms, steady_ms = REACHED_STEADY_MS;
+    int64_t hangs_ms = DIAL_MS + ELECTION_ROUND_TRIPS * up->way_ms, steady_ms = REACHED_STEADY_MS;
     int64_t handshake_ms = facts->is_plain ? 1 : REACHED_STEADY_MS + up->way_ms;
 
     if (voter->held_ms >= handshake_ms)

@@ -2,7 +2,7 @@
 
 #include "usher/core/sidecar/leave_proof.h"
 
-enum { SPARING_VOTERS = 3 }; /* with fewer voters, none can stop without losing the quorum */
+enum { FAULT_TOLERANT_VOTERS = 3 }; /* with fewer voters, none can stop without losing the quorum */
 
 /* True if our etcd is about to stop, and waits for us first. A signal reaches etcd at the same time, an admin command
  * does not stop etcd, and an HTTP request could come from any host. */
@@ -34,7 +34,7 @@ static bool goes_first(const struct restart_facts *facts, const struct other_pod
 
 /* A member that goes first counts as down until it is back. Any other terminating member may have been released before
  * it saw our termination. After RESTART_MOMENT_MS it is either down, or waiting for us. */
-static bool is_missed(const struct restart_facts *facts, size_t index)
+static bool counts_as_down(const struct restart_facts *facts, size_t index)
 {
     const struct other_pod *pod = &facts->others[index];
 
@@ -47,7 +47,7 @@ static bool is_missed(const struct restart_facts *facts, size_t index)
 
 /* This is all that a pod can see of the deletion of its namespace: Kubernetes 1.33 and later delete the pods first, and
  * keep the StatefulSet and the Role until they are gone. */
-static bool all_pods_of_our_set_end(const struct restart_facts *facts)
+static bool all_our_pods_terminate(const struct restart_facts *facts)
 {
     const struct leave_facts *leave = facts->leave;
     const struct member_list *list = &leave->view->list;
@@ -63,7 +63,7 @@ static bool all_pods_of_our_set_end(const struct restart_facts *facts)
 }
 
 /* Can this voter come back while our pod still exists? The length of its absence alone does not speak against that. */
-static bool can_come(const struct restart_facts *facts, size_t index)
+static bool can_return(const struct restart_facts *facts, size_t index)
 {
     const struct other_pod *pod = &facts->others[index];
 
@@ -72,7 +72,7 @@ static bool can_come(const struct restart_facts *facts, size_t index)
     if (pod->set_order == 0 && is_ordered(facts) && pod->ordinal > facts->leave->ordinal)
         return false;
     return pod->answer != API_NOT_FOUND || pod->gone_for_ms < RESTART_GONE_MS ||
-           (!facts->is_orphaned && !all_pods_of_our_set_end(facts));
+           (!facts->is_orphaned && !all_our_pods_terminate(facts));
 }
 
 /* A learner that is down may be starting, or receiving a snapshot. */
@@ -80,10 +80,10 @@ static bool will_be_promoted(const struct restart_facts *facts, size_t index)
 {
     const struct leave_facts *leave = facts->leave;
     const struct member *member = &leave->view->list.members[index];
-    const struct seat_book book = leave_seat_book(leave);
+    const struct seat_book owners = leave_seat_book(leave);
 
-    return member->is_learner && !member_id_equals(member->id, leave->ours) && can_come(facts, index) &&
-           !seat_is_left(&book, member, NULL);
+    return member->is_learner && !member_id_equals(member->id, leave->ours) && can_return(facts, index) &&
+           !seat_is_left(&owners, member, NULL);
 }
 
 static size_t count_coming_learners(const struct restart_facts *facts)
@@ -101,7 +101,7 @@ bool restart_awaits_replacement(const struct restart_facts *facts)
 {
     const struct leave_facts *leave = facts->leave;
     bool is_scaled_down = !leave->has_other_sites && leave->set != NULL && leave->set->answer == API_FOUND &&
-                          leave->set->replicas < SPARING_VOTERS;
+                          leave->set->replicas < FAULT_TOLERANT_VOTERS;
 
     return facts->has_lost_third_voter && !is_scaled_down && count_coming_learners(facts) == 0;
 }
@@ -111,14 +111,14 @@ bool restart_waits_for(const struct restart_facts *facts, size_t index)
     const struct member_list *list = &facts->leave->view->list;
 
     if (list->members[index].is_learner)
-        return will_be_promoted(facts, index) && member_list_voter_count(list) < SPARING_VOTERS;
-    return is_missed(facts, index) && can_come(facts, index);
+        return will_be_promoted(facts, index) && member_list_voter_count(list) < FAULT_TOLERANT_VOTERS;
+    return counts_as_down(facts, index) && can_return(facts, index);
 }
 
 /* Ranks a candidate for leader; lower is better. A rolling update runs from the highest ordinal down, so higher
  * ordinals than ours are done, and of the rest the lowest restarts last. Members of other sets rank last: they may be
  * far away, and nothing would transfer the leadership back. */
-static int64_t turn_of(const struct leave_facts *leave, const struct member *member)
+static int64_t restart_rank(const struct leave_facts *leave, const struct member *member)
 {
     enum { YET_TO_BE_ROLLED = 1 << 30 };
     bool is_recorded = leave->record != NULL && leave->record->state == RECORD_CLUSTER;
@@ -143,7 +143,7 @@ static bool can_lead(const struct restart_facts *facts, size_t index)
 static bool is_better(const struct leave_facts *leave, const struct member *a, const struct member *b)
 {
     size_t rank_a = leave_preference_rank(leave, a), rank_b = leave_preference_rank(leave, b);
-    return rank_a != rank_b ? rank_a < rank_b : turn_of(leave, a) < turn_of(leave, b);
+    return rank_a != rank_b ? rank_a < rank_b : restart_rank(leave, a) < restart_rank(leave, b);
 }
 
 static struct member_id choose_leader(const struct restart_facts *facts)
@@ -157,7 +157,7 @@ static struct member_id choose_leader(const struct restart_facts *facts)
     return best == NULL ? (struct member_id){0} : best->id;
 }
 
-static struct restart_decision hand_over(const struct restart_facts *facts)
+static struct restart_decision transfer_leader(const struct restart_facts *facts)
 {
     struct member_id next = choose_leader(facts);
 
@@ -184,15 +184,15 @@ static struct restart_decision judge_voters(const struct restart_facts *facts)
         return (struct restart_decision){0};
     hold.left = back = hold.voters - 1;
     for (size_t i = 0; i < list->count; i++) {
-        if (list->members[i].is_learner || !is_missed(facts, i))
+        if (list->members[i].is_learner || !counts_as_down(facts, i))
             continue;
         hold.left--;
-        back -= can_come(facts, i) ? 0 : 1;
+        back -= can_return(facts, i) ? 0 : 1;
         if (facts->health.is_healthy[i])
             hold.reason = REASON_RESTART_TURN;
     }
     if (hold.left >= quorum_size(hold.voters))
-        return hand_over(facts);
+        return transfer_leader(facts);
     if (!facts->has_api || (back < quorum_size(hold.voters) && back + learners < quorum_size(hold.voters + learners)))
         return (struct restart_decision){0};
     return hold;

@@ -4,7 +4,7 @@
 
 #include "usher/core/operate/snapshot_decision.h"
 
-enum { STANDS_STILL_MS = 10 * 1000, DOUBLINGS_MAX = 16 };
+enum { BLOCKED_MS = 10 * 1000, DOUBLINGS_MAX = 16 };
 
 static bool is_credible(const struct taken_snapshot *snapshot, int64_t every_ms, int64_t now_s)
 {
@@ -16,11 +16,11 @@ bool schedule_is_due(const struct taken_snapshot *last, int64_t every_ms, int64_
     return !is_credible(last, every_ms, now_s) || (now_s - last->at_s) * 1000 >= every_ms;
 }
 
-bool schedule_is_news(const struct taken_snapshot *told, const struct taken_snapshot *known, struct cluster_id ours,
+bool schedule_is_news(const struct taken_snapshot *reported, const struct taken_snapshot *known, struct cluster_id ours,
                       int64_t every_ms, int64_t now_s)
 {
-    return is_credible(told, every_ms, now_s) && !cluster_id_differs(told->cluster, ours) &&
-           (!is_credible(known, every_ms, now_s) || told->at_s > known->at_s);
+    return is_credible(reported, every_ms, now_s) && !cluster_id_differs(reported->cluster, ours) &&
+           (!is_credible(known, every_ms, now_s) || reported->at_s > known->at_s);
 }
 
 /* What follows "s3://", "file:/" or "file:///", in either case. */
@@ -52,7 +52,7 @@ bool schedule_is_of_our_set(const struct set_record *record_or_null, struct memb
 
 static int64_t part_of(int64_t every_ms) { return every_ms / SCHEDULE_PARTS; }
 
-static bool stands_before_us(const struct leave_facts *cluster, const struct member *member)
+static bool precedes_us(const struct leave_facts *cluster, const struct member *member)
 {
     if (member->is_learner || member_id_equals(member->id, cluster->ours) ||
         member_id_equals(member->id, cluster->leader) ||
@@ -63,9 +63,9 @@ static bool stands_before_us(const struct leave_facts *cluster, const struct mem
 
 /* Returns the head start that this member has over us. An unresponsive member gets a short one, because it may be alive
  * and only its client URL unreachable from here. Otherwise all members would start at once. */
-static int64_t gets_ms(const struct leave_facts *cluster, const struct member *member, int64_t every_ms)
+static int64_t head_start_ms(const struct leave_facts *cluster, const struct member *member, int64_t every_ms)
 {
-    if (!stands_before_us(cluster, member))
+    if (!precedes_us(cluster, member))
         return 0;
     if (snapshot_is_fit(cluster, member))
         return part_of(every_ms);
@@ -73,7 +73,7 @@ static int64_t gets_ms(const struct leave_facts *cluster, const struct member *m
 }
 
 /* Exponential backoff, capped at the snapshot interval. */
-static int64_t pause_ms(int64_t every_ms, unsigned failures)
+static int64_t backoff_ms(int64_t every_ms, unsigned failures)
 {
     int64_t first_ms = part_of(every_ms) < SCHEDULE_RETRY_MS ? part_of(every_ms) : SCHEDULE_RETRY_MS;
     int64_t pause = first_ms << (failures - 1 < DOUBLINGS_MAX ? failures - 1 : DOUBLINGS_MAX);
@@ -84,10 +84,10 @@ static int64_t pause_ms(int64_t every_ms, unsigned failures)
 /* Caps the wait, because the situation may change: a member ahead of us fails, or the learner is promoted. */
 static struct schedule_decision wait_for(int64_t left_ms, int64_t every_ms, enum reason reason)
 {
-    int64_t look_ms = part_of(every_ms) < SCHEDULE_LOOK_MS ? part_of(every_ms) : SCHEDULE_LOOK_MS;
+    int64_t poll_ms = part_of(every_ms) < SCHEDULE_LOOK_MS ? part_of(every_ms) : SCHEDULE_LOOK_MS;
 
     return (struct schedule_decision){
-        .action = SCHEDULE_WAIT, .reason = reason, .again_in_ms = left_ms < look_ms ? left_ms : look_ms};
+        .action = SCHEDULE_WAIT, .reason = reason, .again_in_ms = left_ms < poll_ms ? left_ms : poll_ms};
 }
 
 struct schedule_decision schedule_decide(const struct schedule_facts *facts)
@@ -100,16 +100,16 @@ struct schedule_decision schedule_decide(const struct schedule_facts *facts)
     if (ours == NULL || !snapshot_is_fit(cluster, ours))
         return wait_for(facts->every_ms, facts->every_ms, REASON_SCHEDULE_NOT_FIT);
     for (size_t i = 0; i < list->count; i++)
-        begins_ms += facts->stores_elsewhere[i] ? 0 : gets_ms(cluster, &list->members[i], facts->every_ms);
+        begins_ms += facts->stores_elsewhere[i] ? 0 : head_start_ms(cluster, &list->members[i], facts->every_ms);
     begins_ms += member_list_learner_count(list) > 0 ? part_of(facts->every_ms) : 0;
     if (facts->due_for_ms < begins_ms)
         return wait_for(begins_ms - facts->due_for_ms, facts->every_ms, REASON_SCHEDULE_OTHERS);
     if (facts->another_takes)
         return wait_for(facts->every_ms, facts->every_ms, REASON_SCHEDULE_OTHERS);
-    if (facts->failures > 0 && facts->since_failure_ms < pause_ms(facts->every_ms, facts->failures))
-        return wait_for(pause_ms(facts->every_ms, facts->failures) - facts->since_failure_ms, facts->every_ms,
+    if (facts->failures > 0 && facts->since_failure_ms < backoff_ms(facts->every_ms, facts->failures))
+        return wait_for(backoff_ms(facts->every_ms, facts->failures) - facts->since_failure_ms, facts->every_ms,
                         REASON_SCHEDULE_FAILED);
     return (struct schedule_decision){.action = SCHEDULE_TAKE, .reason = REASON_SCHEDULE_OURS};
 }
 
-bool schedule_must_let_go(int64_t since_quorum_read_ms) { return since_quorum_read_ms >= STANDS_STILL_MS; }
+bool schedule_must_let_go(int64_t since_quorum_read_ms) { return since_quorum_read_ms >= BLOCKED_MS; }

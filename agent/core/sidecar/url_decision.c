@@ -25,7 +25,7 @@ bool url_entry_is_stale(const struct url_facts *facts)
 }
 
 /* Ignores the scheme: http://a:2380 and https://a:2380 are the same port, which serves only one of them. */
-static bool is_same_place(const char *a, const char *b)
+static bool is_same_address(const char *a, const char *b)
 {
     const char *host_a = strstr(a, "://"), *host_b = strstr(b, "://");
     return host_a != NULL && host_b != NULL && url_equals(host_a, host_b);
@@ -40,7 +40,7 @@ bool url_scheme_is_stale(const struct url_facts *facts)
     for (size_t i = 0; i < ours->peer_urls.count; i++) {
         bool is_ours = false;
         for (size_t k = 0; k < facts->peer_urls->count; k++)
-            is_ours |= is_same_place(ours->peer_urls.url[i], facts->peer_urls->url[k]);
+            is_ours |= is_same_address(ours->peer_urls.url[i], facts->peer_urls->url[k]);
         if (!is_ours)
             return false;
     }
@@ -63,7 +63,7 @@ static bool former_url_works(const struct url_facts *facts, const struct member 
     for (size_t i = 0; i < ours->peer_urls.count; i++) {
         bool is_replaced = is_local(ours->peer_urls.url[i]);
         for (size_t k = 0; k < facts->peer_urls->count; k++)
-            is_replaced |= is_same_place(ours->peer_urls.url[i], facts->peer_urls->url[k]);
+            is_replaced |= is_same_address(ours->peer_urls.url[i], facts->peer_urls->url[k]);
         if (!is_replaced && facts->former_reach[i] == REACH_ACCEPTS)
             return true;
     }
@@ -72,7 +72,7 @@ static bool former_url_works(const struct url_facts *facts, const struct member 
 
 /* If the peers cannot reach our new URL, they must keep the quorum without us. With two voters or fewer that is never
  * possible, so waiting would not help. */
-static bool others_carry(const struct url_facts *facts)
+static bool others_keep_quorum(const struct url_facts *facts)
 {
     const struct member_list *list = &facts->view->list;
     size_t voters = member_list_voter_count(list), healthy = 0;
@@ -112,7 +112,7 @@ bool url_respell(const char *url, char out_url[URL_BYTES])
 }
 
 /* True if the member is healthy, and on a different host than our URLs, for example after two volumes were swapped. */
-static bool lives_elsewhere(const struct url_facts *facts, const struct member *member)
+static bool runs_elsewhere(const struct url_facts *facts, const struct member *member)
 {
     bool is_healthy = false;
 
@@ -131,13 +131,13 @@ struct url_decision url_decide(const struct url_facts *facts)
     if (!url_entry_is_stale(facts))
         return (struct url_decision){0};
     holder = member_list_find_by_peer_url(&facts->view->list, facts->peer_urls);
-    if ((holder != NULL || facts->holder.is_held) && (holder == NULL || !lives_elsewhere(facts, holder)))
+    if ((holder != NULL || facts->holder.is_held) && (holder == NULL || !runs_elsewhere(facts, holder)))
         return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_TAKEN};
     for (size_t i = 0; i < facts->peer_urls->count; i++)
         if (facts->reach[i] != REACH_ACCEPTS)
             return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_UNREACHABLE};
     /* If the old URL does not work either, the update cannot make things worse. */
-    if (former_url_works(facts, ours) && !others_carry(facts))
+    if (former_url_works(facts, ours) && !others_keep_quorum(facts))
         return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_WAITS};
     return (struct url_decision){
         .action = URL_UPDATE, .reason = REASON_URL_CORRECTED, .needs_other_spelling = holder != NULL};

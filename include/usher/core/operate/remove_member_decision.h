@@ -25,9 +25,10 @@ bool retire_is_ours(const struct retire_facts *facts, size_t index);
  * member that was not named individually must be proven not to be ours. */
 enum reason retire_objection(const struct retire_facts *facts, size_t index);
 
-/* Returns the next step for those of `whom` that are still listed, so an interrupted run can resume with the same IDs.
- * Uses only view, health, cluster, leader, record and preferences of `facts`. */
-struct order_decision retire_decide(const struct leave_facts *facts, const struct member_id *whom, size_t whom_count);
+/* Returns the next step for those of `targets` that are still listed, so an interrupted run can resume with the same
+ * IDs. Uses only view, health, cluster, leader, record and preferences of `facts`. */
+struct order_decision retire_decide(const struct leave_facts *facts, const struct member_id *targets,
+                                    size_t target_count);
 
 /* The number of voters after `target` is removed, and how many of them may then fail. */
 struct retire_rest {

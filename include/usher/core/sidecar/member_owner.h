@@ -21,24 +21,24 @@ struct seat_book {
 /* True if the member belongs to our set. Either the record has its ID, or its peer URL differs from ours only in the
  * ordinal. In that case the record must name the ordinal, or the host name must be local to our Kubernetes cluster
  * (etcd-3.etcd.space.svc). The URL is the only trace of a pod that came and went while the API was unavailable. */
-bool seat_is_ours(const struct seat_book *book, const struct member *member);
+bool seat_is_ours(const struct seat_book *owners, const struct member *member);
 
 /* Like seat_is_ours(), but also true for any peer URL that differs from ours only in the ordinal. In a shared DNS zone,
  * such a member may belong to another set. */
-bool seat_may_be_ours(const struct seat_book *book, const struct member *member);
+bool seat_may_be_ours(const struct seat_book *owners, const struct member *member);
 
 /* Returns the ordinal in the member's peer URL if the rest of the URL equals ours, otherwise -1. */
-int64_t seat_ordinal_by_name(const struct seat_book *book, const struct member *member);
+int64_t seat_ordinal_by_name(const struct seat_book *owners, const struct member *member);
 
 /* True if the member was scaled down: the StatefulSet wants none of the slots that the record assigns to it or, for an
  * unrecorded member, the ordinal in its cluster-local host name. A set that was scaled to 0 or deleted wants no slot.
  * False if anything is unknown. out_ordinal may be NULL. */
-bool seat_is_left(const struct seat_book *book, const struct member *member, int64_t *out_ordinal);
+bool seat_is_left(const struct seat_book *owners, const struct member *member, int64_t *out_ordinal);
 
 /* True if the member is not in the record, and its peer URL differs from ours only by an ordinal that the set does not
  * want. This is a hint for the operator, not a proof: if both sites of a migration share a DNS zone, the member may
  * belong to the other set. Writes *out_ordinal only if true. */
-bool seat_may_be_left(const struct seat_book *book, const struct member *member, int64_t *out_ordinal);
+bool seat_may_be_left(const struct seat_book *owners, const struct member *member, int64_t *out_ordinal);
 
 /* True if the StatefulSet is scaled to 0, being deleted, or gone. False if unknown. */
 bool stateful_set_ends(const struct stateful_set_facts *set);
@@ -76,7 +76,7 @@ struct missing_seats {
  * Voters that respond count as present. No number of replicas brings back a voter of another set, or one whose pod came
  * up with an empty volume. Returns false if the set wants enough voters, if scaling up would not help, or if that is
  * unknown. */
-bool seat_find_missing(const struct seat_book *book, const struct member_id *voters, const char (*peer_urls)[URL_BYTES],
-                       size_t voter_count, struct missing_seats *out);
+bool seat_find_missing(const struct seat_book *owners, const struct member_id *voters,
+                       const char (*peer_urls)[URL_BYTES], size_t voter_count, struct missing_seats *out);
 
 #endif

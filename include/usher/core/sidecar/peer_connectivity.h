@@ -41,7 +41,7 @@ void gauge_watch_reset(struct gauge_watch *watch);
 
 /* Selects every voter except `target`, at the address where it responded or else its first client URL. No address is
  * selected twice. */
-void gauge_choose(struct gauge_asked *asked, const struct cluster_view *view, struct member_id target);
+void gauge_choose(struct gauge_asked *sample, const struct cluster_view *view, struct member_id target);
 
 /* True if a read now would complete a pair: 2 to 6 s after the first read of the same target. */
 bool gauge_is_second(const struct gauge_watch *watch, struct member_id target, int64_t now_ms);
@@ -53,7 +53,7 @@ bool gauge_is_second(const struct gauge_watch *watch, struct member_id target, i
  * Every etcd version can leak the gauge, which then shows a dead member as connected forever: a joining member is
  * counted both as a remote and as a peer, in one of ten to twenty joins by snapshot. So the gauge is overridden if the
  * leader received nothing from the member for 2 s within one Raft term. */
-enum gauge_verdict gauge_judge(struct gauge_watch *watch, const struct gauge_asked *asked, size_t voters,
+enum gauge_verdict gauge_judge(struct gauge_watch *watch, const struct gauge_asked *sample, size_t voters,
                                struct member_id target, int64_t now_ms);
 
 /* True if an etcd is running as `target`: the leader received bytes from it in two consecutive pairs of reads. The

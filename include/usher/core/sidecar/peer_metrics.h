@@ -54,6 +54,6 @@ struct ear {
 bool ear_heard_nothing(const struct ear *before, uint64_t raft_term, struct member_id id,
                        const struct gauge_reading *reading);
 /* Stores the reading for the next round. */
-void ear_note(struct ear *ear, struct member_id id, const struct gauge_reading *reading);
+void ear_note(struct ear *counters, struct member_id id, const struct gauge_reading *reading);
 
 #endif

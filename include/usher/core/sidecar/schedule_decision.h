@@ -41,8 +41,8 @@ struct schedule_decision {
  * is not trusted, and a snapshot is due. */
 bool schedule_is_due(const struct taken_snapshot *last, int64_t every_ms, int64_t now_s);
 
-/* True if the reported snapshot `told` is of our cluster, has a credible time, and is newer than `known`. */
-bool schedule_is_news(const struct taken_snapshot *told, const struct taken_snapshot *known, struct cluster_id ours,
+/* True if the snapshot `reported` is of our cluster, has a credible time, and is newer than `known`. */
+bool schedule_is_news(const struct taken_snapshot *reported, const struct taken_snapshot *known, struct cluster_id ours,
                       int64_t every_ms, int64_t now_s);
 
 /* Is `snapshot` directly inside `folder`, a valid --snapshot-to as it was typed? Each destination keeps its own
