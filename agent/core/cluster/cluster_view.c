@@ -13,9 +13,9 @@ const struct endpoint_view *cluster_view_who_answers_as(const struct cluster_vie
 
 bool cluster_view_may_vote(const struct cluster_view *view, struct cluster_id cluster, const struct member *learner)
 {
-    const struct endpoint_view *own_word = cluster_view_who_answers_as(view, cluster, learner->id);
+    const struct endpoint_view *own_status = cluster_view_who_answers_as(view, cluster, learner->id);
 
-    return learner->is_learner && member_is_started(learner) && (own_word == NULL || !own_word->is_learner);
+    return learner->is_learner && member_is_started(learner) && (own_status == NULL || !own_status->is_learner);
 }
 
 bool cluster_view_anybody_lives(const struct cluster_view *view)

@@ -7,7 +7,7 @@ static const char file_flag[] = "config-file", prefix[] = "ETCD_";
 
 /* Defaults of etcd 3.4 to 3.7. */
 static const struct {
-    const char *name, *usual;
+    const char *name, *default_value;
 } flag_table[FLAGS] = {
     [FLAG_HEARTBEAT] = {"heartbeat-interval", "100"},
     [FLAG_ELECTION] = {"election-timeout", "1000"},
@@ -24,7 +24,7 @@ static const struct {
 };
 
 const char *etcd_flag_name(enum etcd_flag flag) { return flag_table[flag].name; }
-const char *etcd_flag_usual(enum etcd_flag flag) { return flag_table[flag].usual; }
+const char *etcd_flag_usual(enum etcd_flag flag) { return flag_table[flag].default_value; }
 
 void etcd_flags_take(struct etcd_flags *flags, const char *word, const char *next_or_null)
 {
@@ -49,7 +49,7 @@ void etcd_flags_take(struct etcd_flags *flags, const char *word, const char *nex
 
 /* Converts "ETCD_HEARTBEAT_INTERVAL=150" to "--heartbeat-interval=150", truncated to fit. Returns false if the variable
  * is not etcd's. */
-static bool make_word(const char *variable, char out[WORD_BYTES])
+static bool variable_to_flag(const char *variable, char out[WORD_BYTES])
 {
     size_t at = 2, rest;
 
@@ -70,7 +70,7 @@ void etcd_flags_take_variable(struct etcd_flags *flags, const char *variable)
 {
     char word[WORD_BYTES];
 
-    if (strlen(variable) < WORD_BYTES && make_word(variable, word))
+    if (strlen(variable) < WORD_BYTES && variable_to_flag(variable, word))
         etcd_flags_take(flags, word, NULL);
 }
 
@@ -108,7 +108,7 @@ bool etcd_variable_misleads(const char *variable)
 {
     char word[WORD_BYTES];
 
-    return make_word(variable, word) && etcd_flag_misleads(word, NULL);
+    return variable_to_flag(variable, word) && etcd_flag_misleads(word, NULL);
 }
 
 bool etcd_config_is_planned(const char *path, const char *plan_dir)
@@ -143,7 +143,7 @@ const char *etcd_flags_value(const struct etcd_flags *flags, enum etcd_flag flag
 {
     if (flags->has_file)
         return "";
-    return flags->value[flag][0] != '\0' || !flags->is_whole ? flags->value[flag] : flag_table[flag].usual;
+    return flags->value[flag][0] != '\0' || !flags->is_whole ? flags->value[flag] : flag_table[flag].default_value;
 }
 
 long long etcd_flags_number(const struct etcd_flags *flags, enum etcd_flag flag, long long otherwise)

@@ -11,12 +11,12 @@ static size_t length_without_slash(const char *url)
     return length > 0 && url[length - 1] == '/' ? length - 1 : length;
 }
 
-static char small(char c) { return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c; }
+static char to_lower(char c) { return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c; }
 
 static bool is_same(const char *a, const char *b, size_t length)
 {
     for (size_t i = 0; i < length; i++)
-        if (small(a[i]) != small(b[i]))
+        if (to_lower(a[i]) != to_lower(b[i]))
             return false;
     return true;
 }

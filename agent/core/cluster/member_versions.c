@@ -4,19 +4,19 @@
 
 enum versions_told member_versions(const struct cluster_view *view, struct version_range *out)
 {
-    enum versions_told told = VERSIONS_ALL_TOLD;
+    enum versions_told reported = VERSIONS_ALL_TOLD;
 
     *out = (struct version_range){0};
     for (size_t i = 0; i < view->list.count; i++) {
         const struct member *member = &view->list.members[i];
         if (member->version[0] != '\0')
             version_range_add(out, version_parse(member->version));
-        else if (member_is_started(member) && told != VERSIONS_UNKNOWN)
-            told = member->was_asked_version ? VERSIONS_SOME_TOLD : VERSIONS_UNKNOWN;
+        else if (member_is_started(member) && reported != VERSIONS_UNKNOWN)
+            reported = member->was_asked_version ? VERSIONS_SOME_TOLD : VERSIONS_UNKNOWN;
     }
-    if (told == VERSIONS_SOME_TOLD) /* an unresponsive member is at least as new as the cluster version */
+    if (reported == VERSIONS_SOME_TOLD) /* an unresponsive member is at least as new as the cluster version */
         version_range_add(out, version_parse(view->version));
-    return told;
+    return reported;
 }
 
 const struct member *member_versions_find(const struct cluster_view *view, struct etcd_version version)

@@ -4,7 +4,7 @@
 
 static uint64_t higher(uint64_t a, uint64_t b) { return a > b ? a : b; }
 
-static void copy_cut(char *out, size_t out_bytes, const char *text)
+static void copy_truncated(char *out, size_t out_bytes, const char *text)
 {
     size_t length = strnlen(text, out_bytes - 1);
 
@@ -126,8 +126,8 @@ static void claim(struct set_record *record)
 {
     const struct restore_request *request = &record->restore;
 
-    copy_cut(record->claim.slot, sizeof record->claim.slot,
-             restore_request_joins(request) ? "another-site" : request->slot);
+    copy_truncated(record->claim.slot, sizeof record->claim.slot,
+                   restore_request_joins(request) ? "another-site" : request->slot);
     memcpy(record->claim.nonce, request->id, sizeof record->claim.nonce);
     record->claim.time[0] = '\0';
     record->restore.state = REQUEST_STARTED;
@@ -175,11 +175,11 @@ bool set_record_withdraw_restore(struct set_record *record, const char *why)
     if (set_record_restore_phase(record) != RESTORE_PHASE_STOPPING)
         return false;
     record->restore.state = REQUEST_WITHDRAWN;
-    copy_cut(record->restore.why, sizeof record->restore.why, why);
+    copy_truncated(record->restore.why, sizeof record->restore.why, why);
     return true;
 }
 
-static bool give_up(struct set_record *record)
+static bool abandon_cluster(struct set_record *record)
 {
     if (record->state != RECORD_CLUSTER)
         return false;
@@ -193,7 +193,7 @@ bool set_record_begin_restore(struct set_record *record, uint64_t bump)
     struct restore_request *request = &record->restore;
 
     if (set_record_restore_phase(record) != RESTORE_PHASE_STOPPING || restore_request_joins(request) ||
-        !give_up(record))
+        !abandon_cluster(record))
         return false;
     request->min_revision = higher(request->min_revision, restore_request_highest_stopped(request) + bump);
     claim(record);
@@ -217,7 +217,7 @@ static void remember_after_join(struct set_record *record, const char *address)
     const struct restore_request *request = &record->restore;
 
     record->endpoint_count = 1;
-    copy_cut(record->endpoints[0], sizeof record->endpoints[0], address);
+    copy_truncated(record->endpoints[0], sizeof record->endpoints[0], address);
     for (size_t i = 0; i < request->old_endpoint_count && record->endpoint_count < REMEMBERED_MAX; i++)
         if (!url_equals(request->old_endpoints[i], address))
             memcpy(record->endpoints[record->endpoint_count++], request->old_endpoints[i], URL_BYTES);
@@ -227,7 +227,8 @@ bool set_record_join_restored(struct set_record *record, struct cluster_id resto
                               uint64_t min_revision)
 {
     if (set_record_restore_phase(record) != RESTORE_PHASE_STOPPING || !restore_request_joins(&record->restore) ||
-        !cluster_id_differs(restored, record->cluster) || set_record_forgot(record, restored) || !give_up(record))
+        !cluster_id_differs(restored, record->cluster) || set_record_forgot(record, restored) ||
+        !abandon_cluster(record))
         return false;
     record->cluster = restored;
     record->has_others = true;
@@ -245,7 +246,7 @@ bool set_record_begin_permitted_restore(struct set_record *record, uint64_t high
         return false;
     record->restore =
         (struct restore_request){.state = REQUEST_STARTED, .replaces = record->cluster, .min_revision = highest + bump};
-    return give_up(record);
+    return abandon_cluster(record);
 }
 
 bool set_record_note_revision(struct set_record *record, uint64_t revision, uint64_t bump)

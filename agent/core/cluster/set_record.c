@@ -190,7 +190,7 @@ static bool adopt_slot(struct set_record *record, const char *slot_name, struct 
 
 /* IDs are never reused, so an unlisted member has left for good. A member that was added just after the list was read
  * corrects its own slot, as ours does. */
-static bool note_who_left(struct set_record *record, const char *our_slot, const struct member_list *list)
+static bool note_departures(struct set_record *record, const char *our_slot, const struct member_list *list)
 {
     bool is_changed = false;
 
@@ -258,7 +258,7 @@ static bool drop_permits(struct set_record *record, enum permit_kind kind, struc
 bool set_record_adopt(struct set_record *record, struct cluster_id cluster, const char *slot_name, struct member_id id,
                       const struct member_list *list_or_null)
 {
-    bool is_told = list_or_null != NULL && list_or_null->count > 0, is_changed = false;
+    bool has_list = list_or_null != NULL && list_or_null->count > 0, is_changed = false;
 
     if (!cluster_id_is_known(cluster) || cluster_id_differs(record->cluster, cluster) ||
         set_record_forgot(record, cluster))
@@ -272,12 +272,12 @@ bool set_record_adopt(struct set_record *record, struct cluster_id cluster, cons
     is_changed |= record->has_moved_away;
     record->has_moved_away = false;
     is_changed |= drop_permits(record, PERMIT_FORGET, cluster);
-    if (is_told) { /* the list proves a quorum; without one, the restore may still be needed */
+    if (has_list) { /* the list proves a quorum; without one, the restore may still be needed */
         is_changed |= drop_permits(record, PERMIT_RESTORE, cluster);
-        is_changed |= note_who_left(record, slot_name, list_or_null);
+        is_changed |= note_departures(record, slot_name, list_or_null);
     }
     is_changed |= adopt_slot(record, slot_name, id);
-    if (is_told) {
+    if (has_list) {
         is_changed |= note_others(record, list_or_null);
         is_changed |= adopt_endpoints(record, list_or_null);
     }

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-enum { MAJOR = 3, NUMBER_MAX = 1000, LANGUAGE_MINOR = 6 };
+enum { MAJOR = 3, NUMBER_MAX = 1000, V3_MEMBERSHIP_MINOR = 6 };
 
 static bool number(const char **at, unsigned *out)
 {
@@ -16,7 +16,7 @@ static bool number(const char **at, unsigned *out)
 }
 
 /* In an image reference, skips the name before the last colon, and ignores the digest. */
-static const char *where_it_begins(const char *text)
+static const char *version_start(const char *text)
 {
     const char *begin = text;
 
@@ -31,7 +31,7 @@ static const char *where_it_begins(const char *text)
 struct etcd_version version_parse(const char *text)
 {
     struct etcd_version version = {0};
-    const char *at = where_it_begins(text);
+    const char *at = version_start(text);
     unsigned patch;
 
     if (!number(&at, &version.major) || version.major != MAJOR || *at++ != '.' || !number(&at, &version.minor))
@@ -48,7 +48,7 @@ bool version_is_known(struct etcd_version version) { return version.major != 0; 
 
 /* The first patch release with each feature, per minor version from 3.2, which also stands for older ones. */
 enum { FIRST_MINOR = 2, MINORS = 6, NEVER = NUMBER_MAX };
-static const unsigned skills[][MINORS] = {
+static const unsigned first_patch[][MINORS] = {
     [ETCD_MOVES_LEADER] = {NEVER, 0, 0, 0, 0, 0},
     [ETCD_HASHES_KEYS] = {NEVER, 0, 0, 0, 0, 0},
     [ETCD_HAS_LEARNERS] = {NEVER, NEVER, 0, 0, 0, 0},
@@ -65,13 +65,13 @@ static const unsigned skills[][MINORS] = {
     [ETCD_READS_ALIKE] = {NEVER, NEVER, NEVER, NEVER, NEVER, 0},
 };
 
-bool etcd_has(struct etcd_version version, enum etcd_skill skill)
+bool etcd_has(struct etcd_version version, enum etcd_skill feature)
 {
     unsigned column = version.minor < FIRST_MINOR ? 0 : version.minor - FIRST_MINOR, first;
 
     if (!version_is_known(version))
         return false;
-    first = skills[skill][column < MINORS ? column : MINORS - 1];
+    first = first_patch[feature][column < MINORS ? column : MINORS - 1];
     return first != NEVER && (version.patch_and_one == VERSION_PATCH_UNKNOWN || version.patch_and_one > first);
 }
 
@@ -136,8 +136,8 @@ enum version_conflict version_judge_join(struct etcd_version ours, const struct 
         return VERSION_TOO_OLD;
     if (ours.minor > members->lowest.minor + 1)
         return VERSION_TOO_NEW;
-    if ((ours.minor >= LANGUAGE_MINOR && !etcd_has(members->lowest, ETCD_TELLS_ROLES)) ||
-        (members->highest.minor >= LANGUAGE_MINOR && !etcd_has(ours, ETCD_TELLS_ROLES)))
+    if ((ours.minor >= V3_MEMBERSHIP_MINOR && !etcd_has(members->lowest, ETCD_TELLS_ROLES)) ||
+        (members->highest.minor >= V3_MEMBERSHIP_MINOR && !etcd_has(ours, ETCD_TELLS_ROLES)))
         return VERSION_NEEDS_PATCH;
     return VERSION_CONFLICT_NONE;
 }

@@ -9,7 +9,7 @@ static struct join_decision wait_here(enum reason reason) { return join_wait(rea
 
 /* False only if every endpoint is certainly unreachable. An endpoint whose query did not finish, or that rejects us
  * (TLS, authentication, a web server), may be a member. */
-static bool somebody_may_live(const struct cluster_view *view)
+static bool any_endpoint_may_run(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
         if (view->endpoints[i].state != ENDPOINT_UNREACHABLE)
@@ -19,7 +19,7 @@ static bool somebody_may_live(const struct cluster_view *view)
 
 /* A timeout does not prove absence: the network may be partitioned, or the machine off. Only a refused connection or a
  * nonexistent name does. */
-static bool somebody_is_silent(const struct cluster_view *view)
+static bool any_endpoint_is_silent(const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
         if (view->endpoints[i].reach != REACH_REFUSED && view->endpoints[i].reach != REACH_NO_NAME)
@@ -29,7 +29,7 @@ static bool somebody_is_silent(const struct cluster_view *view)
 
 /* The bootstrap member does not depend on start order. It is the pod with the first desired ordinal or, on machines,
  * the first in --endpoints. once:NAME selects it by name; if several have that name, again the first. */
-static bool another_founds(const struct join_facts *facts)
+static bool another_slot_bootstraps(const struct join_facts *facts)
 {
     const struct join_settings *settings = &facts->settings;
 
@@ -64,17 +64,17 @@ static enum reason outside_objection(const struct join_facts *facts)
     }
     if (facts->has_api && facts->set.answer != API_NOT_FOUND)
         return REASON_SET_NOT_KNOWN;
-    return somebody_is_silent(facts->view) ? REASON_SILENT_ENDPOINTS : REASON_UNKNOWN;
+    return any_endpoint_is_silent(facts->view) ? REASON_SILENT_ENDPOINTS : REASON_UNKNOWN;
 }
 
-/* The permit is suggested only if `is_sure`, which means that it cannot lose data. A permit that an operator has given
+/* The permit is suggested only if `is_safe`, which means that it cannot lose data. A permit that an operator has given
  * applies in any case (join_permits.c). */
-static struct join_decision forget_or_wait(enum reason reason, uint64_t id, const char *nonce, bool is_sure)
+static struct join_decision forget_or_wait(enum reason reason, uint64_t id, const char *nonce, bool is_safe)
 {
     struct join_decision decision = wait_here(reason);
 
-    if (is_sure)
-        decision = join_with_help(decision, PERMIT_FORGET, id, nonce);
+    if (is_safe)
+        decision = join_suggest_permit(decision, PERMIT_FORGET, id, nonce);
     decision.cluster.value = id;
     return decision;
 }
@@ -117,7 +117,7 @@ static enum reason volume_objection(const struct join_facts *facts)
 }
 
 /* Returns true if the record is empty, or claimed by this volume. Otherwise stores a WAIT in *out. */
-static bool record_lets_us_found(const struct join_facts *facts, struct join_decision *out)
+static bool record_allows_bootstrap(const struct join_facts *facts, struct join_decision *out)
 {
     const struct set_record *record = facts->record;
     enum record_state state = record == NULL ? RECORD_UNKNOWN : record->state;
@@ -140,15 +140,15 @@ static bool record_lets_us_found(const struct join_facts *facts, struct join_dec
 
 bool founding_may_claim(const struct join_facts *facts)
 {
-    bool may_found = facts->settings.bootstrap == BOOTSTRAP_RECORD || facts->settings.bootstrap == BOOTSTRAP_ONCE;
+    bool may_bootstrap = facts->settings.bootstrap == BOOTSTRAP_RECORD || facts->settings.bootstrap == BOOTSTRAP_ONCE;
     bool is_free = facts->record != NULL && (facts->record->state == RECORD_EMPTY || holds_our_claim(facts));
 
-    return may_found && is_free && !another_founds(facts);
+    return may_bootstrap && is_free && !another_slot_bootstraps(facts);
 }
 
 /* All other checks allow the bootstrap. A cluster that is meant to start from a snapshot is never bootstrapped empty,
  * even by a sidecar that has fewer settings than init. */
-static struct join_decision found_now(const struct join_facts *facts)
+static struct join_decision bootstrap_now(const struct join_facts *facts)
 {
     if (!facts->settings.restores && facts->plan_restores)
         return join_act(JOIN_KEEP, REASON_FOUNDING_PLANNED);
@@ -169,25 +169,25 @@ static struct join_decision found_now(const struct join_facts *facts)
     return wait_here(REASON_SNAPSHOT_COMES);
 }
 
-static struct join_decision found(const struct join_facts *facts)
+static struct join_decision try_bootstrap(const struct join_facts *facts)
 {
     enum reason objection = REASON_UNKNOWN;
     struct join_decision decision;
 
-    if (!record_lets_us_found(facts, &decision))
+    if (!record_allows_bootstrap(facts, &decision))
         return decision;
-    if (!holds_our_claim(facts) && another_founds(facts)) /* up to 0.1 any pod could claim; the claim wins */
+    if (!holds_our_claim(facts) && another_slot_bootstraps(facts)) /* up to 0.1 any pod could claim; the claim wins */
         objection = REASON_NOT_THE_ONE;
     if (objection == REASON_UNKNOWN)
         objection = volume_objection(facts);
     if (objection == REASON_UNKNOWN)
         objection = outside_objection(facts);
-    return objection != REASON_UNKNOWN ? wait_here(objection) : found_now(facts);
+    return objection != REASON_UNKNOWN ? wait_here(objection) : bootstrap_now(facts);
 }
 
 /* The sidecar may have fewer settings than init (no --bootstrap). It keeps a bootstrap that init planned, unless there
  * is evidence against it. */
-static bool founding_is_planned(const struct join_facts *facts)
+static bool bootstrap_is_planned(const struct join_facts *facts)
 {
     const struct set_record *record = facts->record;
     bool record_agrees = record == NULL || record->state == RECORD_NOT_CONFIGURED ||
@@ -210,18 +210,18 @@ static bool record_lacks_cluster(const struct set_record *record)
 
 struct join_decision founding_decide(const struct join_facts *facts)
 {
-    if (join_live(facts) != LIVE_UNREACHABLE || facts->wal.state != WAL_NONE)
+    if (join_cluster_state(facts) != LIVE_UNREACHABLE || facts->wal.state != WAL_NONE)
         return wait_here(REASON_FACTS_INCOMPLETE);
-    if (somebody_may_live(facts->view))
+    if (any_endpoint_may_run(facts->view))
         return wait_here(REASON_SOMETHING_ANSWERS);
     if (cluster_id_is_known(facts->settings.expected_cluster)) /* the operator says that it already exists */
         return wait_here(REASON_WAIT_FOR_CLUSTER);
     if (record_lacks_cluster(facts->record) && facts->settings.bootstrap != BOOTSTRAP_NEVER)
         return wait_here(REASON_RECORD_LACKS_CLUSTER);
     if (facts->settings.bootstrap == BOOTSTRAP_RECORD || facts->settings.bootstrap == BOOTSTRAP_ONCE)
-        return found(facts);
+        return try_bootstrap(facts);
     if (facts->record != NULL && facts->record->state == RECORD_CLUSTER)
         return wait_for_recorded(facts);
-    return founding_is_planned(facts) ? join_act(JOIN_KEEP, REASON_FOUNDING_PLANNED)
-                                      : wait_here(REASON_WAIT_FOR_CLUSTER);
+    return bootstrap_is_planned(facts) ? join_act(JOIN_KEEP, REASON_FOUNDING_PLANNED)
+                                       : wait_here(REASON_WAIT_FOR_CLUSTER);
 }

@@ -3,9 +3,9 @@
 #include "join_versions.h"
 
 /* Our etcd is down, and a quorum responds without it. */
-static bool others_can_spare_it(const struct join_facts *facts)
+static bool others_have_quorum(const struct join_facts *facts)
 {
-    return join_live(facts) == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, facts->wal.cluster) &&
+    return join_cluster_state(facts) == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, facts->wal.cluster) &&
            member_list_find(&facts->view->list, facts->wal.member) != NULL;
 }
 
@@ -14,7 +14,7 @@ static bool others_can_spare_it(const struct join_facts *facts)
 static bool is_ours_to_judge(const struct join_facts *facts)
 {
     return facts->etcd_lives_here == TRI_NO && facts->wal.state == WAL_IDS &&
-           (facts->view == NULL || !join_copy_answers(facts));
+           (facts->view == NULL || !join_copy_responds(facts));
 }
 
 struct join_decision damage_decide(const struct join_facts *facts, enum data_health health)
@@ -23,20 +23,20 @@ struct join_decision damage_decide(const struct join_facts *facts, enum data_hea
 
     if (!is_ours_to_judge(facts))
         return (struct join_decision){0};
-    if (!others_can_spare_it(facts))
+    if (!others_have_quorum(facts))
         return health == DATA_DAMAGED ? join_about(join_wait(REASON_DATA_DAMAGED_WAIT, JOIN_AGAIN_MS),
                                                    facts->wal.member, facts->wal.cluster)
                                       : (struct join_decision){0};
     if (health == DATA_DAMAGED && facts->settings.lost_data == DATA_POLICY_ACT)
-        decision = join_set_aside(facts, REASON_ARCHIVE_DAMAGED);
+        decision = join_archive_or_refuse(facts, REASON_ARCHIVE_DAMAGED);
     else if (health == DATA_SOUND && join_cluster_is_older(facts))
         /* Raft makes such an etcd exit, but its data is the newest that exists. */
         decision = join_refuse(REASON_CLUSTER_IS_OLDER);
     else if (health == DATA_SOUND && join_log_problem(facts) != REASON_UNKNOWN)
         decision = join_refuse(join_log_problem(facts));
     else
-        decision = join_with_help(join_refuse(health == DATA_DAMAGED ? REASON_DATA_DAMAGED : REASON_ETCD_NOT_UP),
-                                  PERMIT_ARCHIVE, facts->wal.member.value, NULL);
+        decision = join_suggest_permit(join_refuse(health == DATA_DAMAGED ? REASON_DATA_DAMAGED : REASON_ETCD_NOT_UP),
+                                       PERMIT_ARCHIVE, facts->wal.member.value, NULL);
     decision = join_ask_permits(facts, join_about(decision, facts->wal.member, facts->wal.cluster));
     if (health == DATA_HEALTH_UNKNOWN && decision.action == JOIN_REFUSE)
         return (struct join_decision){0}; /* the data was unreadable: only an operator's permit can decide */

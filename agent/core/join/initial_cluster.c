@@ -44,13 +44,13 @@ static bool finish(struct text *text)
 }
 
 /* Returns a key prefix that our own name does not start with, so that no generated key can equal it. */
-static const char *prefix_beside(const char *our_name) { return strncmp(our_name, "m-", 2) == 0 ? "member-" : "m-"; }
+static const char *key_prefix_for(const char *our_name) { return strncmp(our_name, "m-", 2) == 0 ? "member-" : "m-"; }
 
 bool initial_cluster_render(const struct member_list *list, struct member_id ours, const char *our_name, char *out_text,
                             size_t out_bytes)
 {
     struct text text = {.out = out_text, .bytes = out_bytes};
-    const char *prefix = prefix_beside(our_name);
+    const char *prefix = key_prefix_for(our_name);
     bool has_ours = false;
 
     for (size_t i = 0; i < list->count; i++) {

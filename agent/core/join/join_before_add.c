@@ -16,7 +16,7 @@ static bool wait_for(const struct join_facts *facts, const struct member *member
 }
 
 /* The join record could not be stored, so the next start would not recognize its own entry. */
-static bool notes_are_unreadable(const struct join_facts *facts, struct join_decision *out)
+static bool state_is_unreadable(const struct join_facts *facts, struct join_decision *out)
 {
     return facts->volume.is_readable != TRI_YES && wait_for(facts, NULL, REASON_NOTES_UNREADABLE, JOIN_AGAIN_MS, out);
 }
@@ -31,12 +31,12 @@ static bool we_may_not_add(const struct join_facts *facts, struct join_decision 
 int64_t join_room_for_database(const struct join_facts *facts)
 {
     const int64_t segment_bytes = 64 * 1000 * 1000;
-    int64_t room_bytes = facts->free_bytes;
+    int64_t available_bytes = facts->free_bytes;
 
-    if (facts->has_wal_dir || room_bytes < 0)
-        return room_bytes;
-    room_bytes = room_bytes > segment_bytes ? room_bytes - segment_bytes : 0;
-    return room_bytes > segment_bytes ? room_bytes - segment_bytes : room_bytes;
+    if (facts->has_wal_dir || available_bytes < 0)
+        return available_bytes;
+    available_bytes = available_bytes > segment_bytes ? available_bytes - segment_bytes : 0;
+    return available_bytes > segment_bytes ? available_bytes - segment_bytes : available_bytes;
 }
 
 /* If the member were added anyway, its etcd would crash-loop and block other learners. */
@@ -73,8 +73,8 @@ static bool we_removed_just_now(const struct join_facts *facts, struct join_deci
 /* A member that 3.6 or later lists as a learner may be a voter that 3.5 promoted. */
 static bool is_surely_learner(const struct join_facts *facts, const struct member *learner)
 {
-    const struct member *told_by = member_list_find(&facts->view->list, facts->view->list_from);
-    struct etcd_version version = version_parse(told_by != NULL ? told_by->version : "");
+    const struct member *source = member_list_find(&facts->view->list, facts->view->list_from);
+    struct etcd_version version = version_parse(source != NULL ? source->version : "");
 
     return !member_is_started(learner) || (version_is_known(version) && !etcd_has(version, ETCD_NEEDS_V3));
 }
@@ -86,10 +86,10 @@ static bool is_surely_learner(const struct join_facts *facts, const struct membe
 static bool is_left_behind(const struct join_facts *facts, const struct member *learner)
 {
     const struct stateful_set_facts set = stateful_set_named(facts->settings.slot_name);
-    const struct seat_book book = {.record = facts->record, .set = &set, .peer_urls = &facts->settings.peer_urls};
+    const struct seat_book owners = {.record = facts->record, .set = &set, .peer_urls = &facts->settings.peer_urls};
 
     return learner != NULL && is_surely_learner(facts, learner) && facts->learner_gone_ms >= JOIN_LEARNER_GONE_MS &&
-           facts->learner_gauge == GAUGE_DOWN && seat_is_ours(&book, learner);
+           facts->learner_gauge == GAUGE_DOWN && seat_is_ours(&owners, learner);
 }
 
 /* Each rejected add costs a Raft entry and an error in etcd's log, so watch the member list instead of retrying. */
@@ -132,10 +132,10 @@ static bool too_few_are_in_sync(const struct join_facts *facts, struct join_deci
            wait_for(facts, NULL, REASON_VOTER_AWAY, JOIN_AGAIN_SOON_MS, out);
 }
 
-static bool some_are(const enum reach *ways, size_t count, enum reach reach)
+static bool any_reach_is(const enum reach *results, size_t count, enum reach reach)
 {
     for (size_t i = 0; i < count; i++)
-        if (ways[i] == reach)
+        if (results[i] == reach)
             return true;
     return false;
 }
@@ -144,7 +144,7 @@ static bool some_are(const enum reach *ways, size_t count, enum reach reach)
  * route that we lack. */
 static bool own_url_is_unknown(const struct join_facts *facts, struct join_decision *out)
 {
-    return facts->ways.is_asked && some_are(facts->ways.ours, facts->settings.peer_urls.count, REACH_NO_NAME) &&
+    return facts->ways.is_asked && any_reach_is(facts->ways.ours, facts->settings.peer_urls.count, REACH_NO_NAME) &&
            wait_for(facts, NULL, REASON_OWN_URL_UNKNOWN, JOIN_AGAIN_MS, out);
 }
 
@@ -163,7 +163,7 @@ static bool a_name_is_unknown(const struct join_facts *facts, struct join_decisi
     const struct member_list *list = &facts->view->list;
 
     for (size_t i = 0; facts->ways.is_asked && i < list->count; i++)
-        if (some_are(facts->ways.members[i], list->members[i].peer_urls.count, REACH_NO_NAME))
+        if (any_reach_is(facts->ways.members[i], list->members[i].peer_urls.count, REACH_NO_NAME))
             return wait_for(facts, &list->members[i], REASON_NAME_UNKNOWN, JOIN_AGAIN_MS, out);
     return false;
 }
@@ -177,29 +177,29 @@ static bool a_member_is_elsewhere(const struct join_facts *facts, struct join_de
 
     for (size_t i = 0; facts->ways.is_asked && i < list->count; i++) {
         const struct member *member = &list->members[i];
-        const enum reach *ways = facts->ways.members[i];
+        const enum reach *results = facts->ways.members[i];
         size_t count = member->peer_urls.count;
-        if (!some_are(ways, count, REACH_ACCEPTS) && !some_are(ways, count, REACH_UNKNOWN) &&
+        if (!any_reach_is(results, count, REACH_ACCEPTS) && !any_reach_is(results, count, REACH_UNKNOWN) &&
             cluster_view_who_answers_as(facts->view, facts->view->cluster, member->id) != NULL)
             return wait_for(facts, member, REASON_MEMBER_ELSEWHERE, JOIN_AGAIN_SOON_MS, out);
     }
     return false;
 }
 
-static bool something_is_unclear(const struct join_facts *facts)
+static bool any_reach_is_unknown(const struct join_facts *facts)
 {
     const struct member_list *list = &facts->view->list;
-    bool is_unclear = some_are(facts->ways.ours, facts->settings.peer_urls.count, REACH_UNKNOWN);
+    bool is_unclear = any_reach_is(facts->ways.ours, facts->settings.peer_urls.count, REACH_UNKNOWN);
 
     for (size_t i = 0; !is_unclear && i < list->count; i++)
-        is_unclear = some_are(facts->ways.members[i], list->members[i].peer_urls.count, REACH_UNKNOWN);
+        is_unclear = any_reach_is(facts->ways.members[i], list->members[i].peer_urls.count, REACH_UNKNOWN);
     return is_unclear;
 }
 
 /* A DNS timeout says nothing about a name. Wait for a limited time, then let the cluster grow without an answer. */
 static bool names_are_unclear(const struct join_facts *facts, struct join_decision *out)
 {
-    return facts->ways.is_asked && facts->ways.asked_for_ms < JOIN_LOOK_MS && something_is_unclear(facts) &&
+    return facts->ways.is_asked && facts->ways.asked_for_ms < JOIN_LOOK_MS && any_reach_is_unknown(facts) &&
            wait_for(facts, NULL, REASON_NAMES_UNCLEAR, JOIN_AGAIN_SOON_MS, out);
 }
 
@@ -216,10 +216,10 @@ bool join_object_to_etcd(const struct join_facts *facts, struct join_decision *o
 bool join_object_to_add(const struct join_facts *facts, struct join_decision *out)
 {
     static objection *const objections[] = {
-        single_voter_has_no_learners, notes_are_unreadable, we_may_not_add,         volume_is_too_small,
-        quota_is_too_small,           we_removed_just_now,  a_learner_is_before_us, own_url_is_unknown,
-        join_own_url_is_held,         a_name_is_unknown,    a_member_is_elsewhere,  names_are_unclear,
-        join_object_to_v2_keys,       join_object_to_etcd,  too_few_are_in_sync,
+        single_voter_has_no_learners, state_is_unreadable, we_may_not_add,         volume_is_too_small,
+        quota_is_too_small,           we_removed_just_now, a_learner_is_before_us, own_url_is_unknown,
+        join_own_url_is_held,         a_name_is_unknown,   a_member_is_elsewhere,  names_are_unclear,
+        join_object_to_v2_keys,       join_object_to_etcd, too_few_are_in_sync,
     };
 
     for (size_t i = 0; i < sizeof objections / sizeof objections[0]; i++)

@@ -42,9 +42,9 @@ static bool record_knows_more(const struct join_facts *facts)
  * exception is data whose member a linearizable list has shown as removed. */
 static struct join_decision start_unseen(const struct join_facts *facts)
 {
-    if (join_data_is_dead(facts))
+    if (join_data_is_stale(facts))
         return about_us(facts, join_wait(REASON_DEAD_DATA_WAITS, JOIN_AGAIN_MS));
-    if (join_copy_answers(facts))
+    if (join_copy_responds(facts))
         return about_us(facts, join_refuse(REASON_COPY_LIVES));
     if (record_knows_more(facts) && !facts->is_start_permitted)
         return about_us(facts, join_wait(REASON_OLDER_THAN_RECORD, JOIN_AGAIN_MS));
@@ -56,7 +56,7 @@ bool join_cluster_is_older(const struct join_facts *facts)
     return cluster_view_is_older(facts->view, facts->database.applied_index);
 }
 
-bool join_data_is_dead(const struct join_facts *facts)
+bool join_data_is_stale(const struct join_facts *facts)
 {
     return cluster_id_equals(facts->volume.left.cluster, facts->wal.cluster) &&
            member_id_equals(facts->volume.left.member, facts->wal.member);
@@ -67,18 +67,18 @@ static struct join_decision handle_removed(const struct join_facts *facts)
 {
     if (join_cluster_is_older(facts))
         return about_us(facts, join_wait(REASON_CLUSTER_IS_OLDER, JOIN_AGAIN_MS));
-    if (!join_data_is_dead(facts))
+    if (!join_data_is_stale(facts))
         return about_us(facts, join_act(JOIN_MARK_LEFT, REASON_MARK_LEFT));
     if (facts->settings.rejoin == REJOIN_NEVER)
         return about_us(facts, join_act(JOIN_HOLD_REMOVED, REASON_REJOIN_NEVER));
     if (facts->settings.stale_data != DATA_POLICY_ACT)
-        return about_us(
-            facts, join_with_help(join_refuse(REASON_STALE_REFUSED), PERMIT_ARCHIVE, facts->wal.member.value, NULL));
-    return join_set_aside(facts, REASON_ARCHIVE_STALE);
+        return about_us(facts, join_suggest_permit(join_refuse(REASON_STALE_REFUSED), PERMIT_ARCHIVE,
+                                                   facts->wal.member.value, NULL));
+    return join_archive_or_refuse(facts, REASON_ARCHIVE_STALE);
 }
 
 /* Another member responds at our member's listed client URL, so ours does not run there. */
-static bool another_answers_there(const struct join_facts *facts, const struct member *ours)
+static bool another_responds_there(const struct join_facts *facts, const struct member *ours)
 {
     for (size_t i = 0; i < facts->view->endpoint_count; i++) {
         const struct endpoint_view *endpoint = &facts->view->endpoints[i];
@@ -108,9 +108,9 @@ static struct join_decision start_listed(const struct join_facts *facts, const s
     struct join_decision objection;
     bool is_elsewhere = facts->settings.peer_urls.count > 0 && !join_is_here(facts, ours);
 
-    if (join_copy_answers(facts))
+    if (join_copy_responds(facts))
         return about_us(facts, join_refuse(REASON_COPY_LIVES));
-    if (is_elsewhere && facts->volume.is_another_slots == TRI_YES && !another_answers_there(facts, ours))
+    if (is_elsewhere && facts->volume.is_another_slots == TRI_YES && !another_responds_there(facts, ours))
         return about_us(facts, join_refuse(REASON_ENTRY_ELSEWHERE));
     if (facts->our_id_is_heard)
         return about_us(facts, join_refuse(REASON_COPY_CONNECTED));
@@ -140,7 +140,7 @@ struct join_decision join_with_ids(const struct join_facts *facts)
     const struct member *ours;
 
     /* Another cluster's member list says nothing about our IDs (the guards only let it pass as a stray endpoint). */
-    if (join_live(facts) != LIVE_REACHABLE || !cluster_id_equals(facts->view->cluster, facts->wal.cluster))
+    if (join_cluster_state(facts) != LIVE_REACHABLE || !cluster_id_equals(facts->view->cluster, facts->wal.cluster))
         return start_unseen(facts);
     ours = member_list_find(&facts->view->list, facts->wal.member);
     return ours == NULL ? handle_removed(facts) : start_listed(facts, ours);

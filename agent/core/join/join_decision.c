@@ -72,7 +72,7 @@ const char *join_action_name(enum join_action action)
 }
 
 /* G1. Decide nothing about the data while an etcd may be writing it. */
-static bool guard_etcd_lives(const struct join_facts *facts, struct join_decision *out)
+static bool guard_etcd_running(const struct join_facts *facts, struct join_decision *out)
 {
     if (facts->etcd_lives_here == TRI_NO)
         return false;
@@ -96,7 +96,7 @@ static bool guard_pod_was_removed(const struct join_facts *facts, struct join_de
 }
 
 /* G3. A wrong path must not look like a lost volume. */
-static bool guard_data_place(const struct join_facts *facts, struct join_decision *out)
+static bool guard_data_dir(const struct join_facts *facts, struct join_decision *out)
 {
     switch (facts->data_place) {
     case PLACE_GOOD:
@@ -149,7 +149,7 @@ static bool guard_clusters(const struct join_facts *facts, struct join_decision 
         if (refuses && facts->record != NULL && set_record_forgot(facts->record, view->endpoints[i].cluster))
             reason = REASON_FORGOTTEN_ANSWERS;
     }
-    if (!refuses && !cluster_id_is_known(join_anchor(facts)) && facts->wal.state != WAL_IDS)
+    if (!refuses && !cluster_id_is_known(join_known_cluster(facts)) && facts->wal.state != WAL_IDS)
         refuses = endpoints_disagree(view);
     if (!refuses)
         return false;
@@ -161,7 +161,7 @@ static bool guard_clusters(const struct join_facts *facts, struct join_decision 
     *out = join_refuse(reason);
     if (facts->record != NULL && join_may_forget(facts) &&
         set_record_is_orphaned(facts->record, facts->settings.slot_name, &facts->file_permits))
-        *out = join_with_help(*out, PERMIT_FORGET, facts->record->cluster.value, NULL);
+        *out = join_suggest_permit(*out, PERMIT_FORGET, facts->record->cluster.value, NULL);
     *out = join_about(*out, facts->wal.member, view->cluster);
     return true;
 }
@@ -174,16 +174,16 @@ static struct join_decision join_with_unreadable(const struct join_facts *facts)
     bool is_torn = facts->wal.state == WAL_TORN;
     struct join_decision decision = join_refuse(is_torn ? REASON_DATA_TORN : REASON_DATA_UNREADABLE);
 
-    if (join_data_is_dead(facts) &&
-        (join_live(facts) != LIVE_REACHABLE || member_list_find(&facts->view->list, facts->wal.member) == NULL))
+    if (join_data_is_stale(facts) && (join_cluster_state(facts) != LIVE_REACHABLE ||
+                                      member_list_find(&facts->view->list, facts->wal.member) == NULL))
         return join_with_ids(facts);
     if (is_torn && facts->settings.unreadable_data == DATA_POLICY_ACT)
         return join_act(JOIN_ARCHIVE, REASON_ARCHIVE_UNREADABLE);
     /* Suggest no permit without a quorum, which may need this data once the disk is repaired, nor if another user can
      * read the data. */
-    return join_live(facts) != LIVE_REACHABLE || facts->wal.is_denied
+    return join_cluster_state(facts) != LIVE_REACHABLE || facts->wal.is_denied
                ? decision
-               : join_with_help(decision, PERMIT_ARCHIVE, 0, facts->settings.slot_name);
+               : join_suggest_permit(decision, PERMIT_ARCHIVE, 0, facts->settings.slot_name);
 }
 
 /* J6 to J8. */
@@ -194,26 +194,26 @@ static struct join_decision join_with_remains(const struct join_facts *facts)
         entry.state == OUR_ENTRY_NOT_STARTED && member_id_equals(entry.member->id, facts->volume.join_record.member);
     /* The nonce may look unused only because its use could not be recorded. A database with keys belonged to a cluster,
      * and can be restored. */
-    bool is_own_founding =
+    bool is_own_bootstrap =
         facts->volume.nonce[0] != '\0' && !facts->volume.nonce_was_used && facts->remains_hold_keys == TRI_NO;
 
-    if (is_own_join || is_own_founding)
+    if (is_own_join || is_own_bootstrap)
         return join_act(JOIN_DELETE_REMAINS, REASON_DELETE_OWN_REMAINS);
-    if (join_live(facts) != LIVE_REACHABLE)
+    if (join_cluster_state(facts) != LIVE_REACHABLE)
         return join_wait(REASON_REMAINS_WAIT, JOIN_AGAIN_MS);
-    return join_set_aside(facts, REASON_ARCHIVE_REMAINS);
+    return join_archive_or_refuse(facts, REASON_ARCHIVE_REMAINS);
 }
 
 struct join_decision join_decide_by_rows(const struct join_facts *facts)
 {
     struct join_decision decision;
 
-    if (guard_etcd_lives(facts, &decision) || guard_pod_was_removed(facts, &decision) ||
-        guard_data_place(facts, &decision))
+    if (guard_etcd_running(facts, &decision) || guard_pod_was_removed(facts, &decision) ||
+        guard_data_dir(facts, &decision))
         return decision;
-    if (facts->wal.state == WAL_UNKNOWN || join_live(facts) == LIVE_UNKNOWN)
+    if (facts->wal.state == WAL_UNKNOWN || join_cluster_state(facts) == LIVE_UNKNOWN)
         return join_wait(REASON_FACTS_INCOMPLETE, JOIN_AGAIN_SOON_MS);
-    if (join_follows_restore(facts, &decision) || join_is_given_up(facts, &decision))
+    if (join_follows_restore(facts, &decision) || join_follows_restore_permit(facts, &decision))
         return decision;
     if (join_object_to_foreign(facts, &decision) || guard_clusters(facts, &decision) ||
         join_object_to_return(facts, &decision))

@@ -6,24 +6,24 @@
 #include "join_rows.h"
 
 /* The member's state according to a quorum of the data's own cluster. */
-enum standing {
-    STANDING_UNKNOWN = 0, /* no such list was read, or the data has no IDs */
-    STANDING_REMOVED,
-    STANDING_ELSEWHERE, /* listed, at other addresses than ours */
-    STANDING_HERE,
+enum listing {
+    LISTING_UNKNOWN = 0, /* no such list was read, or the data has no IDs */
+    LISTING_REMOVED,
+    LISTING_ELSEWHERE, /* listed, at other addresses than ours */
+    LISTING_HERE,
 };
 
-static enum standing standing_of(const struct join_facts *facts)
+static enum listing listing_of(const struct join_facts *facts)
 {
     const struct member *ours;
 
-    if (facts->wal.state != WAL_IDS || join_live(facts) != LIVE_REACHABLE ||
+    if (facts->wal.state != WAL_IDS || join_cluster_state(facts) != LIVE_REACHABLE ||
         !cluster_id_equals(facts->view->cluster, facts->wal.cluster))
-        return STANDING_UNKNOWN;
+        return LISTING_UNKNOWN;
     ours = member_list_find(&facts->view->list, facts->wal.member);
     if (ours == NULL)
-        return STANDING_REMOVED;
-    return join_is_here(facts, ours) ? STANDING_HERE : STANDING_ELSEWHERE;
+        return LISTING_REMOVED;
+    return join_is_here(facts, ours) ? LISTING_HERE : LISTING_ELSEWHERE;
 }
 
 /* Returns why we may not start this data, or REASON_UNKNOWN. A member that its own quorum lists at our address is not
@@ -35,7 +35,7 @@ static enum reason foreign_reason(const struct join_facts *facts)
     if (facts->wal.state == WAL_IDS) {
         if (cluster_id_differs(facts->wal.cluster, facts->settings.expected_cluster))
             return REASON_FOREIGN_CLUSTER;
-        if (record != NULL && standing_of(facts) != STANDING_HERE) {
+        if (record != NULL && listing_of(facts) != LISTING_HERE) {
             if (record->state == RECORD_CLUSTER && cluster_id_differs(facts->wal.cluster, record->cluster))
                 return REASON_FOREIGN_CLUSTER;
             if (record->state != RECORD_UNREADABLE && set_record_forgot(record, facts->wal.cluster))
@@ -52,15 +52,15 @@ static struct join_decision refuse_foreign(const struct join_facts *facts, enum 
     uint64_t id = facts->wal.member.value;
 
     if (facts->wal.state == WAL_NONE)
-        return join_with_help(decision, PERMIT_ARCHIVE, 0,
-                              facts->settings.slot_name); /* data without an ID is named by the slot */
+        return join_suggest_permit(decision, PERMIT_ARCHIVE, 0,
+                                   facts->settings.slot_name); /* data without an ID is named by the slot */
     /* A quorum has removed its member, and the cluster that the pod should join is known. */
-    if (standing_of(facts) == STANDING_REMOVED && cluster_id_is_known(join_anchor(facts)))
-        return join_with_help(decision, PERMIT_ARCHIVE, id, NULL);
+    if (listing_of(facts) == LISTING_REMOVED && cluster_id_is_known(join_known_cluster(facts)))
+        return join_suggest_permit(decision, PERMIT_ARCHIVE, id, NULL);
     /* Only the slot's name changed, and there is no sign of the member elsewhere. */
-    if (reason == REASON_FOREIGN_SLOT && standing_of(facts) == STANDING_HERE && !join_copy_answers(facts) &&
+    if (reason == REASON_FOREIGN_SLOT && listing_of(facts) == LISTING_HERE && !join_copy_responds(facts) &&
         facts->our_gauge != GAUGE_CONNECTED)
-        return join_with_help(decision, PERMIT_START, id, NULL);
+        return join_suggest_permit(decision, PERMIT_START, id, NULL);
     return decision;
 }
 
@@ -77,28 +77,27 @@ bool join_object_to_foreign(const struct join_facts *facts, struct join_decision
 /* The data's own cluster knows more about it than any other. */
 struct cluster_id join_wanted_cluster(const struct join_facts *facts)
 {
-    return facts->wal.state == WAL_IDS ? facts->wal.cluster : join_anchor(facts);
+    return facts->wal.state == WAL_IDS ? facts->wal.cluster : join_known_cluster(facts);
 }
 
 /* The data is certainly ours if the operator, the record or this volume names its cluster, or its own quorum lists it.
  * It must then recover from an outage, whichever other clusters respond. */
 static bool data_is_surely_ours(const struct join_facts *facts)
 {
-    struct cluster_id anchor = join_anchor(facts);
+    struct cluster_id known = join_known_cluster(facts);
 
     if (facts->wal.state != WAL_IDS)
         return false;
-    if (facts->is_start_permitted || standing_of(facts) == STANDING_HERE ||
-        cluster_id_equals(facts->wal.cluster, anchor))
+    if (facts->is_start_permitted || listing_of(facts) == LISTING_HERE || cluster_id_equals(facts->wal.cluster, known))
         return true;
-    return !cluster_id_is_known(anchor) && facts->volume.is_another_slots == TRI_NO &&
+    return !cluster_id_is_known(known) && facts->volume.is_another_slots == TRI_NO &&
            strcmp(facts->volume.owner_slot, facts->settings.slot_name) == 0 &&
            !cluster_id_differs(facts->wal.cluster, facts->volume.cluster);
 }
 
 enum stray_verdict stray_judge(const struct join_facts *facts, const struct endpoint_view *endpoint)
 {
-    struct cluster_id ours = data_is_surely_ours(facts) ? facts->wal.cluster : join_anchor(facts);
+    struct cluster_id ours = data_is_surely_ours(facts) ? facts->wal.cluster : join_known_cluster(facts);
 
     if (!cluster_id_is_known(ours) && facts->wal.state == WAL_IDS)
         ours = facts->wal.cluster;

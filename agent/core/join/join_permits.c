@@ -4,13 +4,13 @@
 #include "join_rows.h"
 
 /* The first matching row whose permit exists applies. `needs_space`: the new data must fit next to the archive. */
-static const struct answer {
-    enum reason question;
+static const struct override {
+    enum reason blocked_by;
     enum permit_kind kind;
     enum join_action action;
     enum reason then;
-    bool needs_room;
-} answers[] = {
+    bool needs_space;
+} overrides[] = {
     {REASON_FOREIGN_CLUSTER, PERMIT_START, JOIN_START, REASON_UNKNOWN, false},
     {REASON_FOREIGN_SLOT, PERMIT_START, JOIN_START, REASON_UNKNOWN, false},
     {REASON_FORGOTTEN_CLUSTER, PERMIT_START, JOIN_START, REASON_UNKNOWN, false},
@@ -39,7 +39,8 @@ static const struct answer {
     {REASON_CLAIMED_BY_OTHER, PERMIT_FORGET, JOIN_FORGET, REASON_FORGET, false},
 };
 
-static const struct permit *given(const struct join_facts *facts, enum permit_kind kind, uint64_t id, const char *name)
+static const struct permit *find_granted(const struct join_facts *facts, enum permit_kind kind, uint64_t id,
+                                         const char *name)
 {
     const struct permit *found = permit_find(&facts->file_permits, kind, id, name);
     if (found == NULL && facts->record != NULL && facts->record->state != RECORD_UNREADABLE)
@@ -48,58 +49,60 @@ static const struct permit *given(const struct join_facts *facts, enum permit_ki
 }
 
 /* Returns the permit of this kind that names the decision's subject, or NULL. */
-static const struct permit *find(const struct join_facts *facts, const struct join_decision *no, enum permit_kind kind)
+static const struct permit *find(const struct join_facts *facts, const struct join_decision *blocked,
+                                 enum permit_kind kind)
 {
     const struct set_record *record = facts->record;
 
     /* It substitutes for a missing record or unreadable peer metrics, but never overrides a sign of life. */
     if (kind == PERMIT_REPLACE)
-        return facts->our_gauge != GAUGE_CONNECTED ? given(facts, kind, no->target.value, NULL) : NULL;
+        return facts->our_gauge != GAUGE_CONNECTED ? find_granted(facts, kind, blocked->target.value, NULL) : NULL;
     if (kind == PERMIT_START && facts->wal.state != WAL_IDS)
         return NULL;
     if (kind != PERMIT_FORGET) /* data without an ID, or with nothing else readable, is named by the slot */
-        return given(facts, kind, facts->wal.member.value,
-                     facts->wal.state == WAL_IDS ? NULL : facts->settings.slot_name);
-    if (no->reason == REASON_CLAIMED_BY_OTHER)
-        return given(facts, kind, 0, record->claim.nonce);
-    return no->reason == REASON_MOVED_AWAY || join_may_forget(facts) ? given(facts, kind, record->cluster.value, NULL)
-                                                                     : NULL;
+        return find_granted(facts, kind, facts->wal.member.value,
+                            facts->wal.state == WAL_IDS ? NULL : facts->settings.slot_name);
+    if (blocked->reason == REASON_CLAIMED_BY_OTHER)
+        return find_granted(facts, kind, 0, record->claim.nonce);
+    return blocked->reason == REASON_MOVED_AWAY || join_may_forget(facts)
+               ? find_granted(facts, kind, record->cluster.value, NULL)
+               : NULL;
 }
 
-static struct join_decision carry_out(const struct join_facts *facts, const struct join_decision *no,
-                                      const struct answer *answer)
+static struct join_decision apply_override(const struct join_facts *facts, const struct join_decision *blocked,
+                                           const struct override *override)
 {
     struct join_decision objection;
-    struct join_facts answered;
+    struct join_facts permitted;
 
     /* It confirms that the data is ours and may become leader. The rows may still refuse for another reason. */
-    if (answer->action == JOIN_START) {
-        answered = *facts;
-        answered.is_start_permitted = true;
-        return join_decide_by_rows(&answered);
+    if (override->action == JOIN_START) {
+        permitted = *facts;
+        permitted.is_start_permitted = true;
+        return join_decide_by_rows(&permitted);
     }
-    if (answer->needs_room)
-        return join_set_aside(facts, answer->then);
+    if (override->needs_space)
+        return join_archive_or_refuse(facts, override->then);
     /* Otherwise the cluster would lose a voter and get no replacement. */
-    if (answer->action == JOIN_REMOVE && join_object_to_etcd(facts, &objection))
+    if (override->action == JOIN_REMOVE && join_object_to_etcd(facts, &objection))
         return objection;
-    if (answer->action == JOIN_REMOVE)
-        return join_about(join_act(JOIN_REMOVE, answer->then), no->target, no->cluster);
-    if (answer->action == JOIN_FORGET)
-        return join_about(join_act(JOIN_FORGET, answer->then), (struct member_id){0}, facts->record->cluster);
-    return join_about(join_act(answer->action, answer->then), facts->wal.member, facts->wal.cluster);
+    if (override->action == JOIN_REMOVE)
+        return join_about(join_act(JOIN_REMOVE, override->then), blocked->target, blocked->cluster);
+    if (override->action == JOIN_FORGET)
+        return join_about(join_act(JOIN_FORGET, override->then), (struct member_id){0}, facts->record->cluster);
+    return join_about(join_act(override->action, override->then), facts->wal.member, facts->wal.cluster);
 }
 
 struct join_decision join_ask_permits(const struct join_facts *facts, struct join_decision decision)
 {
     /* One override may need another: a permitted archive may lack space. Each row is tried once. */
-    for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
-        bool is_no = decision.action == JOIN_REFUSE || decision.action == JOIN_WAIT;
+    for (size_t i = 0; i < sizeof overrides / sizeof overrides[0]; i++) {
+        bool is_blocked = decision.action == JOIN_REFUSE || decision.action == JOIN_WAIT;
         const struct permit *permit =
-            is_no && decision.reason == answers[i].question ? find(facts, &decision, answers[i].kind) : NULL;
+            is_blocked && decision.reason == overrides[i].blocked_by ? find(facts, &decision, overrides[i].kind) : NULL;
         if (permit == NULL)
             continue;
-        decision = carry_out(facts, &decision, &answers[i]);
+        decision = apply_override(facts, &decision, &overrides[i]);
         if (decision.action != JOIN_REFUSE && decision.action != JOIN_WAIT)
             decision.used_permit = *permit;
     }

@@ -19,7 +19,7 @@ static struct join_decision wait_for(const struct join_facts *facts, enum reason
     return about_old(facts, join_wait(reason, RESTORE_AGAIN_MS));
 }
 
-static bool old_member_answers(const struct join_facts *facts)
+static bool old_member_responds(const struct join_facts *facts)
 {
     for (size_t i = 0; i < facts->view->endpoint_count; i++)
         if (cluster_id_equals(facts->view->endpoints[i].cluster, facts->record->cluster))
@@ -38,9 +38,9 @@ static struct join_decision begin(const struct join_facts *facts)
         return about_old(facts, join_act(JOIN_WITHDRAW_RESTORE, REASON_RESTORE_OLDER));
     if (set_record_restore_awaited(facts->record) != NULL)
         return wait_for(facts, REASON_RESTORE_STOPPING);
-    if (join_live(facts) == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, request->replaces))
+    if (join_cluster_state(facts) == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, request->replaces))
         return about_old(facts, join_act(JOIN_WITHDRAW_RESTORE, REASON_RESTORE_SITE_RUNS));
-    if (old_member_answers(facts))
+    if (old_member_responds(facts))
         return wait_for(facts, REASON_RESTORE_STOPPING);
     return about_old(facts, join_act(JOIN_BEGIN_RESTORE, REASON_RESTORE_BEGINS));
 }

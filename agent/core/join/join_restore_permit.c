@@ -14,7 +14,7 @@ static struct cluster_id cluster_of_data(const struct join_facts *facts)
 
 /* Returns the volume's state after an archive, which clears it. A volume without data keeps its state, which may forbid
  * a bootstrap, unless that state is of a cluster that `record` has forgotten. */
-static struct volume_facts volume_upon(const struct join_facts *facts, const struct set_record *record)
+static struct volume_facts volume_after_archive(const struct join_facts *facts, const struct set_record *record)
 {
     struct volume_facts volume = facts->volume;
 
@@ -24,13 +24,13 @@ static struct volume_facts volume_upon(const struct join_facts *facts, const str
 }
 
 /* Returns the bootstrap decision for an empty volume and the given `record`. */
-static struct join_decision found_upon(const struct join_facts *facts, const struct set_record *record)
+static struct join_decision decide_as_if_empty(const struct join_facts *facts, const struct set_record *record)
 {
     struct join_facts empty = *facts;
 
     empty.record = record;
     empty.wal = (struct wal_facts){.state = WAL_NONE};
-    empty.volume = volume_upon(facts, record);
+    empty.volume = volume_after_archive(facts, record);
     if (set_record_forgot(record, empty.founding.remembered))
         empty.founding.remembered = (struct cluster_id){0};
     return founding_decide(&empty);
@@ -59,7 +59,7 @@ static struct join_decision begin(const struct join_facts *facts, const struct p
     struct join_decision founding, decision;
 
     (void)set_record_replace(&record);
-    founding = found_upon(facts, &record);
+    founding = decide_as_if_empty(facts, &record);
     if (founding.reason != REASON_FOUND_FROM_SNAPSHOT)
         return wait_with(facts, &founding);
     if (facts->others_may_run)
@@ -70,7 +70,7 @@ static struct join_decision begin(const struct join_facts *facts, const struct p
 }
 
 /* The restored cluster is running, but is not recorded yet. */
-static bool new_cluster_answers(const struct join_facts *facts)
+static bool new_cluster_responds(const struct join_facts *facts)
 {
     for (size_t i = 0; i < facts->view->endpoint_count; i++)
         if (cluster_id_differs(facts->view->endpoints[i].cluster, cluster_of_data(facts)))
@@ -80,19 +80,19 @@ static bool new_cluster_answers(const struct join_facts *facts)
 
 /* This data's cluster has been replaced. The bootstrap member archives its data first, and the others once the new
  * cluster exists. */
-static struct join_decision make_way(const struct join_facts *facts)
+static struct join_decision archive_replaced(const struct join_facts *facts)
 {
     struct join_decision founding = {.reason = REASON_FOUND_FROM_SNAPSHOT};
 
     if (facts->record->state != RECORD_CLUSTER)
-        founding = found_upon(facts, facts->record);
-    if (founding.reason != REASON_FOUND_FROM_SNAPSHOT && new_cluster_answers(facts))
+        founding = decide_as_if_empty(facts, facts->record);
+    if (founding.reason != REASON_FOUND_FROM_SNAPSHOT && new_cluster_responds(facts))
         founding = join_wait(REASON_CLAIMED_BY_OTHER, JOIN_AGAIN_MS);
-    return founding.reason == REASON_FOUND_FROM_SNAPSHOT ? join_set_aside(facts, REASON_ARCHIVE_REPLACED)
+    return founding.reason == REASON_FOUND_FROM_SNAPSHOT ? join_archive_or_refuse(facts, REASON_ARCHIVE_REPLACED)
                                                          : wait_with(facts, &founding);
 }
 
-bool join_is_given_up(const struct join_facts *facts, struct join_decision *out)
+bool join_follows_restore_permit(const struct join_facts *facts, struct join_decision *out)
 {
     const struct set_record *record = facts->record;
     struct cluster_id ours = cluster_of_data(facts);
@@ -112,9 +112,9 @@ bool join_is_given_up(const struct join_facts *facts, struct join_decision *out)
         return false;
     /* That cluster has a quorum, whatever the record says. After a restore request, that quorum is another site's half
      * of a split brain. */
-    if (join_live(facts) == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, ours) &&
+    if (join_cluster_state(facts) == LIVE_REACHABLE && cluster_id_equals(facts->view->cluster, ours) &&
         record->restore.id[0] == '\0')
         return false;
-    *out = make_way(facts);
+    *out = archive_replaced(facts);
     return true;
 }

@@ -15,7 +15,8 @@ struct join_decision join_wait(enum reason reason, int64_t again_in_ms)
 
 struct join_decision join_refuse(enum reason reason) { return join_act(JOIN_REFUSE, reason); }
 
-struct join_decision join_with_help(struct join_decision decision, enum permit_kind kind, uint64_t id, const char *name)
+struct join_decision join_suggest_permit(struct join_decision decision, enum permit_kind kind, uint64_t id,
+                                         const char *name)
 {
     decision.would_help.kind = kind;
     decision.would_help.id = id;
@@ -34,7 +35,7 @@ struct join_decision join_about(struct join_decision decision, struct member_id 
     return decision;
 }
 
-struct cluster_id join_anchor(const struct join_facts *facts)
+struct cluster_id join_known_cluster(const struct join_facts *facts)
 {
     if (cluster_id_is_known(facts->settings.expected_cluster))
         return facts->settings.expected_cluster;
@@ -93,12 +94,12 @@ bool join_is_here(const struct join_facts *facts, const struct member *member)
     return is_here;
 }
 
-bool join_copy_answers(const struct join_facts *facts)
+bool join_copy_responds(const struct join_facts *facts)
 {
     return cluster_view_who_answers_as(facts->view, facts->wal.cluster, facts->wal.member) != NULL;
 }
 
-enum live_cluster join_live(const struct join_facts *facts)
+enum live_cluster join_cluster_state(const struct join_facts *facts)
 {
     return facts->view == NULL ? LIVE_UNKNOWN : facts->view->live;
 }
@@ -117,7 +118,7 @@ int64_t join_size_to_come(const struct cluster_view *view)
     return largest_bytes;
 }
 
-struct join_decision join_set_aside(const struct join_facts *facts, enum reason reason)
+struct join_decision join_archive_or_refuse(const struct join_facts *facts, enum reason reason)
 {
     const char *slot =
         facts->wal.state == WAL_IDS ? NULL : facts->settings.slot_name; /* data without an ID is named by the slot */
@@ -125,6 +126,7 @@ struct join_decision join_set_aside(const struct join_facts *facts, enum reason 
     struct join_decision decision = join_act(JOIN_ARCHIVE, reason);
 
     if (facts->free_bytes >= 0 && needed_bytes >= 0 && facts->free_bytes < needed_bytes)
-        decision = join_with_help(join_refuse(REASON_NO_SPACE_TO_ARCHIVE), PERMIT_DROP, facts->wal.member.value, slot);
+        decision =
+            join_suggest_permit(join_refuse(REASON_NO_SPACE_TO_ARCHIVE), PERMIT_DROP, facts->wal.member.value, slot);
     return join_about(decision, facts->wal.member, facts->wal.cluster);
 }

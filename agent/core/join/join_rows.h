@@ -9,8 +9,8 @@ struct join_decision join_act(enum join_action action, enum reason reason);
 struct join_decision join_wait(enum reason reason, int64_t again_in_ms);
 struct join_decision join_refuse(enum reason reason);
 /* Adds "permit KIND=ID (or NAME) would help" to a decision. */
-struct join_decision join_with_help(struct join_decision decision, enum permit_kind kind, uint64_t id,
-                                    const char *name);
+struct join_decision join_suggest_permit(struct join_decision decision, enum permit_kind kind, uint64_t id,
+                                         const char *name);
 struct join_decision join_about(struct join_decision decision, struct member_id target, struct cluster_id cluster);
 
 /* Evaluates the join table without permits. */
@@ -19,7 +19,7 @@ struct join_decision join_decide_by_rows(const struct join_facts *facts);
 struct join_decision join_ask_permits(const struct join_facts *facts, struct join_decision decision);
 
 /* Returns this set's cluster according to --expect-cluster-id, else the record; 0 if neither names one. */
-struct cluster_id join_anchor(const struct join_facts *facts);
+struct cluster_id join_known_cluster(const struct join_facts *facts);
 
 /* Returns true if the record's members are of our set. In Kubernetes their slots have the StatefulSet's name. Machines
  * have arbitrary names, so there our own must be recorded. */
@@ -28,12 +28,12 @@ bool join_record_knows_our_set(const struct join_facts *facts);
 /* Returns true if our volume is empty and no other member is known to hold the recorded cluster's data. */
 bool join_may_forget(const struct join_facts *facts);
 
-enum live_cluster join_live(const struct join_facts *facts);
+enum live_cluster join_cluster_state(const struct join_facts *facts);
 
 bool join_is_on_our_host(const struct join_facts *facts, const char *url);
 
 /* Returns true if the WAL's member is marked as removed in usher.json. */
-bool join_data_is_dead(const struct join_facts *facts);
+bool join_data_is_stale(const struct join_facts *facts);
 
 /* Returns true if the member's peer URLs equal ours, or resolve to the same address. */
 bool join_is_here(const struct join_facts *facts, const struct member *member);
@@ -41,14 +41,14 @@ bool join_is_here(const struct join_facts *facts, const struct member *member);
 /* Returns true if an endpoint responds with our WAL's IDs, so that one of the two volumes is a copy. Two etcds with one
  * ID corrupt the cluster (measured: the real member's streams drop, and the clone dies in a tocommit panic).
  * facts->view must not be NULL. */
-bool join_copy_answers(const struct join_facts *facts);
+bool join_copy_responds(const struct join_facts *facts);
 
 /* G4: data of another cluster or slot is neither started nor archived without a permit (join_foreign.c). */
 bool join_object_to_foreign(const struct join_facts *facts, struct join_decision *out);
 /* Decides this member's part in a restore request that is in progress (join_restore.c). */
 bool join_follows_restore(const struct join_facts *facts, struct join_decision *out);
 /* B1: decides what happens to this volume when the set replaces its cluster with a snapshot (join_restore_permit.c). */
-bool join_is_given_up(const struct join_facts *facts, struct join_decision *out);
+bool join_follows_restore_permit(const struct join_facts *facts, struct join_decision *out);
 /* D4: an empty volume in a set that has migrated away. An operator decides whether it bootstraps or rejoins
  * (join_return.c). */
 bool join_object_to_return(const struct join_facts *facts, struct join_decision *out);
@@ -67,6 +67,6 @@ bool join_object_to_etcd(const struct join_facts *facts, struct join_decision *o
 /* Objects with a WAIT if our peer URL resolves to another member. Such a URL is never registered or given to etcd. */
 bool join_own_url_is_held(const struct join_facts *facts, struct join_decision *out);
 /* Returns ARCHIVE, or REFUSE if the new data would not fit next to the archive. */
-struct join_decision join_set_aside(const struct join_facts *facts, enum reason reason);
+struct join_decision join_archive_or_refuse(const struct join_facts *facts, enum reason reason);
 
 #endif

@@ -33,24 +33,24 @@ bool join_object_to_versions(const struct join_facts *facts, struct join_decisio
 {
     struct version_range members;
     enum version_conflict conflict;
-    enum versions_told told;
+    enum versions_told reported;
 
     /* Without a quorum, one member's local list may have to do. */
-    if (join_live(facts) != LIVE_REACHABLE && !facts->has_own_list)
+    if (join_cluster_state(facts) != LIVE_REACHABLE && !facts->has_own_list)
         return false;
     if (facts->downgrade_to[0] != '\0') { /* also prevents removing a member that could not be replaced */
         *out =
             join_about(join_wait(REASON_DOWNGRADE_IS_ON, JOIN_AGAIN_MS), (struct member_id){0}, facts->view->cluster);
         return true;
     }
-    told = member_versions(facts->view, &members);
+    reported = member_versions(facts->view, &members);
     conflict = version_judge_join(version_parse(facts->etcd_version), &members);
-    if (told == VERSIONS_UNKNOWN) {
+    if (reported == VERSIONS_UNKNOWN) {
         *out = join_wait(REASON_FACTS_INCOMPLETE, JOIN_AGAIN_SOON_MS);
         return true;
     }
     /* We were added when more members responded. Only reported versions count against us now, not missing ones. */
-    if (conflict == VERSION_TOO_OLD && told != VERSIONS_ALL_TOLD &&
+    if (conflict == VERSION_TOO_OLD && reported != VERSIONS_ALL_TOLD &&
         member_list_find(&facts->view->list, facts->volume.join_record.member) != NULL)
         return false;
     return object(facts, conflict, &members, out);
@@ -77,7 +77,7 @@ bool join_object_to_start(const struct join_facts *facts, struct join_decision *
 {
     struct version_range members;
 
-    if (join_live(facts) != LIVE_REACHABLE)
+    if (join_cluster_state(facts) != LIVE_REACHABLE)
         return false;
     if (join_log_problem(facts) != REASON_UNKNOWN) {
         *out = join_about(join_refuse(join_log_problem(facts)), facts->wal.member, facts->view->cluster);

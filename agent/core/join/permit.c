@@ -2,17 +2,18 @@
 
 #include <string.h>
 
-static const char *const words[] = {"", "archive", "replace", "start", "drop", "forget", "rescue", "restore"};
+static const char *const kind_names[] = {"", "archive", "replace", "start", "drop", "forget", "rescue", "restore"};
 
 const char *permit_word(enum permit_kind kind)
 {
-    return (size_t)kind < sizeof words / sizeof words[0] && kind != PERMIT_UNKNOWN ? words[kind] : "unknown";
+    return (size_t)kind < sizeof kind_names / sizeof kind_names[0] && kind != PERMIT_UNKNOWN ? kind_names[kind]
+                                                                                             : "unknown";
 }
 
 static enum permit_kind kind_of(const char *word, size_t length)
 {
-    for (size_t i = 1; i < sizeof words / sizeof words[0]; i++)
-        if (strlen(words[i]) == length && memcmp(words[i], word, length) == 0)
+    for (size_t i = 1; i < sizeof kind_names / sizeof kind_names[0]; i++)
+        if (strlen(kind_names[i]) == length && memcmp(kind_names[i], word, length) == 0)
             return (enum permit_kind)i;
     return PERMIT_UNKNOWN;
 }

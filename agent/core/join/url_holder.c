@@ -43,7 +43,7 @@ static const char *common_address(const struct url_place *a, const struct url_pl
     return NULL;
 }
 
-static bool is_each_ones_own(const char *address)
+static bool is_localhost(const char *address)
 {
     return strncmp(address, "127.0.0.1:", 10) == 0 || strncmp(address, "[::1]:", 6) == 0;
 }
@@ -53,7 +53,7 @@ bool url_places_meet(const struct url_place *a, size_t a_count, const struct url
     for (size_t i = 0; i < a_count; i++)
         for (size_t k = 0; k < b_count; k++) {
             const char *address = common_address(&a[i], &b[k]);
-            if (address != NULL && !is_each_ones_own(address))
+            if (address != NULL && !is_localhost(address))
                 return true;
         }
     return false;
@@ -72,8 +72,8 @@ struct members_here url_find_here(const struct url_list *urls, const struct memb
 }
 
 /* Returns the address through which our URL reaches that member: "" for localhost, NULL if it does not. */
-static const char *way_to(const char *url, const struct url_place *ours, const struct member *member,
-                          const struct url_place *theirs)
+static const char *address_reaching(const char *url, const struct url_place *ours, const struct member *member,
+                                    const struct url_place *theirs)
 {
     for (size_t i = 0; i < member->peer_urls.count; i++) {
         const char *address = common_address(ours, &theirs[i]);
@@ -91,8 +91,9 @@ static struct url_holder holder_of(const char *url, const struct url_place *ours
     struct url_holder holder = {0};
 
     for (size_t i = 0; i < list->count; theirs += list->members[i++].peer_urls.count) {
-        const char *address =
-            member_id_equals(list->members[i].id, except) ? NULL : way_to(url, ours, &list->members[i], theirs);
+        const char *address = member_id_equals(list->members[i].id, except)
+                                  ? NULL
+                                  : address_reaching(url, ours, &list->members[i], theirs);
         if (address == NULL)
             continue;
         holder.is_held = true;

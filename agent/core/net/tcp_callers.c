@@ -4,13 +4,13 @@
 
 #include "tcp_line.h"
 
-static void take_line(struct tcp_callers *callers, uint16_t port, const char *text)
+static void parse_line(struct tcp_callers *callers, uint16_t port, const char *text)
 {
     struct tcp_caller *caller = &callers->of[callers->count];
     struct tcp_line line;
 
     if (port == 0 || callers->count == TCP_CALLERS_MAX || !tcp_line_read(text, &line) || line.ours.port != port ||
-        !line.is_taken)
+        !line.is_accepted)
         return;
     memcpy(caller->address, line.theirs.address, sizeof caller->address);
     caller->port = (uint16_t)line.theirs.port;
@@ -23,7 +23,7 @@ size_t tcp_callers_take(struct tcp_callers *callers, uint16_t port, const char *
     const char *at = text, *newline;
 
     while ((newline = memchr(at, '\n', bytes - (size_t)(at - text))) != NULL) {
-        take_line(callers, port, at);
+        parse_line(callers, port, at);
         at = newline + 1;
     }
     return (size_t)(at - text);

@@ -4,7 +4,7 @@
 
 #include "tcp_line.h"
 
-static bool is_of_this_machine(const struct tcp_line *line)
+static bool is_local(const struct tcp_line *line)
 {
     static const uint8_t loopback[] = {
         [10] = 0xff, [11] = 0xff, [12] = 127}; /* IPv6 has a single loopback address, which both ends then have */
@@ -14,7 +14,7 @@ static bool is_of_this_machine(const struct tcp_line *line)
 }
 
 /* Finds or adds the entry for `address`. Returns NULL if the array is full. */
-static struct tcp_client *place_of(struct tcp_clients *clients, const uint8_t address[TCP_ADDRESS_BYTES])
+static struct tcp_client *find_or_add(struct tcp_clients *clients, const uint8_t address[TCP_ADDRESS_BYTES])
 {
     for (size_t i = 0; i < clients->count; i++)
         if (memcmp(clients->clients[i].address, address, TCP_ADDRESS_BYTES) == 0)
@@ -26,19 +26,19 @@ static struct tcp_client *place_of(struct tcp_clients *clients, const uint8_t ad
     return &clients->clients[clients->count++];
 }
 
-static void take_line(struct tcp_clients *clients, const struct tcp_ports *ports, const char *text)
+static void parse_line(struct tcp_clients *clients, const struct tcp_ports *ports, const char *text)
 {
     struct tcp_line line;
     struct tcp_client *client;
     bool is_client, is_member;
 
-    if (!tcp_line_read(text, &line) || is_of_this_machine(&line))
+    if (!tcp_line_read(text, &line) || is_local(&line))
         return;
     is_client = line.ours.port == ports->client; /* no connection has port 0 */
     is_member = line.ours.port == ports->peer || line.theirs.port == ports->peer;
     if (!is_client && !is_member)
         return;
-    client = place_of(clients, line.theirs.address);
+    client = find_or_add(clients, line.theirs.address);
     clients->connections += is_client ? 1 : 0;
     if (client == NULL)
         return;
@@ -52,7 +52,7 @@ size_t tcp_clients_take(struct tcp_clients *clients, const struct tcp_ports *por
 
     clients->was_read = true;
     while ((newline = memchr(at, '\n', bytes - (size_t)(at - text))) != NULL) {
-        take_line(clients, ports, at);
+        parse_line(clients, ports, at);
         at = newline + 1;
     }
     return (size_t)(at - text);
@@ -64,14 +64,14 @@ void tcp_clients_settle(struct tcp_clients *clients)
 
     for (size_t i = 0; i < clients->count; i++) {
         struct tcp_client client = clients->clients[i];
-        size_t place = kept;
+        size_t position = kept;
         if (client.is_member || client.connections == 0) {
             clients->connections -= client.connections;
             continue;
         }
-        for (; place > 0 && clients->clients[place - 1].connections < client.connections; place--)
-            clients->clients[place] = clients->clients[place - 1];
-        clients->clients[place] = client;
+        for (; position > 0 && clients->clients[position - 1].connections < client.connections; position--)
+            clients->clients[position] = clients->clients[position - 1];
+        clients->clients[position] = client;
         kept++;
     }
     clients->count = kept;

@@ -64,7 +64,7 @@ bool tcp_line_read(const char *line, struct tcp_line *out)
     if (!skip(&at, ':') || !skip(&at, ' ') || !read_end(&at, &read.ours) || !skip(&at, ' ') ||
         !read_end(&at, &read.theirs) || !skip(&at, ' ') || !read_hex(&at, 2, &state) || state != ESTABLISHED)
         return false;
-    read.is_taken = has_inode(at);
+    read.is_accepted = has_inode(at);
     *out = read;
     return true;
 }

@@ -12,7 +12,7 @@ struct tcp_end {
 
 struct tcp_line {
     struct tcp_end ours, theirs;
-    bool is_taken; /* a process has accepted it; until then only the kernel holds the connection */
+    bool is_accepted; /* a process has accepted it; until then only the kernel holds the connection */
 };
 
 /* `line` must end with a newline. Returns false unless it describes an established connection. */

@@ -41,7 +41,7 @@ enum etcd_skill {
     ETCD_READS_ALIKE,
 };
 /* Returns false for an unknown version. If only the patch number is unknown, assumes the newest patch release. */
-bool etcd_has(struct etcd_version version, enum etcd_skill skill);
+bool etcd_has(struct etcd_version version, enum etcd_skill feature);
 
 /* Why versions cannot run in one cluster, according to etcd's upgrade guides and its behaviour when they do. */
 enum version_conflict {
