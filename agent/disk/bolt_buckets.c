@@ -10,7 +10,7 @@
 #include "usher/core/cluster/version.h"
 #include "usher/disk/data_health.h"
 
-enum { FIRST_PAGES = 4 }; /* a database that was never written to has no more */
+enum { FIRST_PAGES = 4 }; /* the size of a database that was never written to */
 
 struct database {
     int fd;
@@ -22,8 +22,10 @@ static bool take(const struct database *database, uint64_t offset, uint8_t *out,
     return pread(database->fd, out, bytes, (off_t)offset) == (ssize_t)bytes;
 }
 
-/* What an etcd writes before anybody asked it for anything: itself as the one member. Users, leases and alarms are a
- * cluster's as much as its keys. */
+/*
+ * The number of entries in each bucket of a fresh database, which lists only its own member. Users, leases and alarms
+ * count as cluster data, like keys.
+ */
 enum { BUCKET_NAME_BYTES = 16 };
 static const struct {
     char name[BUCKET_NAME_BYTES];
@@ -40,13 +42,12 @@ static bool is_more_than_at_first(const char *name, uint64_t count)
 }
 
 struct bucket {
-    char name[BUCKET_NAME_BYTES]; /* "" for a longer one, which none of those has that are looked for */
-    uint64_t page_at, count;      /* its first page, and how many elements that has */
-    bool is_leaf;                 /* these are all that it has */
+    char name[BUCKET_NAME_BYTES]; /* "" if too long; no bucket of interest has such a name */
+    uint64_t page_at, count;      /* offset and element count of its first page */
+    bool is_leaf;                 /* that page holds all its elements */
 };
 
-/* The root bucket's page holds etcd's buckets by name; a small one lies in there whole, behind the number 0 for its
- * page. */
+/* The root bucket lists etcd's buckets by name. A small bucket is stored inline, after a page number of 0. */
 static bool read_bucket(const struct database *database, uint64_t element_at, struct bucket *out)
 {
     uint8_t header[HEADER_BYTES], element[ELEMENT_BYTES], bucket[16];
@@ -89,8 +90,10 @@ static enum tri look_into_leaf(const struct database *database, uint64_t page,
     return TRI_NO;
 }
 
-/* Each bucket is shown to `look` until it has seen enough (TRI_YES). TRI_NO: it saw all of them. Inline buckets can
- * outgrow one page, so the root may be a branch; etcd has too few buckets for a third level. */
+/*
+ * Calls `look` for each bucket until it returns true (TRI_YES). Returns TRI_NO if it visited all of them. Inline
+ * buckets can outgrow one page, so the root may be a branch; etcd has too few buckets for a third level.
+ */
 static enum tri look_into_buckets(const struct database *database, uint64_t root,
                                   bool (*look)(void *self, const struct database *, const struct bucket *), void *self)
 {
@@ -132,7 +135,7 @@ static bool holds_more_than_at_first(void *self, const struct database *database
     return is_more_than_at_first(bucket->name, bucket->count);
 }
 
-/* -1 with errno: there is none that can be read. */
+/* Returns -1 and sets errno on failure. */
 static int open_database(const char *data_dir)
 {
     char path[4096];
@@ -162,7 +165,7 @@ enum tri data_holds_keys(const char *data_dir)
     return has_keys;
 }
 
-/* The key of element `i`, as text, and where its value begins. */
+/* Reads the key of element `i` as text, and the offset of its value. */
 static bool read_key(const struct database *database, const struct bucket *bucket, uint64_t i, char out_key[32],
                      uint64_t *out_value_at)
 {
@@ -180,7 +183,7 @@ static bool read_key(const struct database *database, const struct bucket *bucke
     return true;
 }
 
-/* An alarm has itself for a key, as protobuf: field 1 is the member, field 2 the kind. */
+/* An alarm's key is its protobuf encoding: field 1 is the member ID, field 2 the alarm type. */
 static struct member_id take_corrupt(const char *key)
 {
     struct member_id id = {0};
@@ -251,8 +254,9 @@ static bool take_branch(struct database_facts *past, const struct database *data
     return true;
 }
 
-/* Stops at what it cannot read. Removed members are read only if they fit one page, since few of a longer list would be
- * kept. */
+/*
+ * Stops at a read error. Removed members are read only if they fit one page, since few of a longer list would be kept.
+ */
 static bool take_the_past(void *self, const struct database *database, const struct bucket *bucket)
 {
     if (strcmp(bucket->name, "members_removed") == 0)
@@ -279,7 +283,7 @@ void data_read_past(const char *data_dir, struct database_facts *out)
     close(database.fd);
 }
 
-/* The bucket "cluster" has it under "clusterVersion", as text that ends with the element. */
+/* The version is the value of "clusterVersion" in the bucket "cluster", without a terminator. */
 static bool take_version(void *self, const struct database *database, const struct bucket *bucket)
 {
     char key[32], *out = self;

@@ -11,7 +11,7 @@
 
 enum { LOOK_AT_CLOCK_EVERY = 1024 };
 
-struct level { /* a page on the way from the root to where we are: what is left of its elements */
+struct level { /* a page on the path from the root, and its remaining elements */
     uint64_t next_at, end_at;
     bool is_branch, is_in_root_bucket;
 };
@@ -25,7 +25,7 @@ struct walk {
     struct usher_error *err;
 };
 
-/* What lies beyond the end of the file is damage; what the disk does not give is unknown. */
+/* Reading beyond the end of the file is DATA_DAMAGED. An I/O error is DATA_HEALTH_UNKNOWN. */
 static enum data_health take(const struct walk *walk, uint64_t offset, uint8_t *out, size_t bytes)
 {
     ssize_t count = pread(walk->fd, out, bytes, (off_t)offset);
@@ -40,8 +40,10 @@ static enum data_health take(const struct walk *walk, uint64_t offset, uint8_t *
     return DATA_DAMAGED;
 }
 
-/* Looks at the page and makes it the next level of the walk. Leaves hold keys and values; only those of the root bucket
- * lead on, to etcd's buckets. */
+/*
+ * Checks the page's header, and descends into it. Among leaves, only those of the root bucket refer to more pages: the
+ * roots of etcd's buckets.
+ */
 static enum data_health enter(struct walk *walk, uint64_t page, bool is_in_root_bucket)
 {
     uint64_t at = page * walk->page_bytes, kind;
@@ -74,8 +76,7 @@ static enum data_health enter(struct walk *walk, uint64_t page, bool is_in_root_
     return DATA_SOUND;
 }
 
-/* The next element of the deepest level: a branch's page, or the root of a bucket that a leaf holds (0 = so small that
- * it lies in this very page). */
+/* Follows the next element of the deepest level: a branch's child, or a bucket's root page (0 = an inline bucket). */
 static enum data_health step(struct walk *walk)
 {
     struct level *level = &walk->levels[walk->depth - 1];
@@ -110,7 +111,7 @@ enum data_health bolt_pages_read(int fd, struct deadline deadline, struct usher_
         usher_error_set(err, "the database is not a readable regular file");
         return DATA_HEALTH_UNKNOWN;
     }
-    if (file.st_size == 0) /* etcd was cut short as it made it, and makes it anew */
+    if (file.st_size == 0) /* etcd was interrupted while creating it, and will create it again */
         return DATA_SOUND;
     if (!bolt_meta_of_file(fd, &meta)) {
         usher_error_set(err, "the database is corrupt: it has no valid meta page");

@@ -29,10 +29,10 @@ struct cause {
 
 struct bolt_stream {
     enum stage stage;
-    uint64_t bytes; /* received in all */
+    uint64_t bytes; /* total received */
     struct bolt_meta meta;
-    uint64_t page;     /* the one that is arriving */
-    size_t page_fill;  /* how much of it is there */
+    uint64_t page;     /* the page being received */
+    size_t page_fill;  /* bytes of it received so far */
     bool has_freelist; /* at the page that the meta page names */
     uint8_t *marks;    /* one per page */
     uint32_t *pending;
@@ -62,9 +62,7 @@ void bolt_stream_free(struct bolt_stream *stream)
     free(stream);
 }
 
-/* --- references
- * ---------------------------------------------------------------------------------------------------------------------------
- */
+/* --- references --- */
 /* Decides the node `own` if its references allow that. Otherwise writes its record at pending[at], which may overlap
  * `references` from below. Returns the number of words written. */
 static size_t settle(struct bolt_stream *stream, uint32_t own, const uint32_t *references, size_t count, size_t at)
@@ -121,9 +119,7 @@ static void accept_node(struct bolt_stream *stream, const struct bolt_node *node
         stream->stage = STAGE_OVER_LIMIT;
 }
 
-/* --- pages
- * --------------------------------------------------------------------------------------------------------------------------------
- */
+/* --- pages --- */
 /* If all are taken, the oldest node has several others inside it. It is almost certainly stale, but must not be
  * rejected unread. */
 static size_t free_node(struct bolt_stream *stream)
@@ -196,9 +192,7 @@ static void add_pages(struct bolt_stream *stream, const uint8_t *piece, size_t b
     }
 }
 
-/* --- the stream
- * ---------------------------------------------------------------------------------------------------------------------------
- */
+/* --- stream --- */
 static bool read_head(const void *self, uint64_t offset, uint8_t out[HEADER_BYTES + META_BYTES])
 {
     const struct bolt_stream *stream = self;

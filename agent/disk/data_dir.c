@@ -72,7 +72,7 @@ bool data_dir_wal_is_mount_point(const char *data_dir, const char *wal_dir, char
     return true;
 }
 
-/* The directory itself, or the one that etcd will make it in. */
+/* Returns the directory itself if it exists, or else the parent in which etcd will create it. */
 static void find_home(const char *path, char out_home[PATH_TEXT_BYTES])
 {
     const char *slash = strrchr(path, '/');
@@ -101,7 +101,7 @@ enum data_place data_dir_place(const char *data_dir, const char *wal_dir, bool n
         snprintf(out_detail, detail_bytes, "%s, the parent of the WAL directory, is not a directory", wal_home);
         return PLACE_MISSING;
     }
-    /* A WAL volume that only etcd's container mounts would look like remains without a WAL here. */
+    /* If only etcd's container mounted the WAL volume, the agent would see leftover data without a WAL. */
     if (needs_mount && (!is_on_mounted_volume(data_dir) || !is_on_mounted_volume(wal_home))) {
         snprintf(out_detail, detail_bytes, "%s is in the container's file system, not on a volume",
                  is_on_mounted_volume(data_dir) ? wal_dir : data_dir);
@@ -132,7 +132,7 @@ int64_t data_dir_snap_bytes(const char *data_dir)
         struct stat file;
         if (fstatat(dirfd(directory), entry->d_name, &file, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(file.st_mode))
             sum += (int64_t)(file.st_blocks * 512 < file.st_size ? file.st_blocks * 512
-                                                                 : file.st_size); /* a new database has holes */
+                                                                 : file.st_size); /* a new database is sparse */
     }
     if (directory != NULL)
         (void)closedir(directory);
@@ -181,7 +181,10 @@ static bool sync_directory(const char *path)
     return is_done;
 }
 
-/* Holds the lock that etcd takes on its database. -1 with err: an etcd holds it. -2: there is no database. */
+/*
+ * Takes etcd's lock on the database, and returns its descriptor. Returns -1 and sets err on failure, as when etcd holds
+ * it, and -2 if there is no database.
+ */
 static int lock_database(const char *data_dir, struct usher_error *err)
 {
     char path[PATH_TEXT_BYTES];
@@ -203,7 +206,7 @@ static int lock_database(const char *data_dir, struct usher_error *err)
     return fd;
 }
 
-/* Archives are kept by age, which their names tell: a clock that was set back since makes no new one the oldest. */
+/* Archives are pruned by the time in their names, so a new one must sort last even if the clock was set back. */
 static time_t time_of_archive(const char *data_dir)
 {
     struct dirent **entries = NULL;
@@ -220,8 +223,10 @@ static time_t time_of_archive(const char *data_dir)
     return now;
 }
 
-/* Where an archive's half lies when the WAL directory is a separate one: beside that, because etcd makes a new WAL by
- * deleting the whole directory first (wal.go, renameWAL), and what lies in it. etcd writes to the parent, too. */
+/*
+ * The WAL half of an archive is a sibling of the WAL directory, because etcd deletes that whole directory when it
+ * creates a WAL (wal.go, renameWAL). etcd needs write access to the parent too.
+ */
 void data_dir_wal_archive_path(const char *wal_dir, const char *archive_name, char out[PATH_TEXT_BYTES])
 {
     const char *slash = strrchr(wal_dir, '/');
@@ -230,8 +235,10 @@ void data_dir_wal_archive_path(const char *wal_dir, const char *archive_name, ch
              archive_name);
 }
 
-/* The newest one, if the power was cut before member/ came into it, and another WAL, if there is one, has not been
- * there before. `wal_dir` empty: inside member/. */
+/*
+ * Finds an interrupted archive: the newest one, if it lacks member/ and does not already hold a WAL that the current
+ * one would overwrite. `wal_dir` is empty if the WAL is inside member/.
+ */
 static bool find_half_archive(const char *data_dir, const char *wal_dir, char out[PATH_TEXT_BYTES])
 {
     char member[PATH_TEXT_BYTES + 16], wal_home[PATH_TEXT_BYTES] = "", wal[PATH_TEXT_BYTES + 8];
@@ -273,14 +280,16 @@ static void name_archive(const char *data_dir, const char *wal_dir, const char *
         snprintf(out, PATH_TEXT_BYTES, "%s/" USHER_ARCHIVE_PREFIX "%s-%s-%s-%u", data_dir, stamp, why, hex, n);
 }
 
-/* Before the database: what a power cut in between leaves is remains without a WAL, which names no member and is moved
- * aside by the next start. */
+/*
+ * The WAL is moved before the database. A power failure in between leaves data without a WAL, which identifies no
+ * member and is archived at the next start.
+ */
 static bool archive_wal_dir(const char *wal_dir, const char *archive_name, struct usher_error *err)
 {
     char home[PATH_TEXT_BYTES], target[PATH_TEXT_BYTES + 8];
 
     if (rmdir(wal_dir) == 0 || errno == ENOENT)
-        return true; /* nothing lies there, or no more */
+        return true; /* it was empty, or is already gone */
     data_dir_wal_archive_path(wal_dir, archive_name, home);
     snprintf(target, sizeof target, "%s/wal", home);
     if ((mkdir(home, 0700) == 0 || errno == EEXIST) && rename(wal_dir, target) == 0 && sync_directory(home))
@@ -320,8 +329,10 @@ bool data_dir_archive(const char *data_dir, const char *wal_dir, const char *why
     else if (!is_done)
         usher_error_errno(err, errno, "cannot move %s to %s", member, archive);
     if (!is_done && (!has_wal_dir || access(wal_dir, F_OK) == 0))
-        (void)rmdir(archive); /* an empty one would count as a trace of an earlier cluster; where a WAL went ahead, the
-                                 next try follows it */
+        /*
+         * an empty archive would count as evidence of an earlier cluster; if the WAL was moved, it stays for the retry
+         */
+        (void)rmdir(archive);
     if (lock >= 0)
         close(lock);
     if (is_done)
@@ -346,7 +357,7 @@ bool data_dir_remove_tree(const char *path, struct usher_error *err)
     return true;
 }
 
-/* In one step, and before anything else: half a log under a living ID would be started. */
+/* Removes the WAL first, and atomically: otherwise etcd could start on a partial log with a valid member ID. */
 static bool drop_wal(const char *data_dir, const char *wal_dir, struct usher_error *err)
 {
     static const char name[] = USHER_ARCHIVE_PREFIX "dropped";
@@ -381,7 +392,7 @@ bool data_dir_delete_member(const char *data_dir, const char *wal_dir, bool even
     return is_done;
 }
 
-/* Only a restore that was done moves a WAL out of its folder, and member/ follows it. */
+/* Detects an interruption between the last two steps of a restore: moving the WAL into place, then member/. */
 static bool is_half_in_place(const char *data_dir, const char *wal_folder)
 {
     char done[PATH_TEXT_BYTES + 32], member[PATH_TEXT_BYTES + 8];

@@ -1,4 +1,4 @@
-/* What data_dir.c shares with archives.c. */
+/* Functions that data_dir.c shares with archives.c. */
 #ifndef USHER_DISK_DATA_DIR_PARTS_H
 #define USHER_DISK_DATA_DIR_PARTS_H
 

@@ -34,6 +34,6 @@ enum data_health data_health_read(const char *data_dir, const char *wal_dir, str
         else if (health == DATA_SOUND)
             health = wal_chain_read(wal, deadline, err);
     }
-    close(fd); /* gives the lock back */
+    close(fd); /* releases the lock */
     return health;
 }

@@ -9,7 +9,7 @@ bool trailing_sum_init(struct trailing_sum *sum, struct usher_error *err)
            usher_error_set(err, "out of memory");
 }
 
-/* What comes last may be the checksum, which is no part of what it is the sum of: the last 32 bytes are held back. */
+/* Holds back the last 32 bytes, because they may be the checksum, which does not cover itself. */
 bool trailing_sum_add(struct trailing_sum *sum, const void *data, size_t bytes, struct usher_error *err)
 {
     const unsigned char *piece = data;

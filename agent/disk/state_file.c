@@ -17,8 +17,10 @@ enum { FILE_VERSION = 1, FILE_BYTES = 64 * 1024, FILE_MODE = 0640 };
 
 static void path_of(const char *data_dir, char out[4096]) { snprintf(out, 4096, "%s/usher.json", data_dir); }
 
-/* Absent, or both halves: half a mark read as none would start dead data again, and half a join record would disown a
- * learner. */
+/*
+ * Requires both IDs or no pair. Ignoring a partial `left` mark would restart a removed member's data, and ignoring a
+ * partial join record would orphan a learner.
+ */
 static bool read_pair(const json_t *root, const char *key, struct cluster_id *out_cluster, struct member_id *out_member)
 {
     const json_t *pair = json_object_get(root, key);
@@ -72,7 +74,7 @@ static bool read_lists(const json_t *root, struct usher_file *out)
             return false;
         out->voter_count = i + 1;
     }
-    if (url_count != out->voter_count) /* whose is which? */
+    if (url_count != out->voter_count) /* the URLs cannot be matched to the voters */
         memset(out->voter_urls, 0, sizeof out->voter_urls);
     return true;
 }
@@ -144,7 +146,7 @@ static bool put_pair(json_t *root, const char *key, struct cluster_id cluster, s
 
     if (!member_id_is_known(member))
         return true;
-    if (!cluster_id_is_known(cluster)) /* nobody could read it again */
+    if (!cluster_id_is_known(cluster)) /* read_pair() would reject it */
         return false;
     pair = json_object();
     if (!put_id(pair, "cluster-id", cluster.value) || !put_id(pair, "member-id", member.value)) {
@@ -179,7 +181,7 @@ static bool put_lists(json_t *root, const struct usher_file *file)
            put_urls(root, "peer-urls", file->registered.url, file->registered.count);
 }
 
-/* NULL: something could not be put. A note that is left out in silence is a note that was never made. */
+/* Returns NULL if any field cannot be encoded, because omitting it silently would lose state. */
 static json_t *render(const struct usher_file *file)
 {
     json_t *root =
@@ -214,8 +216,9 @@ bool usher_file_can_write(const char *data_dir, struct usher_error *err)
     return with_hint(text_file_can_write(path, FILE_BYTES, err), err);
 }
 
-/* A full disk has no room for a second file, and a removed member's data, which fills it, goes only once it is marked.
- * The notes that are there have their place: what is shorter than they are ends in blanks, which are no harm in JSON.
+/*
+ * A full disk has no space for a temporary file, and a removed member's data, which fills it, is deleted only after it
+ * is marked here. So overwrite the blocks that the file already has, and pad with spaces, which JSON allows.
  */
 static bool write_in_place(const char *path, const char *text, size_t length_bytes)
 {
@@ -246,7 +249,7 @@ bool usher_file_keep(const char *data_dir, char *out_kept, size_t kept_bytes, st
         snprintf(out_kept, kept_bytes, "%s.kept-%u", path, n);
         if (link(path, out_kept) == 0 || errno == ENOENT)
             return true;
-        if (errno != EEXIST) /* a file system without links */
+        if (errno != EEXIST) /* a file system without hard links */
             return rename(path, out_kept) == 0 ||
                    usher_error_errno(err, errno, "cannot preserve %s as %s", path, out_kept);
     }

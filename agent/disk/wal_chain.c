@@ -1,5 +1,7 @@
-/* The WAL from its first segment to its last, as etcd reads it: frames as in wal_header.c, each record's checksum goes
- * on from the one before it. Records are read piece by piece: one may be larger than this program should be. */
+/*
+ * Verifies all WAL segments in order, as etcd reads them. The framing is described in wal_header.c; each record's CRC
+ * continues from the previous one. Records are read in chunks, to bound memory use.
+ */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -19,8 +21,7 @@ enum {
     SECTOR_BYTES = 512,
     FRAME_BYTES = 8
 };
-static const uint64_t LENGTH_MAX =
-    1ULL << 32; /* no record is so long: such a length is no torn write, but no length at all */
+static const uint64_t LENGTH_MAX = 1ULL << 32; /* a longer length is corruption, not a torn write */
 
 struct chain {
     uint32_t table[256];
@@ -72,10 +73,10 @@ static bool varint(const uint8_t **at, const uint8_t *end, uint64_t *out)
 }
 
 struct record {
-    uint64_t type, sum, data_at, data_bytes; /* data_at: in the record */
+    uint64_t type, sum, data_at, data_bytes; /* data_at is relative to the record */
 };
 
-/* Type (1), checksum (2), then the data (3) to the record's end: so etcd writes it. */
+/* etcd writes the fields in this order: type (1), CRC (2), and data (3) up to the end of the record. */
 static bool read_head(const uint8_t *head, size_t head_bytes, uint64_t length, struct record *out)
 {
     const uint8_t *at = head, *end = head + head_bytes;
@@ -94,7 +95,7 @@ static bool read_head(const uint8_t *head, size_t head_bytes, uint64_t length, s
     return out->data_bytes == length - out->data_at;
 }
 
-/* A power cut leaves whole sectors of the last record unwritten: zeros. etcd cuts such a record off and goes on. */
+/* A power failure leaves whole sectors of the last record zeroed. etcd truncates such a record and continues. */
 static bool is_torn(const struct segment *segment, uint64_t offset, uint64_t length)
 {
     static const uint8_t zeros[SECTOR_BYTES];
@@ -111,7 +112,7 @@ static bool is_torn(const struct segment *segment, uint64_t offset, uint64_t len
     return false;
 }
 
-/* False: the disk failed, or the time is over. */
+/* Returns false on a read error or at the deadline. */
 static bool extend_by_data(struct chain *chain, const struct segment *segment, uint64_t offset, uint64_t length)
 {
     while (length > 0) {
@@ -135,7 +136,7 @@ static enum data_health damaged_unless_torn(const struct segment *segment, uint6
     return DATA_DAMAGED;
 }
 
-/* One record. *offset moves on; at the end of what was written it stands at the file's end. */
+/* Verifies one record, and advances *offset. After the last record, *offset is the end of the file. */
 static enum data_health read_record(struct chain *chain, const struct segment *segment, uint64_t *offset,
                                     struct usher_error *err)
 {
@@ -160,7 +161,7 @@ static enum data_health read_record(struct chain *chain, const struct segment *s
         return DATA_DAMAGED;
     }
     if (at + length + pad > segment->file_bytes)
-        return DATA_SOUND; /* cut short: etcd mends it */
+        return DATA_SOUND; /* truncated: etcd repairs it */
     head_bytes = length < sizeof head ? (size_t)length : sizeof head;
     if (!take(segment, at, head, head_bytes))
         return DATA_HEALTH_UNKNOWN;

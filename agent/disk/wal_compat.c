@@ -1,6 +1,8 @@
-/* Which etcd can read the requests in the log? Frames as in wal_header.c; of each record only the beginning is looked
- * at: etcd's entry (1 type, 2 term, 3 index, 4 request). Up to 3.5 a request of the v2 API stands there as it is (1 ID,
- * 2 method, 3 path), others as fields of one message. */
+/*
+ * Determines which etcd versions can replay the WAL. The framing is described in wal_header.c. Only the start of each
+ * record is read: the Raft entry (1 type, 2 term, 3 index, 4 request). Up to 3.5 a v2 request is stored directly (1 ID,
+ * 2 method, 3 path), and other requests as fields of a wrapper message.
+ */
 #include "usher/disk/wal_compat.h"
 
 #include <dirent.h>
@@ -37,7 +39,7 @@ static bool varint(struct span *span, uint64_t *out)
     return false;
 }
 
-/* The next field has to be this number: *out is its value, or its length. */
+/* Reads the next field, which must have this number. *out is its value, or its length. */
 static bool field(struct span *span, unsigned number, bool is_text, uint64_t *out)
 {
     uint64_t key;
@@ -56,7 +58,7 @@ static bool text(struct span *span, unsigned number, char out[WORD_BYTES])
     return true;
 }
 
-/* What 3.6 still takes: a member's name and client URLs, and the cluster's version (its v2ToV3Request). */
+/* Matches the v2 requests that 3.6 still accepts (v2ToV3Request): member attributes and the cluster version. */
 static bool is_of_members(const char *method, const char *path)
 {
     static const char members[] = "/0/members/", attributes[] = "/attributes";
@@ -68,8 +70,10 @@ static bool is_of_members(const char *method, const char *path)
              strcmp(path + length - (sizeof attributes - 1), attributes) == 0));
 }
 
-/* A request of the v2 API, by itself or as the field 2 of the message. Its method is a word in capitals, also where its
- * path is too long to be ours. */
+/*
+ * A v2 request is stored directly, or as field 2 of the wrapper. It is recognized by its upper-case method, even if its
+ * path is too long to read.
+ */
 static enum log_language judge_request(struct span request)
 {
     char method[WORD_BYTES], path[WORD_BYTES] = "";
@@ -119,7 +123,7 @@ static enum log_language read_segment(int fd, uint64_t after_index, struct deadl
         length = word & 0xffffffffffffffULL;
         pad = word >> 63 != 0 ? word >> 56 & 7 : 0;
         if (length == 0 || length > INT32_MAX)
-            break; /* the end of what was written */
+            break; /* end of the written records */
         if (length < (uint64_t)count - FRAME_BYTES)
             count = (ssize_t)length + FRAME_BYTES;
         language = worse(language, judge_record((struct span){bytes + FRAME_BYTES, bytes + count}, after_index));
@@ -128,7 +132,7 @@ static enum log_language read_segment(int fd, uint64_t after_index, struct deadl
     return language;
 }
 
-/* "TERM-INDEX.snap", in hex: etcd reads its log from the newest one on. 0 = there is none. */
+/* Returns the highest index of the "TERM-INDEX.snap" files (hex), from which etcd replays its log; 0 = none. */
 static uint64_t newest_snapshot(const char *data_dir)
 {
     char path[PATH_TEXT_BYTES];
@@ -152,7 +156,7 @@ static uint64_t newest_snapshot(const char *data_dir)
 
 static int by_name(const void *a, const void *b) { return strcmp(a, b); }
 
-/* "SEQUENCE-INDEX.wal": the last one that begins no later than what is wanted, and those behind it. */
+/* Segments are named "SEQUENCE-INDEX.wal". Returns the last one that starts no later than the first entry needed. */
 static size_t first_segment(char (*names)[NAME_TEXT_BYTES], size_t count, uint64_t after_index)
 {
     size_t first = 0;

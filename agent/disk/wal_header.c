@@ -1,7 +1,9 @@
-/* The WAL's frames: an 8-byte little-endian word (low 56 bits = record length; top bit set: bits 56 to 58 = pad bytes),
- * the record (protobuf: 1 type varint, 2 crc varint, 3 data bytes), padding. Each segment begins with a crc record (the
- * running value) and a metadata record (1 NodeID varint, 2 ClusterID varint). CRC-32C is written out here: zlib has
- * another polynomial, and no small library of Debian's has this one. */
+/*
+ * A WAL frame is an 8-byte little-endian word (low 56 bits = record length; if the top bit is set, bits 56 to 58 = pad
+ * bytes), the record (protobuf: 1 type varint, 2 crc varint, 3 data bytes), and padding. Each segment begins with a crc
+ * record (the running value) and a metadata record (1 NodeID varint, 2 ClusterID varint). CRC-32C is implemented here,
+ * because zlib uses another polynomial and no small Debian library provides this one.
+ */
 #include "usher/disk/wal_header.h"
 
 #include <dirent.h>
@@ -152,7 +154,7 @@ enum directory_state {
     DIRECTORY_UNREADABLE
 };
 
-/* A link to nowhere is a volume that is not mounted, not an absence. */
+/* A dangling link indicates an unmounted volume, not missing data. */
 static bool is_dangling(const char *path)
 {
     struct stat entry;
@@ -194,9 +196,11 @@ static void wal_path(const char *data_dir, const char *wal_dir, char *out, size_
         snprintf(out, bytes, "%s/member/wal", data_dir);
 }
 
-/* The very first segment as etcd lays it, and nothing in it: checksum, metadata, the empty snapshot. That etcd ended
- * before it saved a vote or an entry, so nobody was promised anything; started on it, a founder has no members and
- * waits for ever. */
+/*
+ * Detects a first segment with only its initial records: CRC, metadata and the empty snapshot. etcd exited before it
+ * saved a vote or an entry, so it made no Raft commitments. A bootstrap member restarted on it would have no members,
+ * and wait forever.
+ */
 static bool is_bare(const uint8_t *bytes, size_t length_bytes)
 {
     static const uint8_t end_of_log[8];
@@ -210,7 +214,7 @@ static bool is_bare(const uint8_t *bytes, size_t length_bytes)
            memcmp(frames.at, end_of_log, sizeof end_of_log) == 0;
 }
 
-/* By errno. Whoever may not read it is told who may: the owner of what still can be looked at. */
+/* Reports errno. For a permission error, adds the owner of the nearest path that stat() can reach. */
 static void say_unreadable(const char *what, const char *path, struct wal_facts *out, struct usher_error *err)
 {
     int problem = errno;
@@ -296,7 +300,7 @@ void wal_header_read(const char *data_dir, const char *wal_dir, struct wal_facts
     read_segment(path, out, err);
     snprintf(path, sizeof path, "%s/db", snap);
     if (out->state == WAL_IDS && access(path, F_OK) != 0) {
-        out->state = WAL_UNREADABLE; /* etcd would start with an empty store under a living ID */
+        out->state = WAL_UNREADABLE; /* etcd would start with an empty store under a valid member ID */
         usher_error_set(err, "the WAL in %s belongs to a member, but the database %s is missing", wal, path);
     }
 }
@@ -367,7 +371,7 @@ static enum tri is_locked(const char *data_dir, const char *name)
         verdict = TRI_NO;
     else if (errno == EWOULDBLOCK)
         verdict = TRI_YES;
-    close(fd); /* gives the lock back */
+    close(fd); /* releases the lock */
     return verdict;
 }
 

@@ -10,8 +10,8 @@ enum reason access_of_refusal(enum etcd_refusal refusal, bool has_user, bool has
     case REFUSAL_BAD_TOKEN:
     case REFUSAL_AUTH_FAILED:
         return REASON_ACCESS_LOGIN;
-    case REFUSAL_PERMISSION_DENIED: /* without a token, etcd judged the common name of our client certificate and not
-                                       our user */
+    /* without a token, etcd checked the client certificate's common name, not the configured user */
+    case REFUSAL_PERMISSION_DENIED:
         return has_user && !has_token ? REASON_ACCESS_LOGIN : REASON_ACCESS_NOT_ROOT;
     case REFUSAL_CN_GATEWAY:
         return REASON_ACCESS_COMMON_NAME;
@@ -25,7 +25,7 @@ bool access_shows_quorum(enum etcd_refusal refusal)
     return refusal == REFUSAL_USER_EMPTY || refusal == REFUSAL_BAD_TOKEN || refusal == REFUSAL_PERMISSION_DENIED;
 }
 
-/* Go's own word for a path that nobody serves; a proxy's page says more. */
+/* Matches Go's default response for an unknown path. A proxy's error page is longer. */
 static bool is_bare_404(const struct http_reply *reply)
 {
     static const char words[] = "404 page not found";

@@ -21,21 +21,21 @@ bool etcd_agent_url(const char *member_url, unsigned long port, char out_url[HTT
     return length > 0 && length < HTTP_URL_BYTES;
 }
 
-/* The port at which ours listens, too. */
+/* Returns the port on which this agent listens. Other agents normally use the same one. */
 static unsigned long port_of(const struct settings *settings)
 {
     const char *colon = strrchr(settings->listen, ':');
     return colon != NULL ? strtoul(colon + 1, NULL, 10) : 0;
 }
 
-/* NULL = this is no answer of an etcd-usher, or none that can be read. */
+/* Returns NULL unless the reply is a 200 with valid JSON. */
 static json_t *status_of(const struct http_reply *reply)
 {
     return reply->outcome == HTTP_ANSWERED && reply->status == 200 ? json_loadb(reply->body, reply->body_bytes, 0, NULL)
                                                                    : NULL;
 }
 
-/* 0 = it has none. */
+/* Returns 0 if the ID is missing or invalid. */
 static uint64_t told_id(const json_t *status, const char *key)
 {
     const char *text = json_string_value(json_object_get(status, key));
@@ -57,8 +57,10 @@ static unsigned long port_beside(const char *member_url, const struct settings *
     return ours != 0 && theirs != 0 && listen > ours && theirs != ours ? theirs + listen - ours : 0;
 }
 
-/* At our own port; while --listen is being changed on one machine after another, at the one where it was by default;
- * and where a mapped one would be. */
+/*
+ * Tries three ports: this agent's port; the default port, in case --listen is being changed one machine at a time; and
+ * the port that a container port mapping would give.
+ */
 static void ask_with(struct http_batch *batch, const char *member_url, const char *argument,
                      const struct settings *settings, void *tag)
 {
@@ -95,7 +97,7 @@ static void take_member(void *self, struct http_batch *batch, void *tag, const s
     *has |= id != 0 && id == asked->list->members[has - asked->has].id.value;
 }
 
-/* At the host of each member's URLs; its tag is `tags` and so many times `tag_bytes` on as its index. */
+/* Queries the agent on each member's host. The tag of member i is `tags` + i * `tag_bytes`. */
 static void ask_members(struct http_batch *batch, const struct settings *settings, const struct member_list *list,
                         void *tags, size_t tag_bytes)
 {
@@ -183,7 +185,7 @@ struct ends {
     struct told_end *told; /* by index */
 };
 
-/* Told by who speaks for this very member; others may listen at a mapped port. */
+/* Accepts only the agent of this member, because another agent may listen on a mapped port. */
 static void take_end(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     const struct ends *ends = self;
@@ -214,7 +216,7 @@ void etcd_agents_ends(struct etcd_client *client, const struct member_list *list
         ask_members(batch, client->settings, list, out, sizeof *out);
 }
 
-/* Its first words come before it has read its volume; of an older program no word about that is to be had. */
+/* An agent serves /status before it has read its volume. Older versions do not report the volume at all. */
 static enum neighbour_word word_of(const json_t *status)
 {
     const char *volume = json_string_value(json_object_get(status, "volume"));
@@ -233,7 +235,10 @@ static enum tri first_word_of(const json_t *told)
     return json_is_null(told) ? TRI_UNKNOWN : json_is_true(told) ? TRI_YES : TRI_NO;
 }
 
-/* Of several ports the one counts that says most; silence at one of them is more than an absence at all others. */
+/*
+ * Keeps the most informative result of the ports tried. A port that accepts the connection but does not respond
+ * outweighs the absence of an agent on all others.
+ */
 static void take_neighbour(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     struct neighbour *neighbour = tag, told = {.word = NEIGHBOUR_ABSENT};
@@ -321,7 +326,7 @@ static void take_last_data(const json_t *told, struct last_data *out)
         const json_t *member = json_array_get(members, i);
         const char *role = json_string_value(json_object_get(member, "role"));
         out->members[i].id.value = told_id(member, "id");
-        if (out->members[i].id.value == 0 || role == NULL) /* half a list is none */
+        if (out->members[i].id.value == 0 || role == NULL) /* discard a partial list */
             return;
         out->members[i].is_learner = strcmp(role, "learner") == 0;
         copy_text(member, "peer_url", out->members[i].peer_url, sizeof out->members[i].peer_url);
@@ -349,7 +354,7 @@ static void take_restore(const json_t *restore, struct told_volume *out)
     }
 }
 
-/* Of several ports the one counts that says most. An older program tells whose its data is, and no more. */
+/* Keeps the most informative result of the ports tried. Older agents report only the IDs of their data. */
 static void take_volume(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     struct told_volume *out = tag, told = {0};

@@ -22,9 +22,7 @@ int64_t etcd_clock_off_ms(int64_t date_s, int64_t now_ms, int64_t took_ms)
     return date_s == 0 ? 0 : least_ms > 0 ? least_ms : most_ms < 0 ? most_ms : 0;
 }
 
-/* --- who answers
- * --------------------------------------------------------------------------------------------------------------------------
- */
+/* --- port identification --- */
 static enum port_word word_of(const struct http_reply *reply)
 {
     if (reply->distrust == HTTP_WE_DISTRUST)
@@ -57,7 +55,7 @@ static void take_answer(void *self, struct http_batch *batch, void *tag, const s
     json_decref(body);
 }
 
-/* Those that have not answered yet. `tls_or_null`: in the place of a client's. */
+/* Queries the URLs that have not responded yet. `tls_or_null` overrides the client's TLS configuration. */
 static void ask_once(struct etcd_client *client, const char *const *urls, size_t count,
                      const struct http_tls *tls_or_null, struct deadline deadline, struct port_answer *out_answers)
 {
@@ -89,17 +87,15 @@ void etcd_ask_ports(struct etcd_client *client, const char *const *urls, size_t 
         tls.cert_file = files_or_null->certificate;
         tls.key_file = files_or_null->key;
         ask_once(client, urls, count, &tls, deadline, out_answers);
-        tls.hears_refusals = false; /* some speak TLS 1.3 alone */
+        tls.hears_refusals = false; /* some servers support only TLS 1.3 */
     }
     ask_once(client, urls, count, files_or_null != NULL ? &tls : NULL, deadline, out_answers);
 }
 
-/* --- what it shows
- * -------------------------------------------------------------------------------------------------------------------------
- */
+/* --- server certificates --- */
 static void take_nothing(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    (void)self, (void)batch, (void)tag, (void)reply; /* a refusal comes after it was shown */
+    (void)self, (void)batch, (void)tag, (void)reply; /* even a failed handshake delivers the certificate */
 }
 
 void etcd_ask_certificates(struct etcd_client *client, const char *const *urls, size_t count, struct deadline deadline,
@@ -114,7 +110,7 @@ void etcd_ask_certificates(struct etcd_client *client, const char *const *urls, 
         char url[HTTP_URL_BYTES];
         struct http_request request = etcd_client_request(client, urls[i], "/version", NULL, url);
         request.authorization = NULL;
-        request.is_write = true; /* a kept connection may be older than the file */
+        request.is_write = true; /* a reused connection may predate the certificate file */
         http_batch_add(batch, &request);
     }
     http_batch_run(batch, true);
@@ -122,9 +118,7 @@ void etcd_ask_certificates(struct etcd_client *client, const char *const *urls, 
         out[i] = http_client_certificate_times(client->http, urls[i]);
 }
 
-/* --- how it was started
- * -------------------------------------------------------------------------------------------------------------------
- */
+/* --- etcd flags --- */
 bool etcd_read_command(const char *text, size_t bytes, struct started_how *out)
 {
     json_t *vars = json_loadb(text, bytes, JSON_DECODE_INT_AS_REAL, NULL), *words = json_object_get(vars, "cmdline");

@@ -4,8 +4,10 @@
 
 #include "usher/core/cluster/version.h"
 
-/* {"etcdserver":"3.5.36","etcdcluster":"3.5.0"}; "not_decided" while the cluster is a moment old. Who lags behind may
- * tell an older one. */
+/*
+ * Parses {"etcdserver":"3.5.36","etcdcluster":"3.5.0"}. A new cluster briefly reports "not_decided", and a lagging
+ * member may report an older version.
+ */
 static void take_version(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     struct version_range *told = self;
@@ -37,6 +39,6 @@ void etcd_cluster_version(struct etcd_client *client, const char *const *address
         http_batch_add(batch, &request);
     }
     (void)http_batch_run(batch, false);
-    told.lowest.patch_and_one = VERSION_PATCH_UNKNOWN; /* it has none, and says 0 */
+    told.lowest.patch_and_one = VERSION_PATCH_UNKNOWN; /* a cluster version always has patch level 0 */
     version_text(told.lowest, out, VERSION_BYTES);
 }

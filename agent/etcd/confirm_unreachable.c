@@ -14,8 +14,10 @@ static enum live_cluster live_of(const struct cluster_view *view)
     return LIVE_UNREACHABLE;
 }
 
-/* libcurl does not tell "no such name" from a name server that fails. The latter says nothing, and nobody may found a
- * cluster on that (I9): the resolver itself is asked. What was written as dns: or srv: it has answered already. */
+/*
+ * libcurl does not distinguish "no such name" from a failing name server. The latter proves nothing and must not allow
+ * a bootstrap (I9), so query the resolver directly. dns: and srv: entries have been through it already.
+ */
 static void doubt_missing_names(struct cluster_view *view, struct deadline deadline)
 {
     struct resolve_job *jobs[ENDPOINTS_MAX] = {NULL};
@@ -42,7 +44,7 @@ static void doubt_missing_names(struct cluster_view *view, struct deadline deadl
     }
 }
 
-/* libcurl tells of one address of a name; "refused" must be the word of every address. */
+/* libcurl reports on only one address of a name, but "refused" must hold for all of them. */
 static void doubt_refusals(struct cluster_view *view, struct deadline deadline)
 {
     const char *urls[ENDPOINTS_MAX];

@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-/* A person who waits for minutes may change their mind. */
+/* These calls can take minutes, so the user must be able to interrupt them. */
 static void call(struct etcd_client *client, const char *address, const char *path, const char *body,
                  struct deadline deadline, struct etcd_answer *out)
 {
@@ -12,9 +12,11 @@ static void call(struct etcd_client *client, const char *address, const char *pa
     client->gives_way = false;
 }
 
-/* Without "physical" etcd answers when it has only noted the revision, and a file that is written anew right then keeps
- * what was to go. Each member drops by itself: one that refuses, because the others have heard of the revision before,
- * has waited for its own end of it all the same. */
+/*
+ * Without "physical", etcd responds as soon as it has recorded the revision, and an immediate defragmentation keeps the
+ * compacted data. Each member compacts on its own. A member that rejects the call because the revision is already
+ * compacted has still waited for its own compaction to finish.
+ */
 void etcd_client_compact(struct etcd_client *client, const char *address, uint64_t revision, struct deadline deadline,
                          struct etcd_answer *out)
 {

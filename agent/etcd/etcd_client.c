@@ -1,5 +1,7 @@
-/* Directed calls, statuses, gauges. The look is in etcd_poll.c, the token in etcd_login.c and etcd_token.c, what all
- * requests share in etcd_request.c. */
+/*
+ * Calls to a given member, status reads and peer metrics. Polling is in etcd_poll.c, authentication in etcd_login.c and
+ * etcd_token.c, and common request setup in etcd_request.c.
+ */
 #include "usher/etcd/etcd_client.h"
 
 #include <arpa/inet.h>
@@ -37,7 +39,7 @@ void etcd_client_done(struct etcd_client *client)
 struct one_call {
     enum reply_kind kind;
     struct etcd_answer *out;
-    struct member_list *list_or_null; /* of a reply that holds one */
+    struct member_list *list_or_null; /* receives the member list, if the response has one */
 };
 
 static bool read_success(struct one_call *call, const struct http_reply *reply, struct etcd_header *out_header,
@@ -104,7 +106,7 @@ static bool is_about_the_token(enum etcd_refusal refusal)
     return refusal == REFUSAL_BAD_TOKEN || refusal == REFUSAL_USER_EMPTY;
 }
 
-/* etcd's own word for a call without a token is "user name is empty", which does not say that the password is wrong. */
+/* etcd rejects a call without a token with "user name is empty", which hides why the login failed. */
 static void say_why_no_token(const struct etcd_client *client, struct etcd_answer *out)
 {
     char message[PROBLEM_BYTES];
@@ -122,7 +124,7 @@ static void call_with_token(struct etcd_client *client, const char *address, con
 
     (void)etcd_client_authenticate(client, &address, 1, deadline_left_ms(deadline) / 2);
     call_once(client, address, path, body, call, deadline);
-    if (out->outcome == CALL_REFUSED && is_about_the_token(out->refusal)) { /* etcd refused before doing anything */
+    if (out->outcome == CALL_REFUSED && is_about_the_token(out->refusal)) { /* etcd rejected it without executing it */
         etcd_client_token_refused(client, address);
         if (etcd_client_authenticate(client, &address, 1, deadline_left_ms(deadline) / 2))
             call_once(client, address, path, body, call, deadline);
@@ -156,13 +158,13 @@ struct status_taker {
     const char *const *addresses;
     struct etcd_status *statuses;
     bool *known;
-    bool was_refused;                         /* for the token */
-    const struct gauge_taker *gauges_or_null; /* wanted as well, but of the first */
+    bool was_refused;                         /* because of the token */
+    const struct gauge_taker *gauges_or_null; /* if set, also read the peer metrics of all addresses but the first */
 };
 
-enum { ASKED_METRICS = 1 << 16, ASKED_GAUGES = 1 << 17 }; /* in a tag, beside the index */
+enum { ASKED_METRICS = 1 << 16, ASKED_GAUGES = 1 << 17 }; /* flags in a tag, added to the index */
 
-/* An IPv4 address stands in the tables of the kernel as one of IPv6. */
+/* The kernel's TCP tables show an IPv4 address as an IPv4-mapped IPv6 address. */
 static void note_address(const char *text, uint8_t out[TCP_ADDRESS_BYTES])
 {
     char mapped[INET6_ADDRSTRLEN + 8];
@@ -184,7 +186,7 @@ static void take_gauges(const struct gauge_taker *taker, size_t index, const str
     note_address(reply->theirs, reading->address);
 }
 
-/* The whole of them, compressed, comes in one way there and back, and leaves the connection as it is. */
+/* Fetches all metrics, compressed: that takes one round trip, and keeps the connection reusable. */
 static void ask_gauges(struct etcd_client *client, struct http_batch *batch, const char *address, void *tag)
 {
     char url[HTTP_URL_BYTES];
@@ -196,7 +198,10 @@ static void ask_gauges(struct etcd_client *client, struct http_batch *batch, con
     http_batch_add(batch, &request);
 }
 
-/* Whom the list calls a learner, and nobody else: a voter can log us in, and tells itself whether it is one by now. */
+/*
+ * Applies only to members that the list shows as learners. A voter can handle a login, and then reports its current
+ * role itself.
+ */
 static bool take_metrics(const struct told_cluster *told, const struct http_reply *reply, struct etcd_status *out)
 {
     struct etcd_status status;
@@ -216,7 +221,9 @@ static bool take_metrics(const struct told_cluster *told, const struct http_repl
     return true;
 }
 
-/* As a look does, so that the first one after a promotion asks our own etcd for the list alone: a learner refuses it.
+/*
+ * Mirrors what a poll records, so that the first poll after a promotion needs only MemberList from the local etcd. A
+ * learner rejects that call.
  */
 static void note_lister(struct etcd_client *client, const char *address, const struct etcd_status *status)
 {
@@ -281,7 +288,7 @@ static void ask_both(struct status_taker *taker, size_t count, struct deadline d
     for (size_t i = 0; i < count; i++)
         taker->known[i] = false;
     ask_statuses(taker, count, deadline);
-    taker->gauges_or_null = NULL; /* they are told without a token */
+    taker->gauges_or_null = NULL; /* metrics need no token, so do not fetch them again */
     if (taker->was_refused &&
         etcd_client_authenticate(taker->client, taker->addresses, count, deadline_left_ms(deadline) / 2))
         ask_statuses(taker, count, deadline);

@@ -18,10 +18,12 @@ static bool decode(const void *answer, const char *message, size_t bytes, struct
     return protobuf_to_json(answer, message, bytes, out_json);
 }
 
-/* What etcd's gateway refuses so it has not handed on. A port of gRPC alone hangs up on HTTP/1.1 behind TLS, as an etcd
- * does that ends. An old gateway lacks single calls (3.4, and 3.5 before 3.5.10, the hash of all keys), and says so
- * without JSON. One whose certificate is good for servers alone shows it to its own etcd, and is refused there for
- * ever: its words do not tell whether a call had gone out before, so a write is not made again. */
+/*
+ * Decides whether to retry over gRPC. The gateway has not forwarded a call that it rejects in these ways. A gRPC-only
+ * TLS port closes the connection on HTTP/1.1, as an exiting etcd does. Old gateways lack some calls (HashKV in 3.4, and
+ * in 3.5 before 3.5.10), and return a 404 without JSON. A gateway with a server-only certificate presents it to its own
+ * etcd, and is rejected permanently; that error does not show whether the call was sent, so a write is not retried.
+ */
 static bool is_wanted(const struct http_reply *reply, bool is_write)
 {
     char words[PROBLEM_BYTES];

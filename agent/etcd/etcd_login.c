@@ -1,7 +1,9 @@
-/* Logging in. etcd checks the password with bcrypt, which may take it seconds (a high cost, a throttled pod), and
- * refuses a token in four cases: it has expired, the users were changed since (JWT), this member got its data from a
- * snapshot, which holds no tokens, or a member of another version gave it (etcd_token.c). A new one helps in each, in
- * the last one if it comes from there. */
+/*
+ * Logs in to etcd. etcd checks the password with bcrypt, which can take seconds (high cost, throttled pod). It rejects
+ * a token in four cases: the token has expired, the users have changed since (JWT), the member got its data from a
+ * snapshot, which contains no tokens, or a member of another version issued it (etcd_token.c). A new token fixes all
+ * four; in the last case it must come from the rejecting member.
+ */
 #include <jansson.h>
 #include <openssl/crypto.h>
 #include <stdio.h>
@@ -29,7 +31,7 @@ static char *authenticate_body(const struct tls_settings *settings)
     return body;
 }
 
-/* One cluster has one set of users; what differs is which user was given for which side. */
+/* A cluster has one set of users, but each site may be configured with a different user. */
 static const struct tls_settings *credentials_for(const struct etcd_client *client, const char *address)
 {
     const struct settings *settings = client->settings;
@@ -68,7 +70,7 @@ static void say_problem(struct etcd_login *login, enum reason access, const char
     snprintf(login->problem, sizeof login->problem, "%.250s", words);
 }
 
-/* At the next address that has a user; false when there is none left. */
+/* Sends the login to the next address that has a user. Returns false if none is left. */
 static bool ask_next(struct etcd_client *client)
 {
     struct etcd_login *login = &client->login;
@@ -95,7 +97,7 @@ static bool ask_next(struct etcd_client *client)
     return false;
 }
 
-/* Only the role root may change members, and etcd tells a user its own roles. */
+/* Only the root role may change membership. etcd lets a user read its own roles. */
 static void ask_for_roles(struct etcd_client *client, const char *address)
 {
     json_t *root = json_pack("{s:s}", "name", credentials_for(client, address)->user);
@@ -117,10 +119,10 @@ static void take_roles(struct etcd_login *login, const struct http_reply *reply)
         is_root = etcd_wire_has_role(reply->body, reply->body_bytes, "root");
     if (is_root == TRI_NO)
         say_problem(login, REASON_ACCESS_NOT_ROOT, "the agent's etcd user does not have the root role");
-    login->is_wanted = is_root == TRI_NO; /* it may be given to it later */
+    login->is_wanted = is_root == TRI_NO; /* the role may be granted later */
 }
 
-/* A login at another cluster says nothing about our rights in ours. */
+/* A login to another cluster says nothing about permissions in this one. */
 static bool take_token(struct etcd_client *client, const char *address, const struct http_reply *reply,
                        struct usher_error *err)
 {
@@ -143,8 +145,10 @@ static bool take_token(struct etcd_client *client, const char *address, const st
     return true;
 }
 
-/* etcd has checked the password, or still does at our deadline. A dead machine, or a member that shuts down, takes long
- * and does no work. */
+/*
+ * Counts the time only if etcd checked the password, or is still checking it at the deadline. A dead machine or a
+ * terminating member is slow too, but does no work.
+ */
 static int64_t work_ms_of(const struct http_reply *reply)
 {
     bool is_work = reply->outcome == HTTP_ANSWERED ? reply->status < 500
@@ -153,7 +157,7 @@ static int64_t work_ms_of(const struct http_reply *reply)
     return is_work ? reply->took_ms : 0;
 }
 
-/* The first token counts; a learner refuses to log anybody in, and whoever keeps silent is passed over. */
+/* The first token wins. Learners reject all logins, and unresponsive members are skipped. */
 static void take_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     struct etcd_client *client = self;
@@ -169,7 +173,7 @@ static void take_reply(void *self, struct http_batch *batch, void *tag, const st
     if (login->has_new_token)
         return;
     if (reply->outcome == HTTP_ANSWERED && reply->status == 200 && take_token(client, tag, reply, &err)) {
-        http_batch_end_by(batch, deadline_in_ms(KNOCK_MS)); /* for the roles; nobody else is waited for */
+        http_batch_end_by(batch, deadline_in_ms(KNOCK_MS)); /* wait only for the roles */
         return;
     }
     snprintf(words, sizeof words, "%.250s", reply->outcome == HTTP_ANSWERED ? err.text : reply->problem);
@@ -181,11 +185,12 @@ static void take_reply(void *self, struct http_batch *batch, void *tag, const st
             say_problem(login, REASON_UNKNOWN, "");
             return;
         case REFUSAL_AUTH_FAILED:
-            login->next = login->address_count; /* one cluster, one set of users */
+            login->next = login->address_count; /* all members have the same users */
             break;
         case REFUSAL_TIMED_OUT:
         case REFUSAL_NO_LEADER:
-            login->work_ms -= work_ms_of(reply); /* etcd waited for a quorum, which is no work to pause for */
+            /* waiting for a quorum is not load, so it must not extend the backoff */
+            login->work_ms -= work_ms_of(reply);
             break;
         default:
             break;
@@ -204,8 +209,10 @@ static void note_address(struct etcd_login *login, const char *address)
         snprintf(login->addresses[login->address_count++], URL_BYTES, "%s", address);
 }
 
-/* Who refused a token may take only its own. Then comes who served in the last look: a learner cannot log us in, and
- * our own etcd may be one. */
+/*
+ * Starts with the member that rejected a token, which may accept only its own. Next come the members that served the
+ * last poll, because a learner cannot handle a login and the local etcd may be one.
+ */
 static bool begin(struct etcd_client *client, const char *const *addresses, size_t count)
 {
     struct etcd_login *login = &client->login;
@@ -225,7 +232,7 @@ static bool begin(struct etcd_client *client, const char *const *addresses, size
     return ask_next(client);
 }
 
-/* etcd's time is spared: a login may cost it a tenth of ours at the most. True: there is a new token. */
+/* Backs off so that logins occupy etcd for at most a tenth of the time. Returns true if there is a new token. */
 static bool end(struct etcd_login *login)
 {
     int64_t now_ms = monotonic_ms(), pause_ms = login->work_ms * LOGIN_SHARE;
@@ -245,7 +252,7 @@ bool etcd_client_authenticate(struct etcd_client *client, const char *const *add
                               int64_t patience_ms)
 {
     struct etcd_login *login = &client->login;
-    struct deadline until = deadline_in_ms(login->batch == NULL ? patience_ms : 0); /* it was waited for once */
+    struct deadline until = deadline_in_ms(login->batch == NULL ? patience_ms : 0); /* wait only once for each login */
 
     if (login->batch == NULL) {
         if (!login->is_wanted || !has_user(client) || count == 0 || monotonic_ms() < login->again_at_ms)
@@ -258,7 +265,7 @@ bool etcd_client_authenticate(struct etcd_client *client, const char *const *add
     do {
         if (http_batch_step(login->batch, deadline_earlier(until, deadline_in_ms(KNOCK_MS))))
             return end(login);
-        /* A black hole must not keep us from asking somebody else. */
+        /* An address that drops packets must not delay the attempt at the next one. */
         if (!login->has_new_token && monotonic_ms() - login->asked_at_ms >= KNOCK_MS &&
             http_batch_knocks(login->batch, login->addresses[login->next - 1]))
             (void)ask_next(client);

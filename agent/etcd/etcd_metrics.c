@@ -1,4 +1,4 @@
-/* What a member says of itself in its metrics: those are told without a token. */
+/* Parses a member's Prometheus metrics, which etcd serves without an auth token. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,7 +8,7 @@
 
 enum { NUMBER_BYTES = 32 };
 
-/* What follows the first line that begins so, up to `end` or a newline. `start` begins with a newline. */
+/* Copies the text after the first match of `start`, up to `end` on the same line. `start` begins with a newline. */
 static bool find_text(const char *text, size_t bytes, const char *start, char end, char *out, size_t out_bytes)
 {
     const char *found = memmem(text, bytes, start, strlen(start)), *stop = text + bytes;
@@ -74,7 +74,7 @@ bool etcd_wire_read_own_metrics(const char *text, size_t bytes, struct etcd_stat
     return true;
 }
 
-/* The families are in the order of their names, and this is the last one that is read here. */
+/* Metric families are sorted by name, and this is the last one that is needed. */
 bool etcd_wire_has_own_metrics(const char *text, size_t bytes)
 {
     static const char last[] = "\netcd_server_version{", next[] = "\n# HELP ";
@@ -93,7 +93,7 @@ bool etcd_wire_counts_peers(const char *text, size_t bytes)
 
 #define ROUND_TRIP "\netcd_network_peer_round_trip_time_seconds"
 
-/* Of a histogram the sum and the count. */
+/* Computes the average from the histogram's sum and count. */
 static bool read_way(const char *text, size_t bytes, const char *id, const char *sum, int64_t *out_ms)
 {
     char count_line[sizeof ROUND_TRIP + ID_TEXT_BYTES + 16], *end = NULL;

@@ -1,7 +1,9 @@
-/* One look: a barrier read at every address in parallel. Barrier read = a quorum read, then the member list on the SAME
- * endpoint: on 3.4 the list alone is answered from a member's own, possibly stale, state even without quorum. The
- * status is asked beside it. The etcd beside us, which is looked at each second, is spared the first of the two reads
- * where its version is known to list by quorum. */
+/*
+ * Polls the cluster: a linearizable read at every address in parallel. Each consists of a range request and then
+ * MemberList on the SAME endpoint, because 3.4 serves MemberList from local, possibly stale, state even without a
+ * quorum. The status is requested concurrently. For the local etcd, which is polled every second, the range request is
+ * skipped if its version is known to serve a linearizable MemberList.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +21,7 @@ static bool is_own(const struct etcd_client *client, const char *address)
            url_list_contains(&client->settings->client_urls, address);
 }
 
-/* NULL: left out (our own, asked already, or too many). */
+/* Returns NULL if the address is skipped: it is the local member's, a duplicate, or over the limit. */
 static struct probe *add_probe(struct look *look, const char *address, bool is_remembered)
 {
     struct cluster_view *view = look->view;
@@ -50,8 +52,10 @@ static void add_resolved(struct look *look, const struct resolved *resolved, con
     }
 }
 
-/* What cannot be resolved stays in the view with the resolver's words: unreachable when there is no such name, unknown
- * when nobody said so. */
+/*
+ * An entry that cannot be resolved stays in the view with the resolver's error. It is unreachable if the name does not
+ * exist, and otherwise unknown.
+ */
 static void take_resolved(struct look *look, const char *text, bool is_remembered, struct resolve_job *job,
                           struct deadline by)
 {
@@ -71,7 +75,7 @@ static void take_resolved(struct look *look, const char *text, bool is_remembere
     }
 }
 
-/* dns: and srv: give addresses. All are resolved at once, and half of the time is left for the asking. */
+/* Resolves all dns: and srv: entries in parallel, leaving at least half of the time for the requests. */
 static void expand(struct look *look)
 {
     const struct look_request *request = look->request;
@@ -96,8 +100,10 @@ static void expand(struct look *look)
     }
 }
 
-/* Beside a list that could be read: what keeps us from acting upon it. Without one: why those who live do not let us
- * in. */
+/*
+ * With a member list, reports what prevents the agent from acting on it. Without one, reports why the running members
+ * deny access.
+ */
 static void judge_access(struct look *look)
 {
     struct cluster_view *view = look->view;
@@ -109,7 +115,7 @@ static void judge_access(struct look *look)
         enum endpoint_state telling = look->has_list ? ENDPOINT_SERVING : ENDPOINT_REFUSES;
         endpoint->access = look->probes[i].access;
         if (endpoint->state == ENDPOINT_SERVING &&
-            endpoint->access == REASON_ACCESS_LOGIN) /* 3.4 tells its list to everybody */
+            endpoint->access == REASON_ACCESS_LOGIN) /* 3.4 lists its members without authentication */
             memcpy(endpoint->problem, look->client->login.problem, sizeof endpoint->problem);
         if (endpoint->state == telling && view->access == REASON_UNKNOWN &&
             !cluster_id_differs(look->request->wanted, endpoint->cluster))
@@ -128,14 +134,17 @@ static void remember_voters(const struct look *look)
             snprintf(client->voters[client->voter_count++], URL_BYTES, "%s", look->view->endpoints[i].address);
 }
 
-/* The etcd beside us, whose address leads to it alone; others may stand behind one in turn, of several versions. */
+/*
+ * Only the local address is known to reach a single member. Any other may be a load balancer in front of members of
+ * several versions.
+ */
 static bool is_beside_us(const struct look *look)
 {
     return look->view->endpoint_count > 0 &&
            url_equals(look->view->endpoints[0].address, look->client->settings->local_endpoint);
 }
 
-/* It goes on listing by quorum: no etcd before 3.5 starts on its data. */
+/* This stays valid across restarts: no etcd before 3.5 can start on that member's data. */
 static void remember_lister(const struct look *look)
 {
     const struct endpoint_view *own = &look->view->endpoints[0];
@@ -153,7 +162,7 @@ static void choose_way(struct look *look)
     look->probes[0].range_from = look->client->lister;
 }
 
-/* For those whose own word is not to be had (etcd_client.h). */
+/* Saves what a learner's metrics lack (etcd_client.h). */
 static void remember_cluster(const struct look *look)
 {
     const struct cluster_view *view = look->view;
@@ -175,7 +184,7 @@ static void remember_cluster(const struct look *look)
             told->leader = view->endpoints[i].leader;
 }
 
-/* Learners that refused their status for the token: their metrics tell it. */
+/* Reads the status from the metrics for learners that rejected the token. */
 static void hear_refused_learners(const struct look *look)
 {
     const struct cluster_view *view = look->view;
@@ -206,7 +215,7 @@ static void remember_silent(const struct look *look)
             snprintf(client->silent[client->silent_count++], URL_BYTES, "%s", look->view->endpoints[i].address);
 }
 
-/* No turn hangs on a login: what it is not ready for is asked again in the next one. */
+/* A slow login must not block the iteration. Calls that it was too late for are repeated in the next one. */
 static bool log_in(struct look *look)
 {
     const char *addresses[ENDPOINTS_MAX];

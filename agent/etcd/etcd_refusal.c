@@ -1,4 +1,4 @@
-/* etcd's messages, in one table. Longer texts stand before those that they contain. */
+/* etcd's error messages. A longer text must precede any text that it contains. */
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
@@ -23,7 +23,7 @@ static const struct {
     {"request timed out", REFUSAL_TIMED_OUT},
     {"context deadline exceeded", REFUSAL_TIMED_OUT},
     {"context canceled", REFUSAL_TIMED_OUT},
-    {"stream terminated by RST_STREAM", REFUSAL_TIMED_OUT}, /* 3.5 to 3.7 may end a fired Grpc-Timeout so */
+    {"stream terminated by RST_STREAM", REFUSAL_TIMED_OUT}, /* how 3.5 to 3.7 may report an expired Grpc-Timeout */
     {"no leader", REFUSAL_NO_LEADER},
     {"server stopped", REFUSAL_STOPPED},
     {"raft: stopped", REFUSAL_STOPPED},
@@ -32,7 +32,7 @@ static const struct {
     {"cluster ID mismatch", REFUSAL_CLUSTER_ID_MISMATCH},
     {"user name is empty", REFUSAL_USER_EMPTY},
     {"invalid auth token", REFUSAL_BAD_TOKEN},
-    {"revision of auth store is old", REFUSAL_BAD_TOKEN}, /* a JWT from before the last change of users */
+    {"revision of auth store is old", REFUSAL_BAD_TOKEN}, /* a JWT issued before the last change of users */
     {"permission denied", REFUSAL_PERMISSION_DENIED},
     {"authentication failed", REFUSAL_AUTH_FAILED},
     {"authentication is not enabled", REFUSAL_AUTH_NOT_ENABLED},
@@ -49,7 +49,7 @@ static const struct {
     {"transport", REFUSAL_GATEWAY},
 };
 
-/* etcd's own words, or NULL when the body is not its JSON. Streams of 3.4 and 3.5 wrap the message in an object. */
+/* Returns etcd's message, or NULL if the body is not its JSON. Streams of 3.4 and 3.5 wrap it in an object. */
 static const char *message_of(const json_t *root)
 {
     const json_t *error = json_object_get(root, "error");
@@ -75,8 +75,8 @@ enum etcd_refusal etcd_wire_read_refusal(const char *text, size_t bytes, char *o
             *at = ' ';
     for (size_t i = 0; i < sizeof table / sizeof table[0] && refusal == REFUSAL_UNKNOWN; i++)
         if ((message != NULL || table[i].refusal == REFUSAL_CN_GATEWAY) && strstr(out_message, table[i].part) != NULL)
-            refusal = table[i].refusal; /* a proxy's page with such words in it is not etcd's word; this one text comes
-                                           without JSON */
+            /* only JSON counts, since a proxy's page may contain these texts; REFUSAL_CN_GATEWAY alone is plain text */
+            refusal = table[i].refusal;
     json_decref(root);
     return refusal;
 }
@@ -89,7 +89,7 @@ bool etcd_refusal_is_ambiguous(enum etcd_refusal refusal)
     case REFUSAL_STOPPED:
     case REFUSAL_NO_LEADER:
     case REFUSAL_GATEWAY:
-    case REFUSAL_UNKNOWN: /* a message that we do not know is no proof that nothing happens */
+    case REFUSAL_UNKNOWN: /* an unknown message does not prove that the write had no effect */
         return true;
     default:
         return false;

@@ -1,5 +1,4 @@
-/* How an address is spoken to: its URL, its certificate's name, its TLS files, its token. All who ask etcd anything
- * begin here. */
+/* Builds the common part of every request to etcd: URL, TLS server name, TLS files and auth token. */
 #include <stdio.h>
 #include <string.h>
 

@@ -9,7 +9,7 @@
 #include "usher/core/cluster/version.h"
 #include "usher/util/json_fields.h"
 
-/* Absent = 0. A number that is not a string is refused: beyond 2^63 a JSON reader has lost it already. */
+/* An absent field is 0. A bare JSON number is rejected, because the parser cannot represent values above 2^63. */
 static bool read_u64(const json_t *object, const char *key, uint64_t *out)
 {
     const json_t *value = json_object_get(object, key);
@@ -84,8 +84,10 @@ bool etcd_wire_is_object(const char *text, size_t bytes)
     return root != NULL;
 }
 
-/* No etcd says it (3.4 to 3.7 refuse a blank and control characters in a member add), and on a line of the plan it
- * would be another setting. */
+/*
+ * etcd never returns such a URL (3.4 to 3.7 reject spaces and control characters in a member add), and in the start
+ * plan it could inject another setting.
+ */
 static bool has_blank_or_control(const char *text)
 {
     for (; *text != '\0'; text++)
@@ -131,7 +133,10 @@ static bool is_among(const struct member *members, size_t count, struct member_i
     return false;
 }
 
-/* As many as there are: a whole list has 170 KiB. NULL: it is none, or no memory. The caller frees them. */
+/*
+ * Allocates only the members present, because a full struct member_list has 170 KiB. Returns NULL if the list is
+ * invalid or memory is short. The caller frees the result.
+ */
 static struct member *read_members(const json_t *root, size_t *out_count)
 {
     const json_t *array = json_object_get(root, "members"), *value;
@@ -214,7 +219,7 @@ static void read_alarms(const json_t *root, struct etcd_status *out)
     }
 }
 
-/* From 3.6 on. It costs no decision its status. */
+/* Reported by 3.6 and later. An invalid value does not fail the status. */
 static void read_downgrade(const json_t *root, struct etcd_status *out)
 {
     const json_t *info = json_object_get(root, "downgradeInfo");
@@ -246,9 +251,9 @@ bool etcd_wire_read_status(const char *text, size_t bytes, struct etcd_status *o
         status.member = header.member;
         status.db_size_bytes = (int64_t)db_size;
         if (read_u64(root, "dbSizeInUse", &db_in_use) &&
-            db_in_use <= INT64_MAX) /* for people: costs no decision its status */
+            db_in_use <= INT64_MAX) /* informational: an invalid value does not fail the status */
             status.db_in_use_bytes = (int64_t)db_in_use;
-        (void)read_u64(json_object_get(root, "header"), "revision", &status.revision); /* for a person's orders alone */
+        (void)read_u64(json_object_get(root, "header"), "revision", &status.revision); /* used only by admin commands */
         read_alarms(root, &status);
         read_downgrade(root, &status);
         *out = status;
@@ -295,7 +300,7 @@ bool etcd_wire_read_token(const char *text, size_t bytes, char *out_token, size_
 bool etcd_wire_read_key_hash(const char *text, size_t bytes, struct key_hash *out)
 {
     json_t *root = load(text, bytes, NULL);
-    const json_t *hash = json_object_get(root, "hash"); /* 32 bits: a number; left out when it is 0 */
+    const json_t *hash = json_object_get(root, "hash"); /* 32 bits, so a JSON number; omitted when 0 */
     const char *history = json_string_value(json_object_get(root, "compact_revision"));
     bool was_never_compacted = history != NULL && strcmp(history, "-1") == 0;
     struct etcd_header header = {{0}, {0}};
@@ -349,11 +354,10 @@ static bool read_sample(const char *line, double *out)
     if (value == NULL)
         return false;
     *out = strtod(value + 1, &end);
-    return end != value + 1 && *end == '\0' && *out >= 0 &&
-           *out < (double)INT64_MAX; /* not NaN, which is no number of connections */
+    return end != value + 1 && *end == '\0' && *out >= 0 && *out < (double)INT64_MAX; /* also rejects NaN */
 }
 
-/* One sample line: NAME{...} VALUE. False: it tells of the target, and what it tells cannot be read. */
+/* Parses one sample line: NAME{...} VALUE. Returns false if it is the target's connection gauge and is invalid. */
 static bool read_gauge_line(const char *line, const char *remote, const char *from, struct gauge_reading *out)
 {
     double value = 0;
@@ -390,12 +394,14 @@ void etcd_wire_read_gauges(const char *text, size_t bytes, struct member_id targ
             out->is_from_leader |= strcmp(line, "etcd_server_is_leader 1") == 0;
             is_clear &= read_gauge_line(line, remote, from, out);
         } else if (strncmp(text, "etcd_network_active_peers{", 26) == 0) {
-            is_clear = false; /* perhaps the target's */
+            is_clear = false; /* the overlong line may be the target's */
         }
         text += length + 1;
     }
-    /* Who counts no connections shows nobody as down: as with a gauge that leaked, the leader's silence outweighs it.
+    /*
+     * An etcd without connection metrics cannot show a peer as down. As with a leaked gauge, a lack of traffic at the
+     * leader overrides this.
      */
     out->shows_connected |= !etcd_wire_counts_peers(all, (size_t)(end - all));
-    out->was_read = is_etcd && is_clear; /* some other server's metrics are no word about etcd's peers */
+    out->was_read = is_etcd && is_clear; /* metrics of another kind of server say nothing about etcd's peers */
 }

@@ -7,7 +7,7 @@
 
 enum { LOGIN_MS = 10 * 1000, TURN_MS = 200 };
 
-/* etcd refused before doing anything: is there a newer token now? */
+/* Logs in again if etcd rejected the token, and so did not execute the call. Returns true for a new token. */
 static bool may_ask_again(struct etcd_client *client, const char *address, enum etcd_refusal refusal)
 {
     if (refusal != REFUSAL_BAD_TOKEN && refusal != REFUSAL_USER_EMPTY)
@@ -17,16 +17,14 @@ static bool may_ask_again(struct etcd_client *client, const char *address, enum 
     return etcd_client_authenticate(client, &address, 1, LOGIN_MS);
 }
 
-/* --- a snapshot
- * --------------------------------------------------------------------------------------------------------------------------
- */
+/* --- snapshot --- */
 struct reading {
     struct snapshot_stream stream;
     int64_t heard_at_ms;
     bool is_done;
     enum etcd_refusal refusal;
     struct usher_error *err;
-    bool has_told; /* err has why it ends */
+    bool has_told; /* err is already set */
 };
 
 static bool take_piece(void *tag, const char *piece, size_t bytes)
@@ -34,9 +32,9 @@ static bool take_piece(void *tag, const char *piece, size_t bytes)
     struct reading *reading = tag;
 
     if (reading->has_told)
-        return false; /* it was ended meanwhile */
+        return false; /* already aborted */
     reading->has_told = !snapshot_stream_add(&reading->stream, piece, bytes, reading->err);
-    reading->heard_at_ms = monotonic_ms(); /* now: while it is written away, nobody can hear anything */
+    reading->heard_at_ms = monotonic_ms(); /* after the write, because nothing can be received during it */
     return !reading->has_told;
 }
 
@@ -58,7 +56,7 @@ static void take_end(void *self, struct http_batch *batch, void *tag, const stru
     }
 }
 
-/* Until it has ended, by itself or by one of the limits. */
+/* Runs the transfer until it ends or hits one of the limits. */
 static void run(struct http_batch *batch, struct reading *reading, const struct snapshot_limits *limits)
 {
     while (!http_batch_step(batch, deadline_in_ms(TURN_MS))) {
@@ -94,8 +92,10 @@ static bool read_by(struct etcd_client *client, const char *address, bool is_grp
     return reading->is_done;
 }
 
-/* As JSON it costs the member five times as much. Where something stands in between that does not take gRPC, nothing of
- * it has come yet. */
+/*
+ * Tries gRPC first, because JSON costs the member five times as much. Falls back to JSON if no data has arrived, as
+ * when a proxy does not support gRPC.
+ */
 static bool read_once(struct etcd_client *client, const char *address, struct reading *reading,
                       const struct snapshot_limits *limits)
 {
@@ -119,8 +119,7 @@ bool etcd_client_snapshot(struct etcd_client *client, const char *address, const
     return is_done;
 }
 
-/* --- the hash of all keys
- * ---------------------------------------------------------------------------------------------------------------- */
+/* --- key hash --- */
 struct hashing {
     struct key_hash *out;
     enum etcd_refusal refusal;
@@ -144,7 +143,7 @@ static void take_hash(void *self, struct http_batch *batch, void *tag, const str
     if (hashing->refusal == REFUSAL_NO_REVISION)
         hashing->out->answer = KEYS_NO_REVISION;
     else if (reply->status == 404 &&
-             !etcd_wire_is_object(reply->body, reply->body_bytes)) /* a path that its gateway does not have */
+             !etcd_wire_is_object(reply->body, reply->body_bytes)) /* the gateway lacks this path */
         hashing->out->answer = KEYS_NOT_OFFERED;
 }
 

@@ -9,7 +9,7 @@
 #include "usher/etcd/reach.h"
 #include "usher/etcd/resolve.h"
 
-/* As one writes it, whatever family the resolver chose: "::ffff:10.0.0.1" is 10.0.0.1. */
+/* Normalizes IPv4-mapped addresses: "::ffff:10.0.0.1" becomes 10.0.0.1. */
 static void add_address(struct url_place *place, const char *host, const char *port)
 {
     char *out;
@@ -25,7 +25,7 @@ static void add_address(struct url_place *place, const char *host, const char *p
         place->count++;
 }
 
-/* The resolver takes plain addresses, too, and writes them in the one form that can be compared. */
+/* The resolver also accepts IP addresses, and returns them in a canonical form that can be compared. */
 static struct resolve_job *begin(const char *url)
 {
     const char *host = strstr(url, "://"), *colon;
@@ -80,7 +80,7 @@ struct acquaintance {
     bool is_known;
 };
 
-/* Here etcd writes IDs as numbers of 64 bits, of which a JSON reader keeps the first 53: enough to know one again. */
+/* Here etcd writes IDs as 64-bit JSON numbers. The parser keeps the top 53 bits, which is enough to match them. */
 static void take_members(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     struct acquaintance *acquaintance = self;

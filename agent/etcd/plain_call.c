@@ -20,7 +20,7 @@ static void take(void *self, struct http_batch *batch, void *tag, const struct h
     (void)self;
     (void)batch;
     out->status = reply->outcome == HTTP_ANSWERED ? reply->status : 0;
-    if (out->status == 200 && out->text.length_bytes > 0) /* it came piece by piece */
+    if (out->status == 200 && out->text.length_bytes > 0) /* the body was streamed */
         return;
     bounded_text_reset(&out->text);
     if (out->status == 0)
@@ -29,7 +29,7 @@ static void take(void *self, struct http_batch *batch, void *tag, const struct h
         out->status = 0;
 }
 
-/* `basic_or_null`: the v2 API has users of its own, and no tokens. */
+/* `basic_or_null` is for the v2 API, which has its own users and no tokens. */
 static void ask_once(struct etcd_client *client, const char *address, const char *path, const char *body,
                      const char *basic_or_null, struct deadline deadline, struct plain_answer *out)
 {
@@ -47,11 +47,11 @@ static void ask_once(struct etcd_client *client, const char *address, const char
     request.tag = out;
     if (body == NULL)
         request.authorization = basic_or_null;
-    http_batch_add(batch, &request); /* copies it */
+    http_batch_add(batch, &request); /* copies the request */
     (void)http_batch_run(batch, true);
 }
 
-/* etcd refused before doing anything: is there a newer token now? */
+/* Logs in again if etcd rejected the token, and so did not execute the call. Returns true for a new token. */
 static bool may_ask_again(struct etcd_client *client, const char *address, const struct plain_answer *answer)
 {
     char words[PROBLEM_BYTES];
@@ -66,7 +66,7 @@ static bool may_ask_again(struct etcd_client *client, const char *address, const
     return etcd_client_authenticate(client, &address, 1, LOGIN_MS);
 }
 
-/* Our user may be known to v3 alone. Then the v2 API refuses what it lets everybody read who names no user. */
+/* The user may exist only in v3. The v2 API then rejects it even for keys that anonymous clients may read. */
 static void ask_v2(struct etcd_client *client, const char *address, const char *path, struct deadline deadline,
                    struct plain_answer *out)
 {

@@ -1,5 +1,7 @@
-/* One look, shared by the two files that make it: etcd_poll.c chooses whom to ask and sums up, poll_replies.c asks and
- * judges each answer. */
+/*
+ * State of one poll. etcd_poll.c selects the endpoints and summarizes the result; poll_replies.c sends the requests and
+ * classifies each reply.
+ */
 #ifndef USHER_ETCD_POLL_PARTS_H
 #define USHER_ETCD_POLL_PARTS_H
 
@@ -12,16 +14,16 @@ struct look;
 struct probe {
     struct look *look;
     struct endpoint_view *endpoint;
-    struct member_id range_from;   /* who has to give the list */
-    bool was_accepted, is_settled; /* settled: its state is final */
-    bool was_silent;               /* as the request has it */
-    bool lists_by_quorum;          /* and is asked for the list at once */
+    struct member_id range_from;   /* the member that must also return the list */
+    bool was_accepted, is_settled; /* settled: the endpoint's state is final */
+    bool was_silent;               /* copied from the request */
+    bool lists_by_quorum;          /* if so, the range request is skipped */
     bool was_asked_without_token;  /* a login may complete before the reply arrives */
-    bool has_status_reply;         /* whatever it says */
-    enum reason access;            /* what it refused of us, be it that it answered other questions */
+    bool has_status_reply;         /* including an error reply */
+    enum reason access;            /* why a request was denied, even if others succeeded */
 };
 
-/* A tag carries the probe and the question. */
+/* Identifies the probe and the request type of a reply. */
 struct tag {
     struct probe *probe;
     enum question question;
@@ -34,16 +36,16 @@ struct look {
     struct deadline deadline;
     int64_t began_ms;
     bool has_list, ended_early, token_was_refused;
-    struct deadline others_by; /* after the first barrier read; ours is waited for beyond that */
+    struct deadline others_by; /* set by the first linearizable read; the local etcd may take longer */
     struct probe probes[ENDPOINTS_MAX];
     struct tag tags[ENDPOINTS_MAX][QUESTIONS];
 };
 
 void look_ask(struct look *look, struct http_batch *batch, struct probe *probe, enum question question);
-/* The first word counts. `problem` may be NULL. */
+/* Sets the endpoint's final state. Only the first call has an effect. `problem` may be NULL. */
 void look_settle(struct probe *probe, enum endpoint_state state, const char *problem);
 void look_note_status(struct endpoint_view *endpoint, const struct etcd_status *status);
-/* Takes each reply of the batch, and asks for the list where the barrier was passed. */
+/* Handles each reply of the batch, and requests the member list after a successful range request. */
 void look_take_reply(void *self, struct http_batch *batch, void *tag_pointer, const struct http_reply *reply);
 
 #endif

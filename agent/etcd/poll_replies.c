@@ -1,4 +1,4 @@
-/* What the endpoints of a look answer, and what each answer makes of them. */
+/* Sends the requests of a poll, and derives each endpoint's state from the replies. */
 #include <stdio.h>
 #include <string.h>
 
@@ -6,7 +6,7 @@
 #include "usher/etcd/access.h"
 #include "usher/etcd/etcd_wire.h"
 
-/* base64("etcd-usher/barrier"): any key will do, present or not; count only, so that nothing is carried. */
+/* base64("etcd-usher/barrier"). The key need not exist, and count_only keeps the response empty. */
 #define BARRIER_BODY "{\"key\":\"ZXRjZC11c2hlci9iYXJyaWVy\",\"count_only\":true}"
 
 static bool was_silent(const struct etcd_client *client, const char *address)
@@ -17,10 +17,12 @@ static bool was_silent(const struct etcd_client *client, const char *address)
     return false;
 }
 
-/* After the first barrier read the others get as long again, at least FAIR_CHANCE_MS. Who has told who he is gets no
- * more than that: his own barrier read nobody needs any more. Whose address has not even taken a connection by then,
- * while somebody else answered twice, is far away or a black hole, and gets KNOCK_CHANCE_MS; who kept silent a moment
- * ago, too, gets nothing more. */
+/*
+ * Returns how long to wait for the other endpoints after the first linearizable read: as long as that read took, and at
+ * least FAIR_CHANCE_MS. An endpoint that has reported its member ID gets only FAIR_CHANCE_MS, because its own read is
+ * no longer needed. One that has not even accepted a connection while another responded twice is distant or drops
+ * packets, and gets KNOCK_CHANCE_MS. One that was also unresponsive in the previous poll gets no time.
+ */
 static int64_t chance_for_others_ms(const struct look *look, const struct http_batch *batch)
 {
     int64_t now_ms = monotonic_ms(), took_ms = now_ms - look->began_ms, chance_ms = 1;
@@ -42,7 +44,7 @@ static int64_t chance_for_others_ms(const struct look *look, const struct http_b
     return chance_ms;
 }
 
-/* For its status, too: a list that no other read precedes may overtake it. */
+/* Also waits for the local status, which may arrive after a MemberList that no range request preceded. */
 static bool waits_for_own(const struct look *look)
 {
     const struct probe *own = &look->probes[0];
@@ -50,7 +52,7 @@ static bool waits_for_own(const struct look *look)
     return look->request->includes_own && (!own->is_settled || (own->lists_by_quorum && !own->has_status_reply));
 }
 
-/* A barrier read is there, and that is enough. */
+/* Ends the poll early, because one linearizable read is enough for this request. */
 static void end_soon(struct look *look, struct http_batch *batch)
 {
     look->ended_early = true;
@@ -58,8 +60,10 @@ static void end_soon(struct look *look, struct http_batch *batch)
     http_batch_end_by(batch, waits_for_own(look) ? deadline_in_ms(OWN_CHANCE_MS) : look->others_by);
 }
 
-/* Everybody is waited for, but those of whom nothing is expected: a dead machine must not cost its whole deadline in
- * each look. */
+/*
+ * Ends the poll early if only endpoints that were already unresponsive remain. Otherwise a dead machine would cost the
+ * full timeout in every poll.
+ */
 static void end_without_silent(struct look *look, struct http_batch *batch)
 {
     int64_t took_ms = monotonic_ms() - look->began_ms;
@@ -93,8 +97,10 @@ void look_ask(struct look *look, struct http_batch *batch, struct probe *probe, 
     http_batch_add(batch, &request);
 }
 
-/* http for https, and the other way round: what ends without a word about itself may want that. Nothing secret is told
- * there. */
+/*
+ * Tries https instead of http, or the reverse: a connection that closes without a response may be a scheme mismatch.
+ * The request carries no credentials.
+ */
 static void ask_other_scheme(struct http_batch *batch, struct probe *probe)
 {
     struct look *look = probe->look;
@@ -114,8 +120,10 @@ static void ask_other_scheme(struct http_batch *batch, struct probe *probe)
     http_batch_add(batch, &request);
 }
 
-/* A certificate that is refused, by whomever, shows TLS as an answer does. Without TLS only a good answer counts: many
- * a TLS port says in plain words that it is one. */
+/*
+ * A certificate that either side rejects proves TLS, as a response does. Over plain HTTP only a 200 counts, because
+ * many TLS ports return a plain-text error.
+ */
 static void take_other_scheme(struct probe *probe, const struct http_reply *reply)
 {
     bool has_answered = reply->outcome == HTTP_ANSWERED;
@@ -142,7 +150,7 @@ void look_settle(struct probe *probe, enum endpoint_state state, const char *pro
         snprintf(endpoint->problem, sizeof endpoint->problem, "%.240s", problem);
 }
 
-/* "user name is empty" alone does not say that the password is wrong. */
+/* Adds the login error, because "user name is empty" does not show that the password is wrong. */
 static void refuse(struct probe *probe, const char *message)
 {
     const struct etcd_login *login = &probe->look->client->login;
@@ -153,7 +161,7 @@ static void refuse(struct probe *probe, const char *message)
                 probe->access == REASON_ACCESS_LOGIN && login->problem[0] != '\0' ? text : message);
 }
 
-/* Why it says no, for the one who has to mend it. */
+/* Parses the error, and records the access reason to report to the user. */
 static enum etcd_refusal read_refusal(struct probe *probe, const struct http_reply *reply, char message[PROBLEM_BYTES])
 {
     enum etcd_refusal refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, message, PROBLEM_BYTES);
@@ -202,7 +210,10 @@ static void take_status(struct probe *probe, const struct http_reply *reply)
         look_note_status(probe->endpoint, &status);
 }
 
-/* A refused barrier: a learner, no quorum, or something that we cannot use. True = go on to the list all the same. */
+/*
+ * Classifies a failed linearizable read: learner, no quorum, or unusable. Returns true if the member list should be
+ * requested anyway.
+ */
 static bool judge_refusal(struct probe *probe, const struct http_reply *reply)
 {
     char message[PROBLEM_BYTES];
@@ -212,7 +223,7 @@ static bool judge_refusal(struct probe *probe, const struct http_reply *reply)
     if (refusal == REFUSAL_BAD_TOKEN)
         etcd_client_voter_refused(probe->look->client, probe->endpoint->address);
     switch ((int)refusal) {
-    case REFUSAL_PERMISSION_DENIED: /* an answer through quorum: healthy */
+    case REFUSAL_PERMISSION_DENIED: /* the read passed the quorum, so the member is healthy */
     case REFUSAL_USER_EMPTY:
         return true;
     case REFUSAL_NOT_FOR_LEARNER:
@@ -231,7 +242,7 @@ static bool judge_refusal(struct probe *probe, const struct http_reply *reply)
     }
 }
 
-/* By a quorum: somebody serves there, and took our token. */
+/* Records that a linearizable read succeeded: the endpoint has a quorum, and accepted the token. */
 static void note_quorum(struct probe *probe)
 {
     probe->endpoint->has_quorum = true;

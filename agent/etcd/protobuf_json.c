@@ -10,17 +10,15 @@
 #include "usher/core/cluster/member_list.h"
 #include "usher/util/base64.h"
 
-/* --- what is asked
- * ------------------------------------------------------------------------------------------------------------------------
- */
+/* --- requests: JSON to protobuf --- */
 
-/* What a message points to lives in pieces, until it is packed; texts are the JSON's own. */
+/* An allocation that a message points to until it is packed. Strings point into the JSON instead. */
 struct piece {
     struct piece *next;
     max_align_t room[];
 };
 
-/* A message that stands in its place already, and is still to be read. */
+/* A message that is allocated and linked to its parent, but not yet filled from its JSON object. */
 struct part {
     struct part *next;
     const ProtobufCMessageDescriptor *kind;
@@ -73,7 +71,7 @@ static bool read_integer(const json_t *value, ProtobufCType type, void *out)
     char *end = NULL;
     uint64_t number;
 
-    if (text == NULL || text[0] < '0' || text[0] > '9') /* nothing that we ask with is negative */
+    if (text == NULL || text[0] < '0' || text[0] > '9') /* no request has a negative number */
         return false;
     errno = 0;
     number = strtoull(text, &end, 10);
@@ -137,7 +135,7 @@ static bool read_value(struct question *question, const json_t *value, const Pro
     return pointer != NULL;
 }
 
-/* Of what etcd is asked with, texts and messages alone are many: an array of pointers. */
+/* In etcd's requests only string and message fields are repeated, so the result is an array of pointers. */
 static bool read_list(struct question *question, const json_t *list, const ProtobufCFieldDescriptor *field,
                       unsigned char *message)
 {
@@ -154,7 +152,7 @@ static bool read_list(struct question *question, const json_t *list, const Proto
     return values != NULL;
 }
 
-/* False: a name or a value that the message does not have. */
+/* Returns false for an unknown field or an invalid value. */
 static bool read_part(struct question *question, const struct part *part)
 {
     unsigned char *message = (unsigned char *)part->message;
@@ -202,11 +200,9 @@ bool protobuf_from_json(const ProtobufCMessageDescriptor *kind, const char *json
     return is_read;
 }
 
-/* --- what is answered
- * ---------------------------------------------------------------------------------------------------------------------
- */
+/* --- responses: protobuf to JSON --- */
 
-/* A few bytes can ask for a message of hundreds: what a reply costs has an end. */
+/* Limits the memory of a response, because a few bytes of input can allocate a message of hundreds. */
 static void *take_memory(void *left_bytes, size_t size)
 {
     size_t *left = left_bytes;
@@ -223,7 +219,7 @@ static void give_back(void *left_bytes, void *memory)
     free(memory);
 }
 
-/* A message whose object stands in its place already, and is still to be filled. */
+/* A message whose JSON object is linked to its parent, but not yet filled. */
 struct answer_part {
     struct answer_part *next;
     const ProtobufCMessage *message;
@@ -301,7 +297,7 @@ static size_t size_of(ProtobufCType type)
     }
 }
 
-/* The gateway leaves it out. */
+/* Returns true for a value that the gateway omits. */
 static bool is_empty(const ProtobufCFieldDescriptor *field, const void *at)
 {
     static const unsigned char nothing[sizeof(uint64_t)];
@@ -324,7 +320,7 @@ static size_t count_of(const ProtobufCMessage *message, const ProtobufCFieldDesc
     return count;
 }
 
-/* Of what etcd answers, texts and messages alone are many: an array of pointers. */
+/* In etcd's responses only string and message fields are repeated, so the field is an array of pointers. */
 static const void *value_at(const ProtobufCMessage *message, const ProtobufCFieldDescriptor *field, size_t index)
 {
     const unsigned char *bytes = (const unsigned char *)message;
@@ -336,7 +332,7 @@ static const void *value_at(const ProtobufCMessage *message, const ProtobufCFiel
     return &values[index];
 }
 
-/* False: there is no memory, or a text is none. `value` is given away. */
+/* Takes ownership of `value`. Returns false if memory is short, or a string was invalid. */
 static bool put(json_t *object, const ProtobufCFieldDescriptor *field, json_t *value)
 {
     if (field->label != PROTOBUF_C_LABEL_REPEATED)
@@ -362,7 +358,7 @@ static bool fill_object(struct answer_part **parts, json_t *object, const Protob
     return true;
 }
 
-/* All but the blobs of the outermost message. */
+/* Converts everything except the bytes fields of the outermost message. */
 static json_t *message_to_json(const ProtobufCMessage *message)
 {
     struct answer_part *parts = NULL;
@@ -383,8 +379,10 @@ static json_t *message_to_json(const ProtobufCMessage *message)
 
 static int on_dump(const char *text, size_t bytes, void *out) { return bounded_text_add(out, text, bytes) ? 0 : -1; }
 
-/* Those of the outermost message, into the end of what is written already: a snapshot is made of them, and to write
- * them letter by letter takes ten times as long as all the rest. */
+/*
+ * Appends the bytes fields of the outermost message directly to the JSON text. A snapshot consists of them, and the
+ * JSON writer's per-character output takes ten times as long as everything else.
+ */
 static bool add_blobs(const ProtobufCMessage *message, struct bounded_text *out)
 {
     const ProtobufCMessageDescriptor *kind = message->descriptor;
@@ -397,7 +395,7 @@ static bool add_blobs(const ProtobufCMessage *message, struct bounded_text *out)
         if (field->type != PROTOBUF_C_TYPE_BYTES || is_empty(field, at))
             continue;
         memcpy(&blob, at, sizeof blob);
-        out->length_bytes--; /* the brace */
+        out->length_bytes--; /* remove the closing brace */
         is_added =
             bounded_text_printf(out, "%s\"%s\":\"", out->data[out->length_bytes - 1] == '{' ? "" : ",", field->name) &&
             base64_add(out, (const char *)blob.data, blob.len) && bounded_text_add_c(out, "\"}");

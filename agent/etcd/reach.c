@@ -1,5 +1,7 @@
-/* Not by libcurl, which tells of one address of a name alone, and cannot tell "no such name" from a name server that
- * fails. */
+/*
+ * Uses sockets directly, because libcurl reports on only one address of a name, and cannot distinguish "no such name"
+ * from a failing name server.
+ */
 #include "usher/etcd/reach.h"
 
 #include <errno.h>
@@ -18,14 +20,14 @@ enum { NAMES_GET_MS = 2000 };
 
 struct knocks {
     size_t count;
-    size_t url[REACH_KNOCKS_MAX]; /* whose address it is */
+    size_t url[REACH_KNOCKS_MAX]; /* index of the URL that each socket belongs to */
     struct pollfd fds[REACH_KNOCKS_MAX];
-    unsigned seen[REACH_URLS_MAX]; /* of each URL: a bit for each enum reach that an address of its gave */
+    unsigned seen[REACH_URLS_MAX]; /* for each URL, a bit for each enum reach that one of its addresses gave */
 };
 
 static void note(struct knocks *knocks, size_t url, enum reach reach) { knocks->seen[url] |= 1U << (unsigned)reach; }
 
-/* One living address is enough, and one that is not known to be dead keeps the name from counting as dead. */
+/* One reachable address is enough, and a name is not dead while any of its addresses may be alive. */
 static enum reach verdict(unsigned seen)
 {
     static const enum reach order[] = {REACH_ACCEPTS, REACH_SILENT, REACH_UNKNOWN, REACH_REFUSED, REACH_NO_NAME};
@@ -43,16 +45,16 @@ static enum reach reach_of(int error)
         return REACH_ACCEPTS;
     case ECONNREFUSED:
         return REACH_REFUSED;
-    case EHOSTUNREACH: /* a machine that is off, or a firewall's word */
+    case EHOSTUNREACH: /* the machine is off, or a firewall rejects the connection */
     case ETIMEDOUT:
     case ECONNRESET:
         return REACH_SILENT;
-    default: /* no network of that kind here, no socket, no memory: nothing about the other side */
+    default: /* a local failure (no such network, socket or memory) says nothing about the server */
         return REACH_UNKNOWN;
     }
 }
 
-/* HOST and PORT of scheme://HOST:PORT[/], an IPv6 address without its brackets. */
+/* Extracts HOST and PORT from scheme://HOST:PORT[/]. Strips the brackets of an IPv6 address. */
 static bool split_url(const char *url, char host[URL_BYTES], char port[8])
 {
     const char *from = strstr(url, "://"), *end, *colon;
@@ -93,7 +95,7 @@ static void knock(struct knocks *knocks, size_t url, const struct addrinfo *addr
         close(fd);
 }
 
-/* False: the host is no plain address. */
+/* Returns false if the host is not an IP address. */
 static bool knock_at_address(struct knocks *knocks, size_t index, const char *host, const char *port)
 {
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV}, *found = NULL;
@@ -105,7 +107,7 @@ static bool knock_at_address(struct knocks *knocks, size_t index, const char *ho
     return true;
 }
 
-/* Knocks, or starts to look the name up. */
+/* Connects to an IP address, or starts the lookup of a name. */
 static struct resolve_job *begin(struct knocks *knocks, size_t index, const char *url)
 {
     char host[URL_BYTES], port[8], text[URL_BYTES + 16];
@@ -125,7 +127,7 @@ static void knock_at_all(struct knocks *knocks, size_t index, const struct resol
             note(knocks, index, REACH_UNKNOWN);
 }
 
-/* All names are looked up at once; half of the time is left for the knocking. */
+/* The lookups run in parallel. At least half of the time is left for connecting. */
 static void knock_at_names(struct knocks *knocks, struct resolve_job **jobs, size_t count, struct deadline deadline)
 {
     int64_t left_ms = deadline_left_ms(deadline);
@@ -142,7 +144,7 @@ static void knock_at_names(struct knocks *knocks, struct resolve_job **jobs, siz
     }
 }
 
-/* What has answered by now. */
+/* Records the connection attempts that have completed, and returns their number. */
 static size_t collect(struct knocks *knocks)
 {
     size_t answered = 0;
@@ -156,7 +158,7 @@ static size_t collect(struct knocks *knocks)
             error = errno;
         note(knocks, knocks->url[i], reach_of(error));
         close(knocks->fds[i].fd);
-        knocks->fds[i].fd = -1; /* poll passes it over */
+        knocks->fds[i].fd = -1; /* poll() ignores it */
         answered++;
     }
     return answered;

@@ -119,7 +119,7 @@ static enum resolve_outcome resolve_services(struct resolve_job *job, const char
     if (secure == RESOLVE_FOUND)
         return secure;
     plain = resolve_service(job, "_etcd-client._tcp", "http", domain);
-    return plain == RESOLVE_NO_SUCH_NAME ? secure : plain; /* both must say so for nothing to be there */
+    return plain == RESOLVE_NO_SUCH_NAME ? secure : plain; /* "no such name" only if both lookups say so */
 }
 
 static void *run_job(void *self)

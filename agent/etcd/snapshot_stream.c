@@ -26,12 +26,13 @@ void snapshot_stream_done(struct snapshot_stream *stream)
 static uint64_t left_of(const json_t *result)
 {
     const char *text = json_string_value(json_object_get(result, "remaining_bytes"));
-    return text != NULL ? strtoull(text, NULL, 10) : 0; /* for people alone: the checksum says whether all has come */
+    return text != NULL ? strtoull(text, NULL, 10) : 0; /* the checksum is what proves completeness */
 }
 
-/* Decodes the blob and takes it out of the line, so that the JSON reader gets the few bytes around it: over the blob it
- * takes 30 times as long as all the rest together. Its letters need no escape. -1: not found as etcd writes it, and the
- * line is as it was. */
+/*
+ * Decodes the blob and removes it from the line, because parsing it as JSON takes 30 times as long as everything else.
+ * Base64 needs no escapes. Returns -1, with the line unchanged, if the blob is not in etcd's usual form.
+ */
 static int cut_blob(char *line, size_t *length, unsigned char *out)
 {
     static const char key[] = "\"blob\":\"";

@@ -2,7 +2,7 @@
 
 #include <jansson.h>
 
-/* {"action":"get","node":{"dir":true,"nodes":[...]}}; where the API is off, the path is not found. */
+/* Parses {"action":"get","node":{"dir":true,"nodes":[...]}}. If the v2 API is disabled, the response is a 404. */
 static void take_keys(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     enum tri *has = self;

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { PREFIX_BYTES = 5 /* is it compressed? and the length, the highest byte first */ };
+enum { PREFIX_BYTES = 5 /* compression flag and big-endian length */ };
 enum { TIMEOUT_MOST = 99999999 };
 
 void grpc_write_timeout(int64_t left_ms, char out[GRPC_TIMEOUT_BYTES])
@@ -38,7 +38,7 @@ void grpc_reading_init(struct grpc_reading *reading, const struct http_grpc *cal
 
 void grpc_reading_done(struct grpc_reading *reading) { bounded_text_done(&reading->frame); }
 
-/* How much of the frame is still to come; its length is known from the prefix on. */
+/* Returns the number of bytes that the frame still lacks. Until the prefix is complete, counts only the prefix. */
 static size_t missing(const struct bounded_text *frame)
 {
     const unsigned char *prefix = (const unsigned char *)frame->data;
@@ -49,7 +49,7 @@ static size_t missing(const struct bounded_text *frame)
     return length - frame->length_bytes;
 }
 
-/* We say that we read no compression, so nobody compresses. */
+/* The client advertises no compression, so a compressed frame is invalid. */
 static bool take_message(struct grpc_reading *reading, struct bounded_text *out_text)
 {
     const struct http_grpc *call = reading->call;
@@ -91,7 +91,7 @@ void grpc_write_refusal(long code, const char *words, struct bounded_text *out_t
     char *text = refusal == NULL ? NULL : json_dumps(refusal, JSON_COMPACT);
 
     bounded_text_reset(out_text);
-    (void)bounded_text_add_c(out_text, text != NULL ? text : "{}"); /* no text at all: a refusal that nobody knows */
+    (void)bounded_text_add_c(out_text, text != NULL ? text : "{}"); /* an empty object is an unknown error */
     free(text);
     json_decref(refusal);
     curl_free(plain);

@@ -1,4 +1,4 @@
-/* Servers that something is known of, by fingerprints of scheme, host and port; for the HTTP client alone. */
+/* A set of servers, keyed by a hash of scheme, host and port. Internal to the HTTP client. */
 #ifndef USHER_HTTP_HOST_SET_H
 #define USHER_HTTP_HOST_SET_H
 
@@ -15,7 +15,7 @@ struct host_set {
 
 uint64_t host_fingerprint(const char *url);
 bool host_set_has(const struct host_set *set, const char *url);
-/* Who does not fit in is not kept. */
+/* Does nothing if the set is full. */
 void host_set_add(struct host_set *set, const char *url);
 void host_set_drop(struct host_set *set, const char *url);
 

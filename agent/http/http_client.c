@@ -17,7 +17,7 @@ struct http_client {
     int wake_fd;
     size_t open; /* transfers of all batches */
     struct tls_memory tls;
-    struct host_set grpc_hosts; /* who takes calls as gRPC alone */
+    struct host_set grpc_hosts; /* servers that accept only gRPC */
     struct server_certificates certificates;
 };
 
@@ -41,7 +41,7 @@ bool http_client_new(int wake_fd, struct http_client **out_client, struct usher_
 {
     struct http_client *client = calloc(1, sizeof *client);
 
-    /* Without it OpenSSL frees, at exit, all that it loaded: 5 % of a short life. It must come before the first use. */
+    /* Skips OpenSSL's cleanup at exit, which is 5% of a short command's run time. Must precede any other use. */
     (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
     if (client == NULL || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK || !make_pool(client)) {
         http_client_free(client);
@@ -103,13 +103,15 @@ static size_t take_body(char *data, size_t size, size_t count, void *self)
     if (request->take_piece != NULL && status == 200)
         return request->take_piece(request->tag, data, size * count) ? size * count : 0;
     if (!bounded_text_add(reply, data, size * count))
-        return 0; /* ends the transfer: too long an answer */
+        return 0; /* aborts the transfer: the response is too long */
     transfer->has_enough = request->is_enough != NULL && request->is_enough(bounded_text_c(reply), reply->length_bytes);
     return transfer->has_enough ? 0 : size * count;
 }
 
-/* libcurl before 8.20 may reuse a connection made with an older key (CVE-2026-8932): changed files mean a new pool.
- * Only between batches. */
+/*
+ * libcurl before 8.20 may reuse a connection made with an older key (CVE-2026-8932), so changed files require a new
+ * pool. Call only between batches.
+ */
 static void renew_pool_if_rotated(struct http_client *client)
 {
     CURLM *old = client->multi;
@@ -163,15 +165,17 @@ void http_batch_end_by(struct http_batch *batch, struct deadline deadline)
     batch->deadline = deadline_earlier(batch->deadline, deadline);
 }
 
-/* No look-up was ever finished (that of a plain address is at once, that of a kept connection long ago). */
+/* Returns true if the DNS lookup has not finished. An IP address or a reused connection counts as finished. */
 static bool waits_for_name(CURL *easy)
 {
     curl_off_t looked_up_us = 0;
     return curl_easy_getinfo(easy, CURLINFO_NAMELOOKUP_TIME_T, &looked_up_us) == CURLE_OK && looked_up_us == 0;
 }
 
-/* Not the time of the connect: of https, curl tells that only after the handshake, and a server whose certificate we
- * refuse lives, too. */
+/*
+ * Does not use the connect time: for https, curl reports it only after the handshake, and a server whose certificate is
+ * rejected is still alive.
+ */
 static bool is_accepted(const struct transfer *transfer)
 {
     long request_bytes = 0, local_port = 0;
@@ -211,7 +215,7 @@ int64_t http_reply_date_s(const struct http_reply *reply)
     return date > 0 ? (int64_t)date : 0;
 }
 
-/* Why there was no answer, where that says something of the server. */
+/* Classifies a missing response, and whether it says anything about the server. */
 static const char *judge_silence(struct transfer *transfer, enum ending ending, struct http_reply *reply,
                                  const char *problem)
 {
@@ -228,15 +232,17 @@ static const char *judge_silence(struct transfer *transfer, enum ending ending, 
         reply->nothing_learnt = true;
         return "DNS lookup timed out";
     } else if (ending == FAILED && !reply->tcp_accepted &&
-               os_error == 0) { /* "refused" and "no route" have an errno: the network's word */
+               os_error == 0) { /* "refused" and "no route" come from the network, and set an errno */
         reply->nothing_learnt = true;
         return "a local error prevented the connection attempt";
     }
     return problem;
 }
 
-/* A certificate that was refused may be right in all but its dates: then no authority is to blame. Ours is read anew:
- * it tells how it stands now. */
+/*
+ * Checks whether a rejected certificate is expired or not yet valid, in which case the CA is not the problem. The
+ * client certificate is read again, to report its current state.
+ */
 static bool is_out_of_time(const struct transfer *transfer, char out[CERTIFICATE_DATES_BYTES])
 {
     const struct server_certificate *theirs = server_certificate_of(transfer->certificates, transfer->request.url);
@@ -282,7 +288,7 @@ static void describe(struct transfer *transfer, enum ending ending, const char *
         reply->theirs = theirs != NULL ? theirs : "";
         reply->ours = ours != NULL ? ours : "";
     } else {
-        /* Who does not trust our certificate has ended the handshake, and read nothing of what came behind it. */
+        /* A server that rejects the client certificate aborts the handshake, and reads no request. */
         reply->outcome =
             request_bytes > 0 && transfer->distrust == HTTP_DISTRUST_UNKNOWN ? HTTP_UNKNOWN : HTTP_NOT_SENT;
         reply->was_hung_up = reply->outcome == HTTP_UNKNOWN && ending == FAILED && reply->status == 0;
@@ -294,8 +300,10 @@ static void describe(struct transfer *transfer, enum ending ending, const char *
     }
 }
 
-/* The server does not take the call as it is: once more as gRPC. What may have arrived is never said twice; the next
- * call goes the right way. */
+/*
+ * Retries over gRPC if the server does not accept JSON. A write that may have arrived is never resent, but the next
+ * call can use gRPC.
+ */
 static bool try_grpc(struct transfer *transfer, struct http_reply *reply)
 {
     struct http_client *client = transfer->batch->client;
@@ -319,8 +327,10 @@ static bool try_grpc(struct transfer *transfer, struct http_reply *reply)
     return false;
 }
 
-/* Who answers so is asked so from now on. Where it was no gRPC after all, what was said first counts, unless this may
- * have been a write that arrived. */
+/*
+ * Remembers a server that responded over gRPC. If the server does not support gRPC either, reports the first reply,
+ * unless the gRPC call was a write that may have arrived.
+ */
 static void judge_grpc(const struct transfer *transfer, enum ending ending, struct http_reply *reply)
 {
     struct host_set *hosts = &transfer->batch->client->grpc_hosts;
@@ -335,7 +345,7 @@ static void judge_grpc(const struct transfer *transfer, enum ending ending, stru
         *reply = transfer->refusal;
 }
 
-/* Reports it, and it is gone; or it goes on another way. */
+/* Reports and frees the transfer, unless it is retried over gRPC. */
 static void end_transfer(struct transfer *transfer, enum ending ending, const char *problem)
 {
     struct http_batch *batch = transfer->batch;
@@ -356,7 +366,7 @@ static void end_transfer(struct transfer *transfer, enum ending ending, const ch
     transfer_free(transfer);
 }
 
-/* What plain HTTP meets at a TLS port, most often. */
+/* An empty reply most often means that plain HTTP was sent to a TLS port. */
 static const char *problem_of(CURLcode result)
 {
     return result == CURLE_GOT_NOTHING
@@ -364,7 +374,7 @@ static const char *problem_of(CURLcode result)
                : curl_easy_strerror(result);
 }
 
-/* By the code where there is one; TLS 1.3 tells the client of its refusal only when it reads, and then by an alert. */
+/* Uses the error code where there is one. With TLS 1.3 the client learns of a rejection only from an alert on read. */
 static enum http_distrust distrust_of(CURLcode result, const char *problem)
 {
     if (result == CURLE_PEER_FAILED_VERIFICATION || result == CURLE_SSL_CACERT_BADFILE)
@@ -382,7 +392,7 @@ static enum ending ending_of(CURLcode result, bool has_enough)
     return result == CURLE_OK || has_enough ? COMPLETE : result == CURLE_COULDNT_RESOLVE_HOST ? NAMELESS : FAILED;
 }
 
-/* A handshake failed for a certificate: once more with the other ones, where we know such that worked. */
+/* After a certificate failure, retries with the other set (current or previous), if the previous set ever worked. */
 static bool try_other_certificates(struct transfer *transfer)
 {
     CURLM *multi = transfer->batch->client->multi;
@@ -400,7 +410,7 @@ static bool try_other_certificates(struct transfer *transfer)
            curl_multi_add_handle(multi, transfer->easy) == CURLM_OK;
 }
 
-/* Of all batches: one that is run in steps gets its replies while another runs, too. */
+/* Handles completed transfers of all batches, so that a stepped batch gets its replies while another runs. */
 static void collect(struct http_client *client)
 {
     CURLMsg *message;
@@ -430,7 +440,7 @@ static void collect(struct http_client *client)
     }
 }
 
-/* Until every request is answered, the time is over, or something else comes: true. */
+/* Runs until all requests complete or the time is up. Returns true if it was interrupted instead. */
 static bool run_until(struct http_batch *batch, bool can_be_interrupted, struct deadline until)
 {
     CURLM *multi = batch->client->multi;
@@ -450,7 +460,7 @@ static bool run_until(struct http_batch *batch, bool can_be_interrupted, struct 
                             &ready) != CURLM_OK)
             break;
         if (wake.revents != 0) {
-            if (curl_multi_perform(multi, &running) == CURLM_OK) /* what came together with it counts */
+            if (curl_multi_perform(multi, &running) == CURLM_OK) /* keep responses that arrived at the same time */
                 collect(batch->client);
             return batch->open > 0;
         }

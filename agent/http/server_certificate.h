@@ -1,5 +1,7 @@
-/* Until when the certificates of servers hold, for the HTTP client alone: OpenSSL says that one is out of date, and not
- * since when. */
+/*
+ * Records the validity periods of server certificates, because OpenSSL reports an expired certificate without its
+ * dates. Internal to the HTTP client.
+ */
 #ifndef USHER_HTTP_SERVER_CERTIFICATE_H
 #define USHER_HTTP_SERVER_CERTIFICATE_H
 
@@ -11,19 +13,21 @@
 struct server_certificate {
     uint64_t host; /* host_fingerprint() */
     struct certificate_times times;
-    char problem[CERTIFICATE_DATES_BYTES]; /* a certificate of its chain holds no more, or not yet; "" = all do */
+    char problem[CERTIFICATE_DATES_BYTES]; /* set if a certificate in the chain is expired or not yet valid */
 };
 
-/* By host, of the last handshake with each; the oldest gives way. Lives longer than any connection: a server may ask
- * for a new handshake at any time. */
+/*
+ * The certificate from the last handshake with each host; when full, the oldest is replaced. It must outlive all
+ * connections, because a server may renegotiate at any time.
+ */
 struct server_certificates {
     size_t count, next;
     struct server_certificate of[HOSTS_MAX];
 };
 
-/* For libcurl's hook, before a handshake with this URL. The verdict is OpenSSL's own. */
+/* Call from libcurl's SSL context hook, before the handshake. It does not change OpenSSL's verification result. */
 void server_certificate_watch(struct server_certificates *seen, SSL_CTX *context, const char *url);
-/* NULL: there was no handshake in which it showed one. */
+/* Returns NULL if this server has not presented a certificate. */
 const struct server_certificate *server_certificate_of(const struct server_certificates *seen, const char *url);
 
 #endif

@@ -130,8 +130,10 @@ static bool set_blob(CURL *easy, CURLoption option, const struct bounded_text *t
     return text->length_bytes == 0 || curl_easy_setopt(easy, option, &blob) == CURLE_OK;
 }
 
-/* Both authorities: etcd reads its own certificate anew for each connection, and shows the new one while it trusts only
- * the old. */
+/*
+ * Trusts both CAs: etcd reloads its certificate for each connection, so it presents the new one while it still trusts
+ * only the old CA.
+ */
 static bool use_former(CURL *easy, const struct tls_set *set)
 {
     struct bounded_text both;
@@ -160,7 +162,7 @@ bool tls_memory_use(CURL *easy, const struct tls_set *set, bool former)
         curl_easy_setopt(easy, CURLOPT_SSLCERT_BLOB, (struct curl_blob *)NULL) != CURLE_OK ||
         curl_easy_setopt(easy, CURLOPT_SSLKEY_BLOB, (struct curl_blob *)NULL) != CURLE_OK)
         return false;
-    /* This authority, and none beside it: libcurl would go on looking in the system's folder. */
+    /* Trust only this CA. By default libcurl also searches the system's directory. */
     if (is_set(files->ca_file) && (curl_easy_setopt(easy, CURLOPT_CAINFO, files->ca_file) != CURLE_OK ||
                                    curl_easy_setopt(easy, CURLOPT_CAPATH, (const char *)NULL) != CURLE_OK))
         return false;

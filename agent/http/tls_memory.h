@@ -1,6 +1,8 @@
-/* Which certificates the HTTP client used, for http_client.c alone. Files that are exchanged in place mean new
- * connections; and an etcd that reads its authority only when it starts goes on trusting the former ones: the last that
- * worked are kept, in memory only, and tried with it. */
+/*
+ * Handles certificate rotation for http_client.c. Changed files require new connections. etcd loads its CA only at
+ * startup and keeps trusting the previous certificates, so the last working ones are kept, in memory only, as a
+ * fallback.
+ */
 #ifndef USHER_HTTP_TLS_MEMORY_H
 #define USHER_HTTP_TLS_MEMORY_H
 
@@ -18,28 +20,28 @@ struct tls_copy {
 
 struct tls_set {
     struct http_tls files;
-    uint64_t stamp; /* of the files that the pool's connections were made with */
+    uint64_t stamp; /* fingerprint of the files that the pooled connections use */
     struct tls_copy now, former;
-    int64_t unusable_since_ms; /* these files: somebody is about to exchange them, or the key is not the certificate's;
-                                  0 = they are good */
+    /* since when the files are unusable, as in mid-rotation or with a mismatched key; 0 = usable */
+    int64_t unusable_since_ms;
 };
 
 struct tls_memory {
     size_t set_count;
     struct tls_set sets[TLS_SETS_MAX];
-    struct host_set hosts; /* who trusts the former certificates alone */
+    struct host_set hosts; /* servers that trust only the previous certificates */
 };
 
-/* The set of a request; NULL for plain HTTP, without files, or when there are too many. */
+/* Returns the request's TLS set, or NULL for plain HTTP, without TLS files, or if there are too many sets. */
 struct tls_set *tls_memory_set(struct tls_memory *memory, const struct http_request *request);
-/* Have files changed? Then what worked until now is the former set. */
+/* Returns true if any files have changed. A set that has worked then becomes the previous set. */
 bool tls_memory_renew(struct tls_memory *memory);
 bool tls_memory_prefers_former(const struct tls_memory *memory, const struct tls_set *set, const char *url);
-/* Our own files could not be used: who then takes the former ones is not to blame. */
+/* Marks the current files as unusable, so that a fallback to the previous ones is not attributed to the server. */
 void tls_memory_blame_files(struct tls_set *set);
-/* Since so long that nobody is still exchanging them. */
+/* Returns true if the files have been unusable for longer than a rotation takes. */
 bool tls_memory_files_are_unusable(const struct tls_memory *memory);
-/* A handshake succeeded. */
+/* Records a successful handshake. */
 void tls_memory_learn(struct tls_memory *memory, struct tls_set *set, const char *url, bool with_former);
 USHER_MUST_CHECK bool tls_memory_use(CURL *easy, const struct tls_set *set, bool former);
 void tls_memory_done(struct tls_memory *memory); /* cleanses the keys */

@@ -6,14 +6,13 @@
 #include <string.h>
 
 enum { GRPC_MARGIN_MS = 50, GRPC_REFUSED = 500 };
-/* libcurl 7.88 reads 32 KB at once; what does not fit into its buffer for us it forgets to hand on until something else
- * happens. */
+/* libcurl 7.88 reads 32 KB at a time, and delays data that does not fit its receive buffer until the next event. */
 enum { GRPC_PIECE_BYTES = 64 * 1024 };
-/* Pods come back at other addresses; libcurl would believe the old one for a minute. */
+/* A restarted pod has a new address, and by default libcurl caches the old one for a minute. */
 enum { NAMES_KEPT_S = 1 };
 enum { KEPT_S = 2 };
 enum { HEADER_BYTES = 8 * 1024 + 64 };      /* a service account token has 1 to 2 KiB */
-enum { QUESTION_BYTES = 16 * 1024 * 1024 }; /* etcd takes 1.5 MB, where nobody said otherwise */
+enum { QUESTION_BYTES = 16 * 1024 * 1024 }; /* etcd's default request limit is 1.5 MB */
 enum { LONG_CALL_MS = 30 * 1000, KEEPALIVE_S = 15 };
 
 static bool copy(const char **text)
@@ -88,7 +87,7 @@ static bool add_header(struct transfer *transfer, const char *line)
     return longer != NULL;
 }
 
-/* The name that the certificate is checked against stands in the URL; the connection goes to the real host. */
+/* Puts the name to verify in the URL, and directs the connection to the real host. */
 static bool use_server_name(struct transfer *transfer, const char *url, const char *server_name)
 {
     const char *host = strstr(url, "://"), *path, *port;
@@ -110,8 +109,7 @@ static bool use_server_name(struct transfer *transfer, const char *url, const ch
            curl_easy_setopt(transfer->easy, CURLOPT_URL, rewritten) == CURLE_OK;
 }
 
-/* Called when the TCP connection stands. Newer versions of libcurl (8.x) tell of it in no other way while a handshake
- * hangs. */
+/* Called once the TCP connection is established. libcurl 8.x gives no other sign of that while a handshake hangs. */
 static CURLcode note_tls(CURL *easy, void *context, void *self)
 {
     struct transfer *transfer = self;
@@ -143,8 +141,10 @@ static bool set_tls(struct transfer *transfer, const char *url, const struct htt
     return !is_set(tls->server_name) || use_server_name(transfer, url, tls->server_name);
 }
 
-/* A call that may take minutes is silent until its answer: what stands in between must not forget the connection, and a
- * machine that died has to show. */
+/*
+ * A call that takes minutes has no traffic until its response. Keepalives stop middleboxes from dropping the
+ * connection, and detect a dead machine.
+ */
 static bool keep_alive(CURL *easy, int64_t left_ms)
 {
     return left_ms < LONG_CALL_MS || (curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L) == CURLE_OK &&
@@ -152,7 +152,7 @@ static bool keep_alive(CURL *easy, int64_t left_ms)
                                       curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, (long)KEEPALIVE_S) == CURLE_OK);
 }
 
-/* etcd ends the call itself a little before we give up, so that a late change is less likely. */
+/* Makes etcd cancel the call shortly before the client gives up, so that a late change is less likely. */
 static bool set_timeout(struct transfer *transfer, int64_t left_ms)
 {
     char value[GRPC_TIMEOUT_BYTES], header[64];
@@ -162,7 +162,7 @@ static bool set_timeout(struct transfer *transfer, int64_t left_ms)
     return add_header(transfer, header);
 }
 
-/* Not all that libcurl could unpack: some take megabytes for it. */
+/* Offers only gzip, because some other decoders need megabytes of memory. */
 static bool take_gzip(CURL *easy)
 {
     return (curl_version_info(CURLVERSION_NOW)->features & CURL_VERSION_LIBZ) == 0 ||
@@ -180,8 +180,7 @@ static size_t give_body(char *to, size_t size, size_t count, void *self)
     return bytes;
 }
 
-/* A body that libcurl does not own it cannot send a second time, be it that a kept connection dies under it: then the
- * call fails. */
+/* libcurl cannot resend a body that comes from a read callback, so the call fails if a reused connection dies. */
 static bool set_body(struct transfer *transfer)
 {
     CURL *easy = transfer->easy;
@@ -208,9 +207,11 @@ static bool set_question(struct transfer *transfer, int64_t left_ms)
              (request->method == NULL || curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method) == CURLE_OK)));
 }
 
-/* Each call has a connection of its own: libcurl 7.88 breaks the second call over one of HTTP/2, and sends HTTP/2 down
- * kept ones of HTTP/1.1. And a call without an answer would end alone, and leave the connection to a machine that died
- * for the next ones. */
+/*
+ * Each call uses its own connection: libcurl 7.88 fails the second call on an HTTP/2 connection, and sends HTTP/2 over
+ * reused HTTP/1.1 connections. Also, a timeout would end only its own stream, and leave later calls with a connection
+ * to a dead machine.
+ */
 static bool set_grpc(struct transfer *transfer, int64_t left_ms)
 {
     const struct http_request *request = &transfer->request;
@@ -258,7 +259,7 @@ static bool set_url(struct transfer *transfer)
            curl_easy_setopt(transfer->easy, CURLOPT_URL, url) == CURLE_OK && set_tls(transfer, url, request->tls);
 }
 
-/* A transfer that is set once more forgets what was set before. */
+/* Clears the options of an earlier attempt. */
 static void begin_anew(struct transfer *transfer)
 {
     curl_easy_reset(transfer->easy);
@@ -280,7 +281,7 @@ bool transfer_set(struct transfer *transfer, curl_write_callback take, int64_t l
     is_done = set_url(transfer) && curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK &&
               curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK &&
               curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
-              /* a resolver that hangs is left behind at the deadline, not waited for */
+              /* abandon a hanging resolver at the deadline */
               curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
               curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, (long)NAMES_KEPT_S) == CURLE_OK &&
               curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT,
@@ -295,7 +296,7 @@ bool transfer_set(struct transfer *transfer, curl_write_callback take, int64_t l
            (transfer->headers == NULL || curl_easy_setopt(easy, CURLOPT_HTTPHEADER, transfer->headers) == CURLE_OK);
 }
 
-/* Trailers, or headers where no message comes; libcurl 7.88 takes all of HTTP/2 for headers. */
+/* Reads a trailer, or a header if the response has no message. libcurl 7.88 reports both as headers for HTTP/2. */
 static const char *last_word(CURL *easy, const char *name)
 {
     struct curl_header *header = NULL;
@@ -313,7 +314,7 @@ bool transfer_end_grpc(struct transfer *transfer, long *status)
     if (code == 0)
         return grpc_is_whole(&transfer->grpc);
     if (word == NULL)
-        return *status != 200; /* somebody in between */
+        return *status != 200; /* an error from a proxy */
     grpc_write_refusal(code, last_word(transfer->easy, "grpc-message"), &transfer->reply);
     *status = GRPC_REFUSED;
     return true;

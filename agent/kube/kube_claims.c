@@ -8,8 +8,8 @@
 
 struct claim {
     enum api_answer answer;
-    bool is_bound;     /* there is a volume behind it */
-    int64_t created_s; /* by the API server's clock, as of all claims */
+    bool is_bound;     /* bound to a volume */
+    int64_t created_s; /* by the API server's clock, so comparable between claims */
     bool is_forbidden;
 };
 
@@ -35,7 +35,7 @@ static void read_claim(struct kube_client *client, const char *name, struct dead
     }
 }
 
-/* "data-etcd-0" of "etcd-0" is "data-". False: not named as a StatefulSet names its claims. */
+/* Returns the claim's prefix: "data-" for "data-etcd-0" of "etcd-0". False if it is not a StatefulSet's claim name. */
 static bool template_of(const char *claim, const char *pod, char out[NAME_BYTES])
 {
     size_t length = strlen(claim), end = strlen(pod);

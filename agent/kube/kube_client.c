@@ -73,7 +73,7 @@ static void take(void *self, struct http_batch *batch, void *tag, const struct h
     taken->reply->body = json_loadb(reply->body, reply->body_bytes, JSON_REJECT_DUPLICATES, NULL);
 }
 
-/* "Bearer <token>"; false when there is no token to be read. */
+/* Writes "Bearer <token>". Returns false if the token cannot be read. */
 static bool read_token(const struct kube_client *client, char *out, size_t out_bytes, struct usher_error *err)
 {
     struct bounded_text text;
@@ -156,7 +156,7 @@ static bool has_cause(const json_t *status, const char *wanted)
     return false;
 }
 
-/* The server's own words: a Status object's message. */
+/* Sets err from the message of the server's Status object. */
 static bool refused(const char *method, const char *path, const struct kube_reply *reply, struct usher_error *err)
 {
     const char *message = json_string_value(json_object_get(reply->body, "message"));
@@ -175,7 +175,7 @@ bool kube_call(struct kube_client *client, const char *method, const char *path,
     struct deadline by = deadline_earlier(deadline, deadline_in_ms(KUBE_CALL_MS));
     bool is_answered = call_once(client, method, path, body, by, reply, err);
 
-    if (is_answered && reply->status == 401) { /* the token was renewed between our reading and its using */
+    if (is_answered && reply->status == 401) { /* the token may have been rotated after it was read */
         json_decref(reply->body);
         is_answered = call_once(client, method, path, body, by, reply, err);
     }

@@ -10,7 +10,7 @@ static const char *word_at(const json_t *words, size_t i)
     return word != NULL ? word : "";
 }
 
-/* Behind the launcher and its own flags; a script of somebody's may add words to it. */
+/* Returns true if the launcher runs etcd directly. A wrapper script could add more flags. */
 static bool is_etcd_itself(const json_t *words)
 {
     size_t i = 1;
@@ -22,7 +22,7 @@ static bool is_etcd_itself(const json_t *words)
     return strcmp(name != NULL ? name + 1 : word_at(words, i), "etcd") == 0;
 }
 
-/* True: each variable that etcd heeds has its value here. */
+/* Returns true if the values of all ETCD_ variables are visible in the pod spec. */
 static bool take_variables(const json_t *container, struct etcd_flags *out)
 {
     bool is_whole = json_array_size(json_object_get(container, "envFrom")) == 0;

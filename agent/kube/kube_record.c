@@ -10,7 +10,7 @@
 
 enum { RECORD_BYTES = 512 * 1024 };
 
-/* The keys whose text is JSON; the others are plain. */
+/* Returns true for keys whose value is parsed as JSON here. The others are passed on as text. */
 static bool is_json_key(const char *key)
 {
     static const char *const keys[] = {"claim", "slots", "endpoints", "forgotten"};
@@ -33,8 +33,7 @@ void kube_record_done(struct kube_record *store)
     store->seen = NULL;
 }
 
-/* What is no ConfigMap, or has data of another shape, says nothing: a list of them has a resourceVersion, too, and
- * would look empty. */
+/* Rejects other kinds and malformed data. A ConfigMapList also has a resourceVersion, and would look empty. */
 static bool has_shape(const json_t *config_map, struct usher_error *err)
 {
     const char *kind = json_string_value(json_object_get(config_map, "kind"));
@@ -54,8 +53,10 @@ static bool has_shape(const json_t *config_map, struct usher_error *err)
     return true;
 }
 
-/* data -> the document that record_json.h reads. An empty text is an absent key (kubectl patch leaves such). NULL: err
- * says which. */
+/*
+ * Converts `data` to the document that record_json.h reads. An empty value, which kubectl patch can leave, counts as an
+ * absent key. Returns NULL and sets err on failure.
+ */
 static json_t *document_of(const json_t *config_map, struct usher_error *err)
 {
     json_t *data = json_object_get(config_map, "data"), *document, *value;
@@ -80,7 +81,7 @@ static json_t *document_of(const json_t *config_map, struct usher_error *err)
     return document;
 }
 
-/* The annotation outlives data that somebody emptied; two IDs that differ are nobody's word. */
+/* The annotation preserves the cluster ID if the data is cleared. If the two IDs differ, neither is trusted. */
 static bool heed_annotation(const json_t *config_map, struct set_record *record, struct usher_error *err)
 {
     const json_t *annotations = json_object_get(json_object_get(config_map, "metadata"), "annotations");
@@ -126,7 +127,7 @@ bool kube_record_from_json(const json_t *config_map, struct set_record *out, str
     return is_read;
 }
 
-/* Each key of the document as text; what became empty is taken out. */
+/* Stores each key of the document as text, and deletes keys that are no longer set. */
 static bool put_data(json_t *config_map, json_t *document)
 {
     json_t *data = json_object_get(config_map, "data"), *value;
@@ -169,7 +170,7 @@ static bool put_annotation(json_t *config_map, struct cluster_id cluster)
         if (json_object_set_new(metadata, "annotations", annotations) != 0)
             return false;
     }
-    if (!cluster_id_is_known(cluster)) { /* forgotten, by permit */
+    if (!cluster_id_is_known(cluster)) { /* cleared by a permit */
         json_object_del(annotations, ANNOTATION);
         return true;
     }
@@ -252,7 +253,7 @@ bool kube_record_swap(struct kube_record *store, const struct set_record *record
     *out_conflict = reply.status == 409;
     free(body);
     json_decref(reply.body);
-    json_decref(store->seen); /* written or not, it is read again before the next swap */
+    json_decref(store->seen); /* the next swap needs a new read, even after a failure */
     store->seen = NULL;
     return is_written || usher_error_wrap(err, "set record in ConfigMap %s", store->name);
 }

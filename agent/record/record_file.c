@@ -12,8 +12,10 @@
 #include "usher/record/record_json.h"
 #include "usher/util/text_file.h"
 
-/* FNV-1a and the length: enough to see that somebody else wrote. Nobody has to be kept from forging it, whoever can
- * write the file can do anything; and the first digest of OpenSSL costs init 1 ms of loading providers. */
+/*
+ * FNV-1a and the length are enough to detect a concurrent write. A cryptographic hash would add nothing, since any
+ * writer controls the file, and OpenSSL's first digest costs `init` 1 ms to load providers.
+ */
 static void fingerprint(const char *bytes, size_t length, char out_version[64])
 {
     uint64_t hash = 14695981039346656037ULL;
@@ -35,12 +37,12 @@ static bool directory_is_there(const char *path, struct usher_error *err)
     return true;
 }
 
-/* The bytes as they stand; empty for an absent file in a directory that is there. */
+/* Reads the raw contents. They are empty if the file is missing and its directory exists. */
 static bool read_bytes(const char *path, struct bounded_text *out_text, char out_version[64], struct usher_error *err)
 {
     switch (text_file_read(path, RECORD_FILE_BYTES, out_text, err)) {
     case TEXT_FILE_READ:
-        if (out_text->length_bytes == 0) /* cut short by whoever wrote it: what stood there is not known */
+        if (out_text->length_bytes == 0) /* truncated by a writer, so the previous contents are unknown */
             return usher_error_set(
                 err,
                 "the file is empty; delete it only if the members that share it have never bootstrapped a cluster");
@@ -78,7 +80,7 @@ bool record_file_read(const char *path, struct deadline deadline, struct set_rec
     return is_read || usher_error_wrap(err, "set record %s", path);
 }
 
-/* The lock's descriptor, -1 when it cannot be had in time. */
+/* Returns the lock's descriptor, or -1 if it cannot be acquired by the deadline. */
 static int lock_beside(const char *path, struct deadline deadline, struct usher_error *err)
 {
     char lock_path[4096];
@@ -138,8 +140,10 @@ bool record_file_swap(const char *path, const struct set_record *record, struct 
     return is_written;
 }
 
-/* In place, not by rename: others wait for the lock of this very file. What a crash leaves of it, the next one to sign
- * writes anew. */
+/*
+ * Writes in place, because other processes wait for the lock on this inode. After a crash, the next agent to register
+ * rewrites the file.
+ */
 static bool write_readers(int lock, const char *ids)
 {
     size_t length = strlen(ids);

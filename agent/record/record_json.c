@@ -63,7 +63,7 @@ static bool read_arrays(const json_t *root, struct set_record *out, struct usher
     return true;
 }
 
-/* In a ConfigMap every value is text: there these keys hold their JSON as text. NULL: the key is absent, or empty. */
+/* In a ConfigMap every value is a string, so these keys hold serialized JSON. Returns NULL if absent or empty. */
 static json_t *part_of(const json_t *root, const char *key)
 {
     json_t *value = json_object_get(root, key);
@@ -80,7 +80,7 @@ static bool is_absent(const json_t *root, const char *key)
     return value == NULL || json_is_null(value) || (json_is_string(value) && json_string_length(value) == 0);
 }
 
-/* Nothing but that is known of a slot which came up empty before it told its member. */
+/* Adds a slot that started with an empty volume before its member ID was recorded. */
 static void add_empty_slot(struct set_record *record, const char *name)
 {
     struct record_slot *slot = &record->slots[record->slot_count];
@@ -121,8 +121,10 @@ static bool read_marks(const json_t *root, const char *key, struct set_record *o
     return is_read || bad(err, key);
 }
 
-/* A mark is about a member. A program that knows no marks may have given its slot to another one since, and left them
- * as they were. */
+/*
+ * A mark belongs to a member. An older agent that ignores marks may since have assigned the slot to another member, and
+ * left the mark in place.
+ */
 static void end_mark(struct record_slot *slot, const json_t *members)
 {
     const char *text = json_string_value(json_object_get(members, slot->name));
@@ -132,8 +134,7 @@ static void end_mark(struct record_slot *slot, const json_t *members)
         slot->has_left = slot->is_empty = false;
 }
 
-/* `marked` says which member each marked slot had. Without it the marks are those of 0.1, and stand by their slots'
- * names. */
+/* `marked` has the member ID of each marked slot. Without it the marks are from 0.1, and apply by slot name. */
 static bool read_marked(const json_t *root, struct set_record *out, struct usher_error *err)
 {
     json_t *members = part_of(root, "marked");
@@ -147,7 +148,7 @@ static bool read_marked(const json_t *root, struct set_record *out, struct usher
         struct record_slot *slot = &out->slots[i];
         end_mark(slot, members);
         if (!member_id_is_known(slot->id) && !slot->is_empty)
-            continue; /* nothing is known of it any more */
+            continue; /* nothing is left to record for this slot */
         out->has_moved_away &= slot->has_left;
         out->slots[kept++] = *slot;
     }
@@ -188,7 +189,7 @@ static void read_snapshot(const json_t *root, struct set_record *out)
     json_decref(snapshot);
 }
 
-/* A request that cannot be read must not pass for none: members that it has stopped would start again. */
+/* An unreadable request must not count as no request, or the members that it stopped would start again. */
 static bool read_restore(const json_t *root, struct set_record *out, struct usher_error *err)
 {
     json_t *request = part_of(root, "restore");
@@ -198,8 +199,10 @@ static bool read_restore(const json_t *root, struct set_record *out, struct ushe
     return is_read || bad(err, "restore");
 }
 
-/* While a restore is awaited, programs that know nothing of one find this claim, and wait: an empty record would have
- * them found an empty cluster. Today's take it for none. */
+/*
+ * A placeholder claim while a restore is pending. It makes agents that predate restores wait, instead of bootstrapping
+ * an empty cluster. Current agents ignore it.
+ */
 static const char restore_claim[] = "restore-awaited";
 
 static bool read_root(json_t *root, struct set_record *out, struct usher_error *err)
@@ -219,8 +222,7 @@ static bool read_root(json_t *root, struct set_record *out, struct usher_error *
         !read_text(claim, "nonce", out->claim.nonce, sizeof out->claim.nonce, err) ||
         !read_text(claim, "time", out->claim.time, sizeof out->claim.time, err))
         return false;
-    if (claim != NULL &&
-        out->claim.slot[0] == '\0') /* somebody's all the same: taken for none, it would let a second founder in */
+    if (claim != NULL && out->claim.slot[0] == '\0') /* ignoring a malformed claim would allow a second bootstrap */
         return bad(err, "claim");
     if (strcmp(out->claim.nonce, restore_claim) == 0)
         memset(&out->claim, 0, sizeof out->claim);
@@ -300,7 +302,7 @@ static bool put_lists(json_t *root, const struct set_record *record)
     return is_put;
 }
 
-/* Written even when they say nothing: a ConfigMap would keep the old text of a key that is left out. */
+/* Always written, even if empty, because a ConfigMap would keep the old value of an omitted key. */
 static bool put_marks(json_t *root, const struct set_record *record)
 {
     json_t *left = json_array(), *empty = json_array(), *marked = json_object();
@@ -321,8 +323,10 @@ static bool put_marks(json_t *root, const struct set_record *record)
     return json_object_set_new(root, "others", json_string(record->has_others ? "true" : "false")) == 0 && is_put;
 }
 
-/* Writes what we know over what stood there; keys that we do not know are kept. False: something could not be put (a
- * name that is not UTF-8, no memory). A claim that is left out in silence would let a second founder in. */
+/*
+ * Overwrites the known keys, and preserves the others. Returns false if a value cannot be encoded (invalid UTF-8, out
+ * of memory), because silently omitting a claim would allow a second bootstrap.
+ */
 static bool put_all(json_t *root, const struct set_record *record)
 {
     bool is_put = put_lists(root, record) && put_marks(root, record);

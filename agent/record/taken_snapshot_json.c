@@ -6,7 +6,7 @@
 
 enum { TIME_BYTES = 32 };
 
-/* RFC 3339, in UTC, as the snapshot's own line has it. */
+/* Parses RFC 3339 in UTC, the format of the snapshot command's output. */
 static bool read_time(const json_t *object, int64_t *out_s)
 {
     const char *text = json_string_value(json_object_get(object, "time")), *end;

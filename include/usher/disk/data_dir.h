@@ -1,5 +1,7 @@
-/* What is done to the data directory: looked at, moved aside inside its own volume, thinned. Never "rm -rf member" on
- * anything that had a WAL, save by permit. */
+/*
+ * Inspects the data directory, archives its data on the same volume, and prunes archives. Member data that has a WAL is
+ * never deleted in place without a permit.
+ */
 #ifndef USHER_DISK_DATA_DIR_H
 #define USHER_DISK_DATA_DIR_H
 
@@ -8,37 +10,47 @@
 
 #define USHER_ARCHIVE_PREFIX "usher-archive-"
 
-/* G3, except PLACE_WAL_ELSEWHERE (wal_header.h) and PLACE_WAL_IS_MOUNT. `needs_mount`: in Kubernetes both directories
- * must be on mounted volumes (/proc/self/mountinfo: not the container's root mount). */
+/*
+ * Checks the location of the directories (G3), except for PLACE_WAL_ELSEWHERE (wal_header.h) and PLACE_WAL_IS_MOUNT.
+ * With `needs_mount`, as in Kubernetes, both must be on mounted volumes, not on the container's root mount
+ * (/proc/self/mountinfo).
+ */
 enum data_place data_dir_place(const char *data_dir, const char *wal_dir, bool needs_mount, char *out_detail,
                                size_t detail_bytes);
 /* etcd creates a WAL by replacing the WAL directory, which fails for a mount point. If true, `out_detail` names the
  * directory. */
 bool data_dir_wal_is_mount_point(const char *data_dir, const char *wal_dir, char *out_detail, size_t detail_bytes);
-int64_t data_dir_free_bytes(const char *data_dir); /* -1 unknown */
-/* What lies in member/snap: the database, or a snapshot on its way. 0: nothing, or not known. */
+int64_t data_dir_free_bytes(const char *data_dir); /* -1 = unknown */
+/* Returns the size of member/snap: the database, or a snapshot being received. 0 if it is empty or unknown. */
 int64_t data_dir_snap_bytes(const char *data_dir);
 bool data_dir_has_archive(const char *data_dir);
 
-/* Moves member/ (and a separate WAL directory, which goes first) to <prefix><UTC time>-<why>-<member hex>. Holds the
- * flock on member/snap/db while it renames; refuses while an etcd holds it. One rename inside the volume; fsyncs the
- * directory. A separate WAL directory goes, whole, into a folder of the same name beside it. What a power cut left half
- * done is gone on with. */
+/*
+ * Moves member/ to <prefix><UTC time>-<why>-<member hex>, with one rename inside the volume, and fsyncs the directory.
+ * Holds the flock on member/snap/db meanwhile, and fails if etcd holds it. A separate WAL directory is moved first,
+ * into a sibling directory with the archive's name. Completes an archive that a power failure interrupted.
+ */
 USHER_MUST_CHECK bool data_dir_archive(const char *data_dir, const char *wal_dir, const char *why, struct member_id id,
                                        char *out_archive_path, size_t path_bytes, struct usher_error *err);
-/* J6: deletes the remains of our own aborted first start (no WAL may lie there: checked again, else refuses). Permit
- * drop=: `even_with_wal`. */
+/*
+ * Deletes what an aborted first start of this member left behind (J6). Checks again that there is no WAL, and fails if
+ * there is one, unless `even_with_wal` is set (permit drop=).
+ */
 USHER_MUST_CHECK bool data_dir_delete_member(const char *data_dir, const char *wal_dir, bool even_with_wal,
                                              struct usher_error *err);
-/* Keeps the newest `keep` archives that hold a WAL, be it in their half in a separate WAL directory, which stays or
- * goes with them; those without a WAL go too, and do not count. Archives of data that a restore replaced (archives.h)
- * are neither deleted nor counted. */
+/*
+ * Keeps the newest `keep` archives that contain a WAL, and deletes the rest. An archive's half beside a separate WAL
+ * directory is kept or deleted with it. Archives without a WAL are deleted, and do not count. Archives of data that a
+ * restore replaced (archives.h) are neither deleted nor counted.
+ */
 USHER_MUST_CHECK bool data_dir_thin_archives(const char *data_dir, const char *wal_dir, unsigned keep,
                                              struct usher_error *err);
 
-/* Takes away what a founding from a snapshot left beside the data (core/join/trial_protocol.h), not to be called while
- * the launcher restores (wal_etcd_holds_lock). Where a power cut came after a separate WAL directory had got its
- * restored WAL, and before member/ came, that WAL goes, too: the volume is as empty as it was. */
+/*
+ * Deletes the temporary files of a bootstrap from a snapshot (core/join/trial_protocol.h). Must not be called while the
+ * launcher is restoring (wal_etcd_holds_lock). If a power failure left the restored WAL in a separate WAL directory
+ * without member/, that WAL is deleted too, so the volume is empty again.
+ */
 USHER_MUST_CHECK bool data_dir_discard_restore(const char *data_dir, const char *wal_dir, struct usher_error *err);
 
 #endif

@@ -1,5 +1,7 @@
-/* Reads etcd's data as etcd does at its start: the checksum chain of the WAL, and the pages of the database that its
- * roots lead to. */
+/*
+ * Reads etcd's data on disk. Verifies it as etcd does at startup (the WAL's checksum chain, and the database pages
+ * reachable from the root), and extracts facts from the database.
+ */
 #ifndef USHER_DISK_DATA_HEALTH_H
 #define USHER_DISK_DATA_HEALTH_H
 
@@ -9,23 +11,30 @@
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"
 
-/* Holds the database's lock meanwhile, so that no etcd writes; changes nothing. err says what is damaged, or why it
- * cannot be told. */
+/*
+ * Verifies the WAL and the database, read-only. Holds the database lock meanwhile, so that etcd cannot write. err
+ * describes the damage, or why the result is unknown.
+ */
 enum data_health data_health_read(const char *data_dir, const char *wal_dir, struct deadline deadline,
                                   struct usher_error *err);
 
-/* The two parts. A tail that a power cut tore is sound: etcd mends it by itself. */
+/* The two parts of data_health_read(). A torn tail after a power failure is not damage: etcd repairs it. */
 enum data_health wal_chain_read(const char *wal_path, struct deadline deadline, struct usher_error *err);
 enum data_health bolt_pages_read(int fd, struct deadline deadline, struct usher_error *err);
 
-/* The database alone, be there an etcd that holds it: while that writes, DAMAGED may be wrong, and passes. */
+/* Verifies only the database, without the lock. While etcd is writing, DATA_DAMAGED may be a transient false alarm. */
 enum data_health data_pages_read(const char *data_dir, struct deadline deadline, struct usher_error *err);
 
-/* Does the database in member/snap hold anything of a cluster's: keys, users, leases, alarms, other members? NO, too,
- * when there is none, or etcd was cut short as it made it. */
+/*
+ * Checks whether the database in member/snap contains cluster data: keys, users, leases, alarms or other members. Also
+ * returns TRI_NO if there is no database, or etcd was interrupted while creating it.
+ */
 enum tri data_holds_keys(const char *data_dir);
 
-/* What the database says of its cluster's past. Zeroed when not all of it can be read. */
+/*
+ * Reads the current and removed members, the applied index and any CORRUPT alarm from the database. *out is zeroed
+ * unless all of it can be read.
+ */
 void data_read_past(const char *data_dir, struct database_facts *out);
 
 /* Returns the revision that etcd would serve from the snapshot or member/snap/db at `path`: the maximum of the newest
@@ -35,11 +44,13 @@ uint64_t data_file_revision(const char *path);
 
 enum { PASSWORD_HASH_BYTES = 61 };
 
-/* The bcrypt hash of this user's password in that database. TRI_NO: there is no such user. TRI_UNKNOWN: it has none, or
- * it cannot be read. */
+/*
+ * Reads the bcrypt hash of this user's password from the database. Returns TRI_NO if the user does not exist, and
+ * TRI_UNKNOWN if the user has no password or the entry cannot be read.
+ */
 enum tri data_file_password_hash(const char *path, const char *user, char out[PASSWORD_HASH_BYTES]);
 
-/* The revision of the newest key alone; 0 if there is none, or it cannot be read. */
+/* Returns the revision of the newest key, ignoring compactions; 0 if there is none, or it cannot be read. */
 uint64_t data_file_key_revision(const char *path);
 
 /* data_file_revision() of the database in a data directory. */
@@ -48,15 +59,16 @@ uint64_t data_newest_revision(const char *data_dir);
 /* Is authentication enabled in the snapshot or member/snap/db at `path`? TRI_UNKNOWN if it cannot be read. */
 enum tri data_file_has_auth(const char *path);
 
-/* A database that is written to has another transaction afterwards. What it holds lies in its first `bytes`; bbolt
- * makes the file larger than that. False: it has no whole first page. */
+/*
+ * The database's transaction ID, which changes with every write, and the bytes in use; bbolt grows the file beyond
+ * those. bolt_extent_read() returns false if there is no valid meta page.
+ */
 struct bolt_extent {
     uint64_t transaction, bytes;
 };
 USHER_MUST_CHECK bool bolt_extent_read(int fd, struct bolt_extent *out);
 
-/* Which version the cluster had whose database or snapshot lies at `path`, such as "3.6.0"; "" where that cannot be
- * told. */
+/* Reads the cluster version, such as "3.6.0", from the database or snapshot at `path`; "" if it is unknown. */
 void data_cluster_version(const char *path, char out[VERSION_BYTES]);
 
 #endif

@@ -1,4 +1,4 @@
-/* Is there room to restore a snapshot on a member's volume? Asked before a cluster is given up for it. */
+/* Checks that a volume has enough free space for a restore, before the existing cluster is abandoned. */
 #ifndef USHER_DISK_RESTORE_SPACE_H
 #define USHER_DISK_RESTORE_SPACE_H
 
@@ -6,7 +6,9 @@
 
 #include "usher/util/error.h"
 
-/* For the snapshot, for what is made of it, and for etcd's log. True also where nobody can tell: then the restore does.
+/*
+ * Requires space for the snapshot, the restored database and the WAL. Also returns true if the free space is unknown;
+ * the restore itself then reports a shortage.
  */
 USHER_MUST_CHECK bool restore_has_room(const char *data_dir, uint64_t snapshot_bytes, struct usher_error *err);
 

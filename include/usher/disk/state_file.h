@@ -1,5 +1,7 @@
-/* usher.json beside the data (docs/design.md, Files): one versioned JSON file, written whole and durably (0640). What
- * this volume remembers. */
+/*
+ * The member state file, usher.json, in the data directory (docs/design.md, Files). It is versioned JSON, written
+ * completely and durably each time (mode 0640).
+ */
 #ifndef USHER_DISK_STATE_FILE_H
 #define USHER_DISK_STATE_FILE_H
 
@@ -7,7 +9,7 @@
 #include "usher/util/error.h"
 
 struct usher_file {
-    char pod_namespace[NAME_BYTES], slot[NAME_BYTES]; /* whose volume this is; empty = not yet said */
+    char pod_namespace[NAME_BYTES], slot[NAME_BYTES]; /* the volume's owner; empty = not yet recorded */
     struct {
         struct cluster_id cluster;
         struct member_id member;
@@ -16,26 +18,28 @@ struct usher_file {
     bool nonce_was_used;
     bool is_stopped_for_restore; /* see struct volume_facts */
     bool was_voter;              /* the voter flag (OrderedReady exception) */
-    struct cluster_id cluster;   /* of the remembered addresses */
+    struct cluster_id cluster;   /* the cluster of `endpoints` */
     size_t endpoint_count;
     char endpoints[REMEMBERED_MAX][URL_BYTES]; /* client URLs last seen */
     size_t voter_count;
     struct member_id voters[MEMBERS_MAX];
-    char voter_urls[MEMBERS_MAX][URL_BYTES]; /* one peer URL of each; "" = not known */
-    struct url_list registered; /* our own peer URLs as the member list had them: where the others look for us */
+    char voter_urls[MEMBERS_MAX][URL_BYTES]; /* one peer URL of each voter; "" = unknown */
+    struct url_list registered;              /* this member's peer URLs in the member list, which its peers dial */
 };
 
 enum usher_file_state { USHER_FILE_UNKNOWN = 0, USHER_FILE_ABSENT, USHER_FILE_READ, USHER_FILE_UNREADABLE };
 
-/* Unknown members of the JSON are ignored; an unknown newer version, or half of a pair of IDs, is UNREADABLE (never
- * "absent"). IDs are hex strings. */
+/*
+ * Ignores unknown JSON fields. A newer format version, or an incomplete pair of IDs, is UNREADABLE, never ABSENT. IDs
+ * are hex strings.
+ */
 USHER_MUST_CHECK enum usher_file_state usher_file_read(const char *data_dir, struct usher_file *out,
                                                        struct usher_error *err);
-/* Would a write go through just now? Leaves nothing behind. */
+/* Checks whether the file could be written now. Leaves no file behind. */
 USHER_MUST_CHECK bool usher_file_can_write(const char *data_dir, struct usher_error *err);
-/* Under another name beside it, which is told: for notes that cannot be read, before others take their place. */
+/* Preserves an unreadable state file before it is replaced, under a new name that is returned in `out_kept`. */
 USHER_MUST_CHECK bool usher_file_keep(const char *data_dir, char *out_kept, size_t kept_bytes, struct usher_error *err);
-/* False without a word on the disk, too, when a pair lacks its cluster. */
+/* Also returns false, and writes nothing, if a member ID lacks its cluster ID. */
 USHER_MUST_CHECK bool usher_file_write(const char *data_dir, const struct usher_file *file, struct usher_error *err);
 
 #endif

@@ -1,4 +1,4 @@
-/* The database on a volume as a snapshot: what `etcdctl snapshot save` would write, made without any etcd. */
+/* Copies the database on a volume into the format of `etcdctl snapshot save`, without a running etcd. */
 #ifndef USHER_DISK_VOLUME_COPY_H
 #define USHER_DISK_VOLUME_COPY_H
 
@@ -10,13 +10,17 @@
 
 struct volume_taker {
     void *self;
-    /* The next piece; `left_bytes` of the database are still to come. The last piece is the SHA-256 of all before it.
-     * False ends it, and err says why. */
+    /*
+     * Receives the next chunk; `left_bytes` of the database remain. The last chunk is the SHA-256 of all earlier ones.
+     * To abort, set err and return false.
+     */
     bool (*take)(void *self, const void *piece, size_t bytes, uint64_t left_bytes, struct usher_error *err);
 };
 
-/* An etcd may run on it, as long as it writes nothing: without a quorum it does not. False, and no checksum was given:
- * the database is damaged, or was written to. */
+/*
+ * etcd may be running on the volume as long as it does not write, which is the case without a quorum. Returns false,
+ * without delivering the checksum, if the database is corrupt or changed during the copy.
+ */
 USHER_MUST_CHECK bool volume_copy(const char *data_dir, const struct volume_taker *taker, struct deadline deadline,
                                   struct usher_error *err);
 

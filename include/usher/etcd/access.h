@@ -1,5 +1,4 @@
-/* What keeps us out of an etcd that lives: a reason of reason_access.h, from its refusal or from the way in which it
- * did not answer. */
+/* Maps a running etcd's error, or its failure to respond, to an access reason of reason_access.h. */
 #ifndef USHER_ETCD_ACCESS_H
 #define USHER_ETCD_ACCESS_H
 
@@ -7,12 +6,17 @@
 #include "usher/core/reasons/reason.h"
 #include "usher/http/http_client.h"
 
-/* `has_user`: a user was given for that address; `has_token`: it is logged in there. REASON_UNKNOWN: it is about
- * something else. */
+/*
+ * Classifies an etcd error. `has_user`: a user is configured for that address; `has_token`: the request carried an auth
+ * token. Returns REASON_UNKNOWN if the error is not about access.
+ */
 enum reason access_of_refusal(enum etcd_refusal refusal, bool has_user, bool has_token);
-/* Of any reply that is not etcd's JSON: TLS, a port without the gateway. */
+/* Classifies a reply that is not etcd's JSON, such as a TLS failure or a port without the JSON gateway. */
 enum reason access_of_reply(const struct http_reply *reply);
-/* etcd asks for rights only after it has agreed with the others: such a refusal of a quorum read shows a quorum. */
+/*
+ * Returns true if this error from a linearizable read proves a quorum: etcd checks permissions only after the quorum
+ * has confirmed the read.
+ */
 bool access_shows_quorum(enum etcd_refusal refusal);
 
 #endif

@@ -1,4 +1,4 @@
-/* Is there an etcd-usher beside a member, and what does it know of its volume? */
+/* Queries /status of the agents that run beside other members: whether one exists, and the state of its volume. */
 #ifndef USHER_ETCD_AGENT_PORT_H
 #define USHER_ETCD_AGENT_PORT_H
 
@@ -6,12 +6,13 @@
 #include "usher/core/operate/rescue_decision.h"
 #include "usher/etcd/etcd_client.h"
 
-/* Where the etcd-usher beside a member tells its own word: "https://etcd-1.etcd:2379" ->
- * "http://etcd-1.etcd:2383/status?own". All listen at one port. False: that is no URL with a port, or ours is not
- * known. */
+/*
+ * Builds the status URL of a member's agent: "https://etcd-1.etcd:2379" -> "http://etcd-1.etcd:2383/status?own".
+ * Returns false if `member_url` has no port, or `port` is 0.
+ */
 bool etcd_agent_url(const char *member_url, unsigned long port, char out_url[HTTP_URL_BYTES]);
 
-/* As struct world promises. A /status counts that is about that very member. */
+/* These functions implement struct world. An agent counts only if its /status reports that member's ID. */
 void etcd_agents(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
                  bool out_has[MEMBERS_MAX]);
 void etcd_agents_snapshots(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
@@ -25,7 +26,7 @@ void etcd_agents_volumes(struct etcd_client *client, const char *const *client_u
 void etcd_neighbours(struct etcd_client *client, const char *const *client_urls, size_t count, struct deadline deadline,
                      struct neighbour *out_neighbours);
 
-/* As identify_agent() of struct world. */
+/* Implements identify_agent() of struct world. */
 void etcd_identify_agent(struct etcd_client *client, const char *client_url, struct cluster_id ours,
                          struct deadline deadline, struct agent_identity *out);
 

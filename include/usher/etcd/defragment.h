@@ -1,4 +1,4 @@
-/* What makes etcd's database small: as struct world has it (compact, defragment). */
+/* Compaction and defragmentation. Implements compact() and defragment() of struct world. */
 #ifndef USHER_ETCD_DEFRAGMENT_H
 #define USHER_ETCD_DEFRAGMENT_H
 

@@ -1,5 +1,7 @@
-/* Calls to etcd, at its JSON gateway or by gRPC (etcd_grpc.h): what struct world promises, for real. Decides nothing.
- * One thread. */
+/*
+ * The etcd client, which implements the etcd calls of struct world over the JSON gateway or gRPC (etcd_grpc.h). It
+ * makes no decisions, and is not thread-safe.
+ */
 #ifndef USHER_ETCD_ETCD_CLIENT_H
 #define USHER_ETCD_ETCD_CLIENT_H
 
@@ -8,42 +10,42 @@
 #include "usher/settings/settings.h"
 
 enum {
-    TOKEN_BYTES = 2048, /* a JWT that is signed with an RSA key of 8192 bits has 1,500 */
+    TOKEN_BYTES = 2048, /* a JWT signed with an 8192-bit RSA key has 1,500 bytes */
     LOGIN_ADDRESSES_MAX = 8,
     REPLY_BYTES = 1024 * 1024,
     METRICS_BYTES = 4 * 1024 * 1024,
     FAIR_CHANCE_MS = 20,
     KNOCK_CHANCE_MS = 5,
-    OWN_CHANCE_MS = 500, /* a learner's etcd answers late on a busy disk, and nobody else can say how far it is */
+    OWN_CHANCE_MS = 500, /* a learner responds slowly on a busy disk, and no other member can report its progress */
     SILENCE_KEPT_MS = 1000,
     HELD_TOKENS_MAX = 16,
 };
 
-/* Of etcd's authentication (etcd_login.c). */
+/* Authentication state (etcd_login.c). */
 struct etcd_login {
-    struct http_batch *batch;    /* a login that runs; NULL = none */
-    bool is_wanted;              /* a call was refused for want of a (newer) token, or none was ever asked for */
-    bool has_new_token;          /* from the login that runs, or ran last */
-    char token[TOKEN_BYTES];     /* the newest; empty = none; a refused one stays until there is a newer one */
-    struct cluster_id cluster;   /* of our own member, which `token` is for; 0 = unknown */
-    char refuser[URL_BYTES];     /* who refused a token last is asked for one first */
-    enum reason access;          /* what keeps us out, or from acting; UNKNOWN = nothing */
-    char problem[PROBLEM_BYTES]; /* in etcd's words */
-    int64_t work_ms;             /* how long etcd may have worked on the login that runs, or ran last */
+    struct http_batch *batch;    /* the login in progress; NULL = none */
+    bool is_wanted;              /* a call was rejected for a missing or stale token, or no login was attempted yet */
+    bool has_new_token;          /* from the current or most recent login */
+    char token[TOKEN_BYTES];     /* the newest; empty = none; a rejected token is kept until it is replaced */
+    struct cluster_id cluster;   /* of the local member, which `token` is for; 0 = unknown */
+    char refuser[URL_BYTES];     /* the member that last rejected a token; the next login starts there */
+    enum reason access;          /* why the agent cannot log in or lacks permissions; UNKNOWN = no problem */
+    char problem[PROBLEM_BYTES]; /* etcd's error text */
+    int64_t work_ms;             /* estimate of the time that etcd spent on the current or most recent login */
     int64_t asked_at_ms, again_at_ms;
     size_t address_count, next;
     char addresses[LOGIN_ADDRESSES_MAX][URL_BYTES];
 };
 
-/* A token that this member took, or gave (etcd_token.c). */
+/* A token that the member at `address` accepted or issued (etcd_token.c). */
 struct held_token {
     char address[URL_BYTES], token[TOKEN_BYTES];
 };
 
-/* What a learner's metrics leave out, as of the last look that read a list. */
+/* The fields that a learner's metrics lack, from the last poll that read a member list. */
 struct told_cluster {
     struct cluster_id cluster;
-    struct member_id leader; /* 0 = nobody said */
+    struct member_id leader; /* 0 = not reported */
     size_t learner_count;
     struct member_id learners[MEMBERS_MAX];
 };
@@ -54,26 +56,30 @@ struct etcd_client {
     struct http_tls tls, remote_tls;
     struct etcd_login login;
     struct told_cluster told;
-    size_t voter_count; /* who served in the last look: they can log us in */
+    size_t voter_count; /* endpoints that served the last poll, and so can handle a login */
     char voters[LOGIN_ADDRESSES_MAX][URL_BYTES];
-    /* The etcd beside us, where its list alone is a barrier read (ETCD_LISTS_BY_QUORUM), as of the last look; 0 = it is
-     * not. */
+    /* The local member as of the last poll, if its MemberList is linearizable (ETCD_LISTS_BY_QUORUM); otherwise 0. */
     struct member_id lister;
-    bool gives_way;               /* a signal ends a call early, its outcome unknown: for one that may take minutes */
-    size_t held_count, held_next; /* when full, the oldest goes */
+    /* a signal interrupts the call, with an unknown outcome; set for calls that may take minutes */
+    bool gives_way;
+    size_t held_count, held_next; /* when full, the oldest entry is replaced */
     size_t dns_count, dns_next;   /* likewise */
     size_t silent_count;
-    int64_t silent_at_ms; /* end of the last look */
+    int64_t silent_at_ms; /* end of the last poll */
 
-    /* What follows is read up to these counts alone, and never zeroed: a program that lives for milliseconds would wait
-     * for 100 KB of fresh pages. */
+    /*
+     * The arrays below are read only up to the counts above, and are never zeroed: faulting in 100 KB of pages would
+     * slow down a command that runs for milliseconds.
+     */
     struct held_token held[HELD_TOKENS_MAX];
-    struct { /* addresses that dns: gave, and the name that their certificates must hold */
+    struct { /* addresses resolved from dns: entries, and the name that their certificates must contain */
         char url[URL_BYTES], name[NAME_BYTES];
         struct http_tls tls; /* with that name */
     } dns[ENDPOINTS_MAX];
-    /* Who kept silent in the last look although it was given its chance: a look that follows at once does not wait for
-     * it again. */
+    /*
+     * Endpoints that did not respond within their grace period in the last poll. A poll that follows immediately does
+     * not wait for them again.
+     */
     char silent[ENDPOINTS_MAX][URL_BYTES];
 };
 
@@ -84,10 +90,10 @@ void etcd_client_done(struct etcd_client *client);
 USHER_MUST_CHECK bool etcd_client_look(struct etcd_client *client, const struct look_request *request,
                                        struct deadline deadline, struct cluster_view *out_view,
                                        struct usher_error *err);
-/* A learner that refuses our token for its status is known by its metrics, which ask for none. */
+/* Reads each member's status. For a learner that rejects the token it uses the metrics, which need no token. */
 void etcd_client_statuses(struct etcd_client *client, const char *const *addresses, size_t count,
                           struct deadline deadline, struct etcd_status *out_statuses, bool *out_known);
-/* As in struct world. */
+/* These functions implement struct world. */
 USHER_MUST_CHECK bool etcd_client_own_list(struct etcd_client *client, const char *address, struct deadline deadline,
                                            struct cluster_id *out_cluster, struct member_id *out_from,
                                            struct member_list *out_list);
@@ -96,54 +102,66 @@ void etcd_client_gauges(struct etcd_client *client, const char *const *addresses
 void etcd_client_hear(struct etcd_client *client, const char *const *addresses, size_t count, struct member_id target,
                       struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
                       struct gauge_reading *out_readings);
-/* What a success must hold, to count as one. */
+/* What a response must contain to count as a success. */
 enum reply_kind {
-    REPLY_HEADER = 0, /* who answered */
-    REPLY_ADDED,      /* member add: the new ID, too */
-    REPLY_BARE,       /* transfer-leadership: etcd answers "{}", without a header */
+    REPLY_HEADER = 0, /* a header with the cluster and member IDs */
+    REPLY_ADDED,      /* member add: also the new member's ID */
+    REPLY_BARE,       /* transfer-leadership: etcd returns "{}", without a header */
 };
 
-/* One write: a POST to one address. A refusal or silence fills *out accordingly; an etcd-made time-out is UNKNOWN. */
+/*
+ * Sends one write as a POST to one address, and reports the outcome in *out. A timeout that etcd itself reports is
+ * CALL_UNKNOWN.
+ */
 void etcd_client_call(struct etcd_client *client, const char *address, const char *path, const char *body,
                       enum reply_kind kind, struct deadline deadline, struct etcd_answer *out);
 
-/* Member add, with the list that it left; count 0 = that cannot be read. */
+/* Adds a member, and returns the resulting member list. Its count is 0 if the list cannot be parsed. */
 void etcd_client_add(struct etcd_client *client, const char *address, const char *body, struct deadline deadline,
                      struct etcd_answer *out, struct member_list *out_list_or_null);
 
-/* Asks for a token when a user is set and one is wanted; at the voters that are known, then at the given addresses,
- * until one answers. Waits for it so long; a slower login goes on by itself, and is taken in at a later call. True: a
- * new token came just now, and what was refused may be asked again. */
+/*
+ * Logs in if a user is configured and a token is needed. Tries the known voters, then `addresses`, until one responds.
+ * Waits at most `patience_ms`; a slower login continues in the background, and a later call collects it. Returns true
+ * if a new token has just arrived, so that a rejected call can be retried.
+ */
 bool etcd_client_authenticate(struct etcd_client *client, const char *const *addresses, size_t count,
                               int64_t patience_ms);
-/* The one that this member took before, or else the newest. */
+/* Returns the token that this member accepted before, or else the newest token. */
 const char *etcd_client_token(const struct etcd_client *client, const char *address);
-/* It took the token that it was shown: it is shown that one until it refuses it, whatever others give. */
+/*
+ * Records that this member accepted its token. It gets that token until it rejects it, even if other members issue
+ * newer ones.
+ */
 void etcd_client_token_taken(struct etcd_client *client, const char *address);
-/* This member gave `token` (TOKEN_BYTES), and is shown that one from now on. */
+/* Records that this member issued `token` (TOKEN_BYTES), which is used for it from now on. */
 void etcd_client_token_given(struct etcd_client *client, const char *address, const char *token);
-/* Sets the cluster of our own member. A change, as after a restore, discards all tokens. */
+/* Sets the cluster of the local member. A change, as after a restore, discards all tokens. */
 void etcd_client_set_cluster(struct etcd_client *client, struct cluster_id cluster);
-/* A call to it was refused for its token, or for having none: another one is wanted, from there if it can. */
+/* Records that this member rejected a call for an invalid or missing token. The next login tries it first. */
 void etcd_client_token_refused(struct etcd_client *client, const char *address);
-/* And it is a voter: the first time it need not wait until the next login is due, since it may never take what others
- * give. */
+/*
+ * Records that the rejecting member is a voter. The first time, this lifts the delay between logins, because the member
+ * may never accept tokens that other members issue.
+ */
 void etcd_client_voter_refused(struct etcd_client *client, const char *address);
 bool etcd_client_has_user(const struct etcd_client *client, const char *address);
-/* User and password as the v2 API takes them, for the header Authorization: cleanse it. False: no user is set, or the
- * password cannot be read. */
+/*
+ * etcd_client_basic() writes the Authorization header value for the v2 API; the caller cleanses it. It returns false if
+ * no user is configured, or the password cannot be read.
+ */
 enum { BASIC_BYTES = 3 * NAME_BYTES };
 bool etcd_client_basic(const struct etcd_client *client, const char *address, char out[BASIC_BYTES]);
 void etcd_client_forget_login(struct etcd_client *client); /* cleanses the token */
 bool etcd_client_is_remote(const struct etcd_client *client, const char *address);
 
-/* What to show and to check at this address; `address` may be an entry of --endpoints as written, too. */
+/* Returns the TLS configuration for `address`, which may also be an unresolved entry of --endpoints. */
 const struct http_tls *etcd_client_tls(const struct etcd_client *client, const char *address);
-/* From now on all calls to this address look for the name in its certificate, unless `tls` has a server name. */
+/* Makes all later calls to this address verify its certificate against `name`, unless `tls` has a server name. */
 void etcd_client_remember_name(struct etcd_client *client, const char *address, const char *name,
                                const struct http_tls *tls);
 
-/* The request's common parts for this address: URL, TLS, token. `url` must hold HTTP_URL_BYTES. */
+/* Builds a request to this address with its URL, TLS configuration and token. `url` must hold HTTP_URL_BYTES. */
 struct http_request etcd_client_request(struct etcd_client *client, const char *address, const char *path,
                                         const char *body, char *url);
 

@@ -1,6 +1,8 @@
-/* etcd's JSON gateway: text <-> values, no network. 64-bit IDs are decimal strings; zero and empty fields are left out
- * by etcd. A reply with anything odd (a wrong type, a duplicate ID, too many members, a blank in a URL) is rejected
- * whole: half a member list is worse than none. */
+/*
+ * Parses and builds the messages of etcd's JSON gateway; no network I/O. 64-bit IDs are decimal strings, and etcd omits
+ * zero and empty fields. A response with any anomaly (a wrong type, a duplicate ID, too many members, a space in a URL)
+ * is rejected entirely, because a partial member list is worse than none.
+ */
 #ifndef USHER_ETCD_ETCD_WIRE_H
 #define USHER_ETCD_ETCD_WIRE_H
 
@@ -16,61 +18,69 @@ struct etcd_header {
 
 USHER_MUST_CHECK bool etcd_wire_read_header(const char *text, size_t bytes, struct etcd_header *out,
                                             struct usher_error *err);
-/* JSON, and an object: all that etcd's answer to transfer-leadership is ("{}", without a header, in every version). */
+/* Returns true for any JSON object. In every version, etcd responds to transfer-leadership with just "{}". */
 USHER_MUST_CHECK bool etcd_wire_is_object(const char *text, size_t bytes);
-/* NULL: only whether it is one, and whose. */
+/* Parses a member list. If `out_list_or_null` is NULL, only validates the list and returns the header. */
 USHER_MUST_CHECK bool etcd_wire_read_list(const char *text, size_t bytes, struct etcd_header *out_header,
                                           struct member_list *out_list_or_null, struct usher_error *err);
-/* What `etcd grpc-proxy` answers in the place of a member list: itself, without an ID. */
+/* Recognizes the member list of `etcd grpc-proxy`, which contains the proxy itself, without an ID. */
 bool etcd_wire_is_proxys_list(const char *text, size_t bytes);
 USHER_MUST_CHECK bool etcd_wire_read_status(const char *text, size_t bytes, struct etcd_status *out,
                                             struct usher_error *err);
-/* Member add: the new member's ID. */
+/* Parses the new member's ID from a member add response. */
 USHER_MUST_CHECK bool etcd_wire_read_added(const char *text, size_t bytes, struct etcd_header *out_header,
                                            struct member_id *out_added, struct usher_error *err);
 USHER_MUST_CHECK bool etcd_wire_read_token(const char *text, size_t bytes, char *out_token, size_t token_bytes,
                                            struct usher_error *err);
-/* Of a reply to auth/user/get. TRI_UNKNOWN: it is none. */
+/* Checks an auth/user/get response for `role`. Returns TRI_UNKNOWN if the response is invalid. */
 enum tri etcd_wire_has_role(const char *text, size_t bytes, const char *role);
 
-/* Of a reply to maintenance/hashkv. */
+/* Parses a maintenance/hashkv response. */
 USHER_MUST_CHECK bool etcd_wire_read_key_hash(const char *text, size_t bytes, struct key_hash *out);
 
-/* etcd's refusal, by its message text (never by HTTP status: builds differ). out_message gets etcd's words, or the
- * start of a body that is not JSON. */
+/*
+ * Classifies an etcd error by its message, because the HTTP status differs between builds. `out_message` receives
+ * etcd's message, or the start of a body that is not JSON.
+ */
 enum etcd_refusal etcd_wire_read_refusal(const char *text, size_t bytes, char *out_message, size_t message_bytes);
-/* Of a write: was the outcome left open by etcd itself (its own time-outs, a leader that went away)? */
+/* Returns true if a write that failed with this error may still take effect, as after a timeout or leader change. */
 bool etcd_refusal_is_ambiguous(enum etcd_refusal refusal);
 
-/* Request bodies. Appended to `out`. */
+/* Appends a request body to `out`: `prefix`, the URLs as a JSON array, and `suffix`. */
 void etcd_wire_write_urls(struct bounded_text *out, const char *prefix, const struct url_list *urls,
                           const char *suffix);
 
-/* A member's own metrics -> its status, but for cluster, leader, term, alarms and whether it is a learner: 3.5 tells
- * that by a gauge which stays 0 where it came with a snapshot. False: something is missing (etcd_metrics.c). */
+/*
+ * Builds a member's status from its metrics, except for cluster, leader, term, alarms and the learner flag (in 3.5 the
+ * learner gauge stays 0 on a member that started from a snapshot). Returns false if a metric is missing
+ * (etcd_metrics.c).
+ */
 bool etcd_wire_read_own_metrics(const char *text, size_t bytes, struct etcd_status *out, bool *out_sees_leader);
-/* This much of them holds all that these two read; most of them follows. */
+/*
+ * Returns true if this prefix of the metrics contains all that etcd_wire_read_own_metrics() and etcd_wire_read_quota()
+ * need. Most of the metrics come after that point.
+ */
 bool etcd_wire_has_own_metrics(const char *text, size_t bytes);
 
-/* To whom it is connected, at their peer URLs: its gauges etcd_network_active_peers. */
+/* A member's peer connections, from its etcd_network_active_peers gauges. */
 struct etcd_links {
     size_t count;
     struct {
         struct member_id id;
         bool is_up;
-    } of[MEMBERS_MAX]; /* who is missing was never reached */
+    } of[MEMBERS_MAX]; /* a peer that is not listed was never connected */
 };
-/* Up to 3.3 etcd does not say whom it is connected to. True also when no version is told. */
+/* Returns false for etcd 3.3 and earlier, which do not report peer connections; true if no version is reported. */
 bool etcd_wire_counts_peers(const char *text, size_t bytes);
-/* False: it does not say so, one of them cannot be read, or they are too many. */
+/* Returns false if etcd does not report peer connections, a sample cannot be parsed, or there are too many. */
 USHER_MUST_CHECK bool etcd_wire_read_links(const char *text, size_t bytes, struct etcd_links *out);
 
-/* How far it says its peers are; none where it has not measured them yet. */
+/* Parses the average round-trip time to each peer. Peers that have not been measured yet are omitted. */
 void etcd_wire_read_ways(const char *text, size_t bytes, struct member_ways *out);
-/* The quota that a member holds itself to. False: not told, or there is none. */
+/* Parses the member's backend quota. Returns false if it is not reported or there is none. */
 bool etcd_wire_read_quota(const char *text, size_t bytes, int64_t *out_bytes);
 
-/* Prometheus text -> one reading about `target`. */
+/* Parses the peer metrics about `target` from Prometheus text. */
 void etcd_wire_read_gauges(const char *text, size_t bytes, struct member_id target, struct gauge_reading *out);
 
 #endif

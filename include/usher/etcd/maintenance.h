@@ -1,11 +1,13 @@
-/* What a person's orders ask of one member: all that it holds, and a hash of it. As in struct world. */
+/* Maintenance calls of the admin commands: a member's snapshot and its key hash. See struct world. */
 #ifndef USHER_ETCD_MAINTENANCE_H
 #define USHER_ETCD_MAINTENANCE_H
 
 #include "usher/etcd/etcd_client.h"
 
-/* `silence_ms`: it ends when nothing came for so long, whatever the deadline is. `is_over`, asked a few times a second,
- * ends it as well; NULL = nobody does. */
+/*
+ * When to abort a snapshot. `silence_ms`: abort if no data arrives for this long, regardless of the deadline. `is_over`
+ * is called a few times a second, and aborts by returning true; it may be NULL.
+ */
 struct snapshot_limits {
     struct deadline deadline;
     int64_t silence_ms;

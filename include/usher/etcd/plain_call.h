@@ -1,4 +1,4 @@
-/* A call whose words are the caller's own. As ask() of struct world. */
+/* Sends a request whose path and body the caller supplies. Implements ask() of struct world. */
 #ifndef USHER_ETCD_PLAIN_CALL_H
 #define USHER_ETCD_PLAIN_CALL_H
 

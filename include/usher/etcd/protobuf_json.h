@@ -1,5 +1,8 @@
-/* Messages of protobuf <-> the JSON that etcd's gateway makes of them: 64-bit numbers as texts, bytes in base64, enums
- * by name, names as in the .proto, what is zero or empty left out. Driven by protobuf-c's descriptors, no network. */
+/*
+ * Converts between protobuf messages and the JSON of etcd's gateway: 64-bit numbers are strings, bytes are base64,
+ * enums are names, field names follow the .proto file, and zero or empty fields are omitted. Uses protobuf-c's
+ * descriptors; no network I/O.
+ */
 #ifndef USHER_ETCD_PROTOBUF_JSON_H
 #define USHER_ETCD_PROTOBUF_JSON_H
 
@@ -7,12 +10,16 @@
 
 #include "usher/util/bounded_text.h"
 
-/* Appended to `out`. Of what is asked with, only texts and messages may be lists. False: a name or a value that the
- * message does not have, or no room. */
+/*
+ * Appends the encoded message to `out`. Only string and message fields may be repeated. Returns false for an unknown
+ * field, an invalid value, or if `out` is full.
+ */
 USHER_MUST_CHECK bool protobuf_from_json(const ProtobufCMessageDescriptor *kind, const char *json,
                                          struct bounded_text *out);
-/* Appended to `out_json`. False: it is no such message, holds a text that is none, or wants more than
- * PROTOBUF_MEMORY_BYTES. */
+/*
+ * Appends the JSON to `out_json`. Returns false if the message is malformed, contains an invalid string, or needs more
+ * than PROTOBUF_MEMORY_BYTES.
+ */
 USHER_MUST_CHECK bool protobuf_to_json(const ProtobufCMessageDescriptor *kind, const char *message, size_t bytes,
                                        struct bounded_text *out_json);
 

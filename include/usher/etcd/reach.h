@@ -1,4 +1,4 @@
-/* How far URLs can be reached from here, whatever speaks there: peer URLs, too. */
+/* TCP reachability probes for client and peer URLs, independent of the protocol. */
 #ifndef USHER_ETCD_REACH_H
 #define USHER_ETCD_REACH_H
 
@@ -9,10 +9,14 @@
 
 enum { REACH_URLS_MAX = 256, REACH_KNOCKS_MAX = 512 };
 
-/* In parallel, names included: a plain connection to every address of each URL (scheme://HOST:PORT), closed at once;
- * nothing is sent. A name is REFUSED only when every address of it refuses, and NO_NAME only when a name server says
- * so. Whatever is beyond the limits is UNKNOWN. An https port of etcd logs one line about each connection that ends
- * without a handshake: ask when something changes, not at every turn. */
+/*
+ * Resolves each URL (scheme://HOST:PORT) and connects to all its addresses, in parallel. Sends nothing, and closes each
+ * connection at once. A name is REFUSED only if all its addresses refuse, and NO_NAME only if a name server says so.
+ * URLs beyond the limits are UNKNOWN.
+ *
+ * etcd logs a line for each https connection that closes without a handshake, so call this when something changes, not
+ * in every iteration.
+ */
 void etcd_reach(const char *const *urls, size_t count, struct deadline deadline, enum reach *out_reach);
 
 #endif

@@ -1,6 +1,8 @@
-/* The text in which etcd's gateway streams a snapshot -> the bytes of the file that `etcdctl snapshot save` writes. A
- * line is a JSON object with a piece of the database in base64; the last 32 bytes are the SHA-256 of all before them,
- * and stay at the end of the file, where a restore looks for them. One line is in memory at a time. No network. */
+/*
+ * Decodes the snapshot stream of etcd's gateway into the file that `etcdctl snapshot save` writes. Each line is a JSON
+ * object with a base64 chunk of the database. The last 32 bytes are the SHA-256 of the rest; they stay in the file,
+ * where a restore expects them. Holds one line in memory at a time; no network I/O.
+ */
 #ifndef USHER_ETCD_SNAPSHOT_STREAM_H
 #define USHER_ETCD_SNAPSHOT_STREAM_H
 
@@ -8,23 +10,23 @@
 #include "usher/io/world.h"
 #include "usher/util/bounded_text.h"
 
-enum { SNAPSHOT_LINE_BYTES = 1024 * 1024 /* etcd's have 44 KB */ };
+enum { SNAPSHOT_LINE_BYTES = 1024 * 1024 /* etcd's lines have 44 KB */ };
 
 struct snapshot_stream {
     const struct snapshot_taker *taker; /* borrowed */
-    struct bounded_text line;           /* the part of it that has come */
+    struct bounded_text line;           /* the part of the current line received so far */
     unsigned char *piece;
-    struct trailing_sum sum; /* and how many bytes were given on */
-    uint64_t left_bytes;     /* still to come, as the last line said */
+    struct trailing_sum sum; /* also counts the bytes passed on */
+    uint64_t left_bytes;     /* remaining, according to the last line */
 };
 
-/* Give it back with snapshot_stream_done() either way. */
+/* Call snapshot_stream_done() afterwards, even on failure. */
 USHER_MUST_CHECK bool snapshot_stream_init(struct snapshot_stream *stream, const struct snapshot_taker *taker,
                                            struct usher_error *err);
-/* Text as it comes, cut anywhere. False: it is no good, or its taker wants no more; err says which. */
+/* Adds text, which may be split anywhere. Returns false and sets err if it is invalid, or the callback fails. */
 USHER_MUST_CHECK bool snapshot_stream_add(struct snapshot_stream *stream, const char *text, size_t bytes,
                                           struct usher_error *err);
-/* Nothing more comes. True: it was whole, and the checksum is right. */
+/* Ends the stream. Returns true if the snapshot is complete and its checksum matches. */
 USHER_MUST_CHECK bool snapshot_stream_end(struct snapshot_stream *stream, struct usher_error *err);
 void snapshot_stream_done(struct snapshot_stream *stream);
 

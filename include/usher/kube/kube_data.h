@@ -1,4 +1,4 @@
-/* A Secret or ConfigMap of our namespace, as keys with text values. */
+/* Reads and writes a Secret or ConfigMap in the agent's namespace, as keys with text values. */
 #ifndef USHER_KUBE_KUBE_DATA_H
 #define USHER_KUBE_KUBE_DATA_H
 

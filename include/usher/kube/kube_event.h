@@ -1,5 +1,7 @@
-/* Events on our own pod (kubectl describe pod). Best effort: one POST, no answer is waited for longer than a second, at
- * most EVENTS_A_MINUTE, and none for a minute after one that failed. */
+/*
+ * Creates Kubernetes events on the agent's pod (kubectl describe pod). Best effort: one POST with a timeout of one
+ * second, at most EVENTS_A_MINUTE per minute, and none for a minute after a failure.
+ */
 #ifndef USHER_KUBE_KUBE_EVENT_H
 #define USHER_KUBE_KUBE_EVENT_H
 

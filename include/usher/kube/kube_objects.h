@@ -1,5 +1,7 @@
-/* The API objects that decisions look at, as facts. A pod or a set that does not have the shape that it must have is
- * API_UNKNOWN: half an object proves nothing. */
+/*
+ * Reads Pods and StatefulSets into the facts that decisions use. A malformed object is API_UNKNOWN, because a partial
+ * object proves nothing.
+ */
 #ifndef USHER_KUBE_KUBE_OBJECTS_H
 #define USHER_KUBE_KUBE_OBJECTS_H
 
@@ -7,25 +9,28 @@
 #include "usher/core/sidecar/leave_proof.h"
 #include "usher/kube/kube_client.h"
 
-/* GET one pod. `data_dir` and `wal_dir` ("" = inside the data directory) are looked up in the volumeMounts of our own
- * containers: those that mount a volume there by the longest match; containers that disagree, or none at all, make it
- * VOLUME_UNKNOWN. `name` NULL = our own. */
+/*
+ * Reads a pod; `name` NULL = the agent's own. The volumes of `data_dir` and `wal_dir` ("" = inside the data directory)
+ * are found by the longest match in each container's volumeMounts. The result is VOLUME_UNKNOWN if the containers
+ * disagree, or none mounts a volume there.
+ */
 void kube_read_pod(struct kube_client *client, const struct settings *settings, const char *name,
                    struct deadline deadline, struct pod_facts *out, struct usher_error *err);
 
 void kube_read_stateful_set(struct kube_client *client, const char *name, struct deadline deadline,
                             struct stateful_set_facts *out, struct usher_error *err);
 
-/* How etcd's container is to be started: the one whose command begins with the launcher, by its words and ETCD_
- * variables. `out` comes zeroed, and stays so where the pod cannot be read or has no such container. A value with
- * $(NAME) in it stays as it is written. */
+/*
+ * Reads etcd's flags from the command, args and ETCD_ variables of the container that runs the launcher. `out` must be
+ * zeroed, and stays so if the pod cannot be read or has no such container. $(NAME) references are not expanded.
+ */
 void kube_read_etcd_flags(struct kube_client *client, const char *pod_name, struct deadline deadline,
                           struct etcd_flags *out);
 
-/* An object's creationTimestamp, in seconds since 1970; -1 = none that makes sense. */
+/* Returns an object's creationTimestamp in Unix seconds, or -1 if it is missing or invalid. */
 int64_t kube_created_s(const json_t *object);
 
-/* The parts, for tests. `now_s` is the wall clock. */
+/* The parsers, exposed for tests. `now_s` is the wall clock. */
 void kube_pod_from_json(const json_t *pod, const char *data_dir, const char *wal_dir, int64_t now_s,
                         struct pod_facts *out);
 void kube_etcd_flags_from_json(const json_t *pod, struct etcd_flags *out);

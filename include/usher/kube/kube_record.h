@@ -1,8 +1,9 @@
-/* The set record in a ConfigMap (`--set-record=configmap:NAME`): compare-and-swap by resourceVersion. Its data keys are
- * those in docs/design.md, Files; `cluster-id` and `permit` are plain text, so that a person can patch them, the others
- * JSON. The cluster ID also stands in the annotation etcd-usher.io/cluster-id: data that was emptied but is annotated
- * still is a record with a cluster ID. The ConfigMap is made by the chart: one that does not exist is unreadable, never
- * empty. */
+/*
+ * Stores the set record in a ConfigMap (`--set-record=configmap:NAME`), with compare-and-swap on resourceVersion. The
+ * data keys are listed in docs/design.md, Files. `cluster-id` and `permit` are plain text, so that users can patch
+ * them; the others are JSON. The cluster ID is also in the annotation etcd-usher.io/cluster-id, so it survives if the
+ * data is cleared. The chart creates the ConfigMap: a missing one is an error, never an empty record.
+ */
 #ifndef USHER_KUBE_KUBE_RECORD_H
 #define USHER_KUBE_KUBE_RECORD_H
 
@@ -12,7 +13,7 @@
 struct kube_record {
     struct kube_client *client; /* borrowed */
     char name[NAME_BYTES];
-    json_t *seen; /* the ConfigMap as read last: what a swap changes and writes back */
+    json_t *seen; /* the ConfigMap as last read, which a swap modifies and writes back */
 };
 
 void kube_record_init(struct kube_record *store, struct kube_client *client, const char *name);
@@ -20,12 +21,14 @@ void kube_record_done(struct kube_record *store);
 
 USHER_MUST_CHECK bool kube_record_read(struct kube_record *store, struct deadline deadline, struct set_record *out,
                                        struct usher_error *err);
-/* Writes record over what was read last, if that has record->version. False with *out_conflict: somebody else wrote
- * first. */
+/*
+ * Writes `record` if the last read returned record->version. Returns false and sets *out_conflict if another client
+ * wrote first.
+ */
 USHER_MUST_CHECK bool kube_record_swap(struct kube_record *store, const struct set_record *record,
                                        struct deadline deadline, bool *out_conflict, struct usher_error *err);
 
-/* The parts, for tests: from a ConfigMap object, and onto one (the keys that we do not know are kept). */
+/* Conversion from and to a ConfigMap object, exposed for tests. Unknown keys are preserved. */
 USHER_MUST_CHECK bool kube_record_from_json(const json_t *config_map, struct set_record *out, struct usher_error *err);
 USHER_MUST_CHECK bool kube_record_onto_json(const struct set_record *record, json_t *config_map,
                                             struct usher_error *err);

@@ -10,17 +10,21 @@
 #include "usher/util/bounded_text.h"
 #include "usher/util/error.h"
 
-/* Fills *out, state settled, version empty. False (out untouched): not JSON, or a value of a wrong kind; err says
- * which. */
+/*
+ * Parses a record into *out, with its state derived and its version empty. Returns false and sets err, with *out
+ * untouched, for invalid JSON or a value of the wrong type.
+ */
 USHER_MUST_CHECK bool record_json_read(const char *text, size_t length_bytes, struct set_record *out,
                                        struct usher_error *err);
 
-/* Appends the record as JSON; keys of `old_text` that we do not know are kept. */
+/* Appends the record as JSON, preserving unknown keys of `old_text`. */
 USHER_MUST_CHECK bool record_json_write(const struct set_record *record, const char *old_text, size_t old_length_bytes,
                                         struct bounded_text *out_text, struct usher_error *err);
 
-/* `names`, the values of `left` or `empty`, mark the slots of the record. One that is not there is added when it came
- * up empty, and says nothing when it left. False when one is no text. */
+/*
+ * Marks the slots in `names`, the array `left` or `empty`. An unknown slot is added for `empty`, and ignored for
+ * `left`. Returns false if a name is not a string.
+ */
 bool record_json_mark_slots(const json_t *names, bool is_left, struct set_record *record);
 
 #endif
