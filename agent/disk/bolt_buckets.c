@@ -17,7 +17,7 @@ struct database {
     uint64_t page_bytes;
 };
 
-static bool take(const struct database *database, uint64_t offset, uint8_t *out, size_t bytes)
+static bool read_at(const struct database *database, uint64_t offset, uint8_t *out, size_t bytes)
 {
     return pread(database->fd, out, bytes, (off_t)offset) == (ssize_t)bytes;
 }
@@ -29,15 +29,15 @@ static bool take(const struct database *database, uint64_t offset, uint8_t *out,
 enum { BUCKET_NAME_BYTES = 16 };
 static const struct {
     char name[BUCKET_NAME_BYTES];
-    uint64_t at_first;
-} buckets_of_clients[] = {{"key", 0},   {"lease", 0},   {"authUsers", 0},      {"authRoles", 0},
-                          {"alarm", 0}, {"members", 1}, {"members_removed", 0}};
+    uint64_t initial_count;
+} data_buckets[] = {{"key", 0},   {"lease", 0},   {"authUsers", 0},      {"authRoles", 0},
+                    {"alarm", 0}, {"members", 1}, {"members_removed", 0}};
 
-static bool is_more_than_at_first(const char *name, uint64_t count)
+static bool exceeds_initial_count(const char *name, uint64_t count)
 {
-    for (size_t i = 0; i < sizeof buckets_of_clients / sizeof buckets_of_clients[0]; i++)
-        if (strcmp(buckets_of_clients[i].name, name) == 0)
-            return count > buckets_of_clients[i].at_first;
+    for (size_t i = 0; i < sizeof data_buckets / sizeof data_buckets[0]; i++)
+        if (strcmp(data_buckets[i].name, name) == 0)
+            return count > data_buckets[i].initial_count;
     return false;
 }
 
@@ -54,65 +54,65 @@ static bool read_bucket(const struct database *database, uint64_t element_at, st
     uint64_t name_at, name_bytes;
 
     *out = (struct bucket){.name = ""};
-    if (!take(database, element_at, element, sizeof element))
+    if (!read_at(database, element_at, element, sizeof element))
         return false;
     name_at = element_at + bolt_number(element + 4, 4);
     name_bytes = bolt_number(element + 8, 4);
     if (name_bytes >= sizeof out->name)
         return true;
-    if (!take(database, name_at, (uint8_t *)out->name, name_bytes) ||
-        !take(database, name_at + name_bytes, bucket, sizeof bucket))
+    if (!read_at(database, name_at, (uint8_t *)out->name, name_bytes) ||
+        !read_at(database, name_at + name_bytes, bucket, sizeof bucket))
         return false;
     out->page_at = bolt_number(bucket, 8) == 0 ? name_at + name_bytes + sizeof bucket
                                                : bolt_number(bucket, 8) * database->page_bytes;
-    if (!take(database, out->page_at, header, sizeof header))
+    if (!read_at(database, out->page_at, header, sizeof header))
         return false;
     out->is_leaf = bolt_number(header + 8, 2) == PAGE_LEAF;
     out->count = bolt_number(header + 10, 2);
     return out->is_leaf || bolt_number(header + 8, 2) == PAGE_BRANCH;
 }
 
-static enum tri look_into_leaf(const struct database *database, uint64_t page,
-                               bool (*look)(void *self, const struct database *, const struct bucket *), void *self)
+static enum tri visit_leaf(const struct database *database, uint64_t page,
+                           bool (*visit)(void *self, const struct database *, const struct bucket *), void *self)
 {
     uint8_t header[HEADER_BYTES];
     uint64_t at = page * database->page_bytes;
     struct bucket bucket;
 
-    if (!take(database, at, header, sizeof header) || bolt_number(header + 8, 2) != PAGE_LEAF)
+    if (!read_at(database, at, header, sizeof header) || bolt_number(header + 8, 2) != PAGE_LEAF)
         return TRI_UNKNOWN;
     for (uint64_t i = 0; i < bolt_number(header + 10, 2); i++) {
         if (!read_bucket(database, at + HEADER_BYTES + i * ELEMENT_BYTES, &bucket))
             return TRI_UNKNOWN;
-        if (look(self, database, &bucket))
+        if (visit(self, database, &bucket))
             return TRI_YES;
     }
     return TRI_NO;
 }
 
 /*
- * Calls `look` for each bucket until it returns true (TRI_YES). Returns TRI_NO if it visited all of them. Inline
+ * Calls `visit` for each bucket until it returns true (TRI_YES). Returns TRI_NO if it visited all of them. Inline
  * buckets can outgrow one page, so the root may be a branch; etcd has too few buckets for a third level.
  */
-static enum tri look_into_buckets(const struct database *database, uint64_t root,
-                                  bool (*look)(void *self, const struct database *, const struct bucket *), void *self)
+static enum tri visit_buckets(const struct database *database, uint64_t root,
+                              bool (*visit)(void *self, const struct database *, const struct bucket *), void *self)
 {
     uint8_t header[HEADER_BYTES], element[ELEMENT_BYTES];
     uint64_t at = root * database->page_bytes;
     enum tri result = TRI_NO;
 
-    if (!take(database, at, header, sizeof header) || bolt_number(header + 8, 2) != PAGE_BRANCH ||
+    if (!read_at(database, at, header, sizeof header) || bolt_number(header + 8, 2) != PAGE_BRANCH ||
         bolt_number(header + 10, 2) == 0)
-        return look_into_leaf(database, root, look, self);
+        return visit_leaf(database, root, visit, self);
     for (uint64_t i = 0; i < bolt_number(header + 10, 2) && result == TRI_NO; i++)
-        result = take(database, at + HEADER_BYTES + i * ELEMENT_BYTES, element, sizeof element)
-                     ? look_into_leaf(database, bolt_number(element + 8, 8), look, self)
+        result = read_at(database, at + HEADER_BYTES + i * ELEMENT_BYTES, element, sizeof element)
+                     ? visit_leaf(database, bolt_number(element + 8, 8), visit, self)
                      : TRI_UNKNOWN;
     return result;
 }
 
-static enum tri look_into_file(const char *path,
-                               bool (*look)(void *self, const struct database *, const struct bucket *), void *self)
+static enum tri visit_file(const char *path, bool (*visit)(void *self, const struct database *, const struct bucket *),
+                           void *self)
 {
     struct database database = {.fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
     enum tri result = TRI_UNKNOWN;
@@ -122,17 +122,17 @@ static enum tri look_into_file(const char *path,
         return result;
     if (bolt_meta_of_file(database.fd, &meta)) {
         database.page_bytes = meta.page_bytes;
-        result = look_into_buckets(&database, meta.root, look, self);
+        result = visit_buckets(&database, meta.root, visit, self);
     }
     close(database.fd);
     return result;
 }
 
-static bool holds_more_than_at_first(void *self, const struct database *database, const struct bucket *bucket)
+static bool has_cluster_data(void *self, const struct database *database, const struct bucket *bucket)
 {
     (void)self;
     (void)database;
-    return is_more_than_at_first(bucket->name, bucket->count);
+    return exceeds_initial_count(bucket->name, bucket->count);
 }
 
 /* Returns -1 and sets errno on failure. */
@@ -156,7 +156,7 @@ enum tri data_holds_keys(const char *data_dir)
     if (fstat(database.fd, &file) == 0 && S_ISREG(file.st_mode)) {
         if (bolt_meta_of_file(database.fd, &meta)) {
             database.page_bytes = meta.page_bytes;
-            has_keys = look_into_buckets(&database, meta.root, holds_more_than_at_first, NULL);
+            has_keys = visit_buckets(&database, meta.root, has_cluster_data, NULL);
         } else if (file.st_size <= FIRST_PAGES * (off_t)sysconf(_SC_PAGESIZE)) {
             has_keys = TRI_NO;
         }
@@ -172,11 +172,11 @@ static bool read_key(const struct database *database, const struct bucket *bucke
     uint64_t element_at = bucket->page_at + HEADER_BYTES + i * ELEMENT_BYTES, key_at, key_bytes;
     uint8_t element[ELEMENT_BYTES];
 
-    if (!take(database, element_at, element, sizeof element))
+    if (!read_at(database, element_at, element, sizeof element))
         return false;
     key_at = element_at + bolt_number(element + 4, 4);
     key_bytes = bolt_number(element + 8, 4);
-    if (key_bytes >= 32 || !take(database, key_at, (uint8_t *)out_key, key_bytes))
+    if (key_bytes >= 32 || !read_at(database, key_at, (uint8_t *)out_key, key_bytes))
         return false;
     out_key[key_bytes] = '\0';
     *out_value_at = key_at + key_bytes;
@@ -184,7 +184,7 @@ static bool read_key(const struct database *database, const struct bucket *bucke
 }
 
 /* An alarm's key is its protobuf encoding: field 1 is the member ID, field 2 the alarm type. */
-static struct member_id take_corrupt(const char *key)
+static struct member_id parse_corrupt_alarm(const char *key)
 {
     struct member_id id = {0};
     unsigned shift = 0;
@@ -198,7 +198,7 @@ static struct member_id take_corrupt(const char *key)
 }
 
 /* "members" and "members_removed" have the IDs as keys, and "meta" has the index of the last entry that was applied. */
-static bool take_element(struct database_facts *past, const struct database *database, const struct bucket *leaf,
+static bool read_element(struct database_facts *facts, const struct database *database, const struct bucket *leaf,
                          uint64_t i)
 {
     bool is_member = strcmp(leaf->name, "members") == 0;
@@ -209,46 +209,46 @@ static bool take_element(struct database_facts *past, const struct database *dat
     if (!read_key(database, leaf, i, key, &value_at))
         return false;
     if (strcmp(leaf->name, "alarm") == 0) {
-        struct member_id corrupt = take_corrupt(key);
-        past->corrupt = member_id_is_known(corrupt) ? corrupt : past->corrupt;
+        struct member_id corrupt = parse_corrupt_alarm(key);
+        facts->corrupt = member_id_is_known(corrupt) ? corrupt : facts->corrupt;
     } else if (strcmp(leaf->name, "meta") != 0) {
-        if (past->known_count == KNOWN_MEMBERS_MAX) /* etcd never forgets a removed member */
+        if (facts->known_count == KNOWN_MEMBERS_MAX) /* etcd never forgets a removed member */
             return !is_member;
-        if (!id_from_hex(key, &past->known[past->known_count].value))
+        if (!id_from_hex(key, &facts->known[facts->known_count].value))
             return false;
-        past->known_count++;
-        past->member_count += is_member ? 1 : 0;
+        facts->known_count++;
+        facts->member_count += is_member ? 1 : 0;
     } else if (strcmp(key, "consistent_index") == 0) {
-        if (!take(database, value_at, index, sizeof index))
+        if (!read_at(database, value_at, index, sizeof index))
             return false;
         for (size_t k = 0; k < sizeof index; k++)
-            past->applied_index = past->applied_index << 8 | index[k];
+            facts->applied_index = facts->applied_index << 8 | index[k];
     }
     return true;
 }
 
-static bool take_leaf(struct database_facts *past, const struct database *database, const struct bucket *leaf)
+static bool read_leaf(struct database_facts *facts, const struct database *database, const struct bucket *leaf)
 {
     for (uint64_t i = 0; i < leaf->count; i++)
-        if (!take_element(past, database, leaf, i))
+        if (!read_element(facts, database, leaf, i))
             return false;
     return true;
 }
 
 /* About a dozen members fill a page. Two levels hold more than etcd can run. */
-static bool take_branch(struct database_facts *past, const struct database *database, const struct bucket *branch)
+static bool read_branch(struct database_facts *facts, const struct database *database, const struct bucket *branch)
 {
     struct bucket leaf = *branch;
     uint8_t header[HEADER_BYTES], element[ELEMENT_BYTES];
 
     for (uint64_t i = 0; i < branch->count; i++) {
-        if (!take(database, branch->page_at + HEADER_BYTES + i * ELEMENT_BYTES, element, sizeof element))
+        if (!read_at(database, branch->page_at + HEADER_BYTES + i * ELEMENT_BYTES, element, sizeof element))
             return false;
         leaf.page_at = bolt_number(element + 8, 8) * database->page_bytes;
-        if (!take(database, leaf.page_at, header, sizeof header) || bolt_number(header + 8, 2) != PAGE_LEAF)
+        if (!read_at(database, leaf.page_at, header, sizeof header) || bolt_number(header + 8, 2) != PAGE_LEAF)
             return false;
         leaf.count = bolt_number(header + 10, 2);
-        if (!take_leaf(past, database, &leaf))
+        if (!read_leaf(facts, database, &leaf))
             return false;
     }
     return true;
@@ -257,34 +257,34 @@ static bool take_branch(struct database_facts *past, const struct database *data
 /*
  * Stops at a read error. Removed members are read only if they fit one page, since few of a longer list would be kept.
  */
-static bool take_the_past(void *self, const struct database *database, const struct bucket *bucket)
+static bool visit_facts(void *self, const struct database *database, const struct bucket *bucket)
 {
     if (strcmp(bucket->name, "members_removed") == 0)
-        return bucket->is_leaf && !take_leaf(self, database, bucket);
+        return bucket->is_leaf && !read_leaf(self, database, bucket);
     if (strcmp(bucket->name, "members") != 0 && strcmp(bucket->name, "meta") != 0 && strcmp(bucket->name, "alarm") != 0)
         return false;
-    return !(bucket->is_leaf ? take_leaf(self, database, bucket) : take_branch(self, database, bucket));
+    return !(bucket->is_leaf ? read_leaf(self, database, bucket) : read_branch(self, database, bucket));
 }
 
 void data_read_past(const char *data_dir, struct database_facts *out)
 {
     struct database database = {.fd = open_database(data_dir)};
-    struct database_facts past = {0};
+    struct database_facts facts = {0};
     struct bolt_meta meta;
 
-    *out = past;
+    *out = facts;
     if (database.fd < 0)
         return;
     if (bolt_meta_of_file(database.fd, &meta)) {
         database.page_bytes = meta.page_bytes;
-        if (look_into_buckets(&database, meta.root, take_the_past, &past) == TRI_NO)
-            *out = past;
+        if (visit_buckets(&database, meta.root, visit_facts, &facts) == TRI_NO)
+            *out = facts;
     }
     close(database.fd);
 }
 
 /* The version is the value of "clusterVersion" in the bucket "cluster", without a terminator. */
-static bool take_version(void *self, const struct database *database, const struct bucket *bucket)
+static bool visit_version(void *self, const struct database *database, const struct bucket *bucket)
 {
     char key[32], *out = self;
     uint8_t element[ELEMENT_BYTES];
@@ -296,10 +296,10 @@ static bool take_version(void *self, const struct database *database, const stru
         if (!read_key(database, bucket, i, key, &value_at))
             return true;
         if (strcmp(key, "clusterVersion") != 0 ||
-            !take(database, bucket->page_at + HEADER_BYTES + i * ELEMENT_BYTES, element, sizeof element))
+            !read_at(database, bucket->page_at + HEADER_BYTES + i * ELEMENT_BYTES, element, sizeof element))
             continue;
         length = bolt_number(element + 12, 4);
-        if (length >= VERSION_BYTES || !take(database, value_at, (uint8_t *)out, length))
+        if (length >= VERSION_BYTES || !read_at(database, value_at, (uint8_t *)out, length))
             length = 0;
         out[length] = '\0';
     }
@@ -308,10 +308,10 @@ static bool take_version(void *self, const struct database *database, const stru
 
 void data_cluster_version(const char *path, char out[VERSION_BYTES])
 {
-    char said[VERSION_BYTES] = "";
+    char stored[VERSION_BYTES] = "";
 
-    (void)look_into_file(path, take_version, said);
-    version_text(version_parse(said), out, VERSION_BYTES);
+    (void)visit_file(path, visit_version, stored);
+    version_text(version_parse(stored), out, VERSION_BYTES);
 }
 
 static uint64_t big_endian(const uint8_t bytes[8])
@@ -336,7 +336,7 @@ static enum tri read_value(const struct database *database, const struct bucket 
         if (!read_key(database, bucket, i, key, &value_at))
             return TRI_UNKNOWN;
         if (strcmp(key, name) == 0)
-            return take(database, value_at, out, bytes) ? TRI_YES : TRI_UNKNOWN;
+            return read_at(database, value_at, out, bytes) ? TRI_YES : TRI_UNKNOWN;
     }
     return TRI_NO;
 }
@@ -351,13 +351,13 @@ static enum tri read_last_revision(const struct database *database, const struct
         return TRI_NO;
     for (unsigned depth = 0; depth < DEPTH_MAX; depth++) {
         uint64_t last;
-        if (!take(database, at, header, sizeof header) || bolt_number(header + 10, 2) == 0)
+        if (!read_at(database, at, header, sizeof header) || bolt_number(header + 10, 2) == 0)
             break;
         last = at + HEADER_BYTES + (bolt_number(header + 10, 2) - 1) * ELEMENT_BYTES;
-        if (!take(database, last, element, sizeof element))
+        if (!read_at(database, last, element, sizeof element))
             break;
         if (bolt_number(header + 8, 2) == PAGE_LEAF)
-            return take(database, last + bolt_number(element + 4, 4), out, 8) ? TRI_YES : TRI_UNKNOWN;
+            return read_at(database, last + bolt_number(element + 4, 4), out, 8) ? TRI_YES : TRI_UNKNOWN;
         if (bolt_number(header + 8, 2) != PAGE_BRANCH)
             break;
         at = bolt_number(element + 8, 8) * database->page_bytes;
@@ -374,7 +374,7 @@ static bool raise_revision(uint64_t *revision, enum tri found, const uint8_t byt
 
 /* Follows etcd's mvcc store.restore(): a compaction can remove the newest keys, but not their revision. Stops at what
  * it cannot read. */
-static bool take_revision(void *self, const struct database *database, const struct bucket *bucket)
+static bool visit_revision(void *self, const struct database *database, const struct bucket *bucket)
 {
     uint8_t bytes[8] = {0};
 
@@ -385,7 +385,7 @@ static bool take_revision(void *self, const struct database *database, const str
              raise_revision(self, read_value(database, bucket, "scheduledCompactRev", bytes, sizeof bytes), bytes));
 }
 
-static bool take_auth(void *self, const struct database *database, const struct bucket *bucket)
+static bool visit_auth(void *self, const struct database *database, const struct bucket *bucket)
 {
     enum tri *is_enabled = self;
     uint8_t value = 0;
@@ -402,19 +402,19 @@ uint64_t data_file_revision(const char *path)
 {
     uint64_t revision = 1;
 
-    return look_into_file(path, take_revision, &revision) == TRI_NO ? revision : 0;
+    return visit_file(path, visit_revision, &revision) == TRI_NO ? revision : 0;
 }
 
-static bool take_key_revision(void *self, const struct database *database, const struct bucket *bucket)
+static bool visit_key_revision(void *self, const struct database *database, const struct bucket *bucket)
 {
-    return strcmp(bucket->name, "key") == 0 && take_revision(self, database, bucket);
+    return strcmp(bucket->name, "key") == 0 && visit_revision(self, database, bucket);
 }
 
 uint64_t data_file_key_revision(const char *path)
 {
     uint64_t revision = 0;
 
-    return look_into_file(path, take_key_revision, &revision) == TRI_NO ? revision : 0;
+    return visit_file(path, visit_key_revision, &revision) == TRI_NO ? revision : 0;
 }
 
 struct user_search {
@@ -424,7 +424,7 @@ struct user_search {
 };
 
 /* The value is the protobuf message authpb.User: field 1 is the name, field 2 the bcrypt hash. */
-static bool take_password_hash(void *self, const struct database *database, const struct bucket *bucket)
+static bool visit_password_hash(void *self, const struct database *database, const struct bucket *bucket)
 {
     enum { NAME_TAG = 0x0a, HASH_TAG = 0x12, NAME_MAX_BYTES = 30, HASH_BYTES = PASSWORD_HASH_BYTES - 1 };
     struct user_search *search = self;
@@ -448,14 +448,14 @@ enum tri data_file_password_hash(const char *path, const char *user, char out[PA
     struct user_search search = {.name = user, .hash = out};
 
     out[0] = '\0';
-    return look_into_file(path, take_password_hash, &search) == TRI_YES ? search.is_found : TRI_UNKNOWN;
+    return visit_file(path, visit_password_hash, &search) == TRI_YES ? search.is_found : TRI_UNKNOWN;
 }
 
 enum tri data_file_has_auth(const char *path)
 {
     enum tri is_enabled = TRI_NO;
 
-    return look_into_file(path, take_auth, &is_enabled) == TRI_UNKNOWN ? TRI_UNKNOWN : is_enabled;
+    return visit_file(path, visit_auth, &is_enabled) == TRI_UNKNOWN ? TRI_UNKNOWN : is_enabled;
 }
 
 uint64_t data_newest_revision(const char *data_dir)

@@ -9,7 +9,7 @@
 #include "bolt_format.h"
 #include "usher/disk/data_health.h"
 
-enum { LOOK_AT_CLOCK_EVERY = 1024 };
+enum { PAGES_PER_DEADLINE_CHECK = 1024 };
 
 struct level { /* a page on the path from the root, and its remaining elements */
     uint64_t next_at, end_at;
@@ -26,7 +26,7 @@ struct walk {
 };
 
 /* Reading beyond the end of the file is DATA_DAMAGED. An I/O error is DATA_HEALTH_UNKNOWN. */
-static enum data_health take(const struct walk *walk, uint64_t offset, uint8_t *out, size_t bytes)
+static enum data_health read_at(const struct walk *walk, uint64_t offset, uint8_t *out, size_t bytes)
 {
     ssize_t count = pread(walk->fd, out, bytes, (off_t)offset);
 
@@ -50,7 +50,7 @@ static enum data_health enter(struct walk *walk, uint64_t page, bool is_in_root_
     uint8_t header[HEADER_BYTES];
     enum data_health health;
 
-    if (walk->seen++ % LOOK_AT_CLOCK_EVERY == 0 && deadline_is_over(walk->deadline)) {
+    if (walk->seen++ % PAGES_PER_DEADLINE_CHECK == 0 && deadline_is_over(walk->deadline)) {
         usher_error_set(walk->err, "timed out while verifying the database");
         return DATA_HEALTH_UNKNOWN;
     }
@@ -58,7 +58,7 @@ static enum data_health enter(struct walk *walk, uint64_t page, bool is_in_root_
         usher_error_set(walk->err, "the database is corrupt: invalid reference to page %" PRIu64, page);
         return DATA_DAMAGED;
     }
-    health = take(walk, at, header, sizeof header);
+    health = read_at(walk, at, header, sizeof header);
     if (health != DATA_SOUND)
         return health;
     kind = bolt_number(header + 8, 2);
@@ -89,14 +89,14 @@ static enum data_health step(struct walk *walk)
         return DATA_SOUND;
     }
     level->next_at += ELEMENT_BYTES;
-    health = take(walk, at, element, sizeof element);
+    health = read_at(walk, at, element, sizeof element);
     if (health != DATA_SOUND)
         return health;
     if (level->is_branch)
         return enter(walk, bolt_number(element + 8, 8), level->is_in_root_bucket);
     if ((bolt_number(element, 4) & ELEMENT_IS_BUCKET) == 0)
         return DATA_SOUND;
-    health = take(walk, at + bolt_number(element + 4, 4) + bolt_number(element + 8, 4), root, sizeof root);
+    health = read_at(walk, at + bolt_number(element + 4, 4) + bolt_number(element + 8, 4), root, sizeof root);
     return health != DATA_SOUND || bolt_number(root, 8) == 0 ? health : enter(walk, bolt_number(root, 8), false);
 }
 

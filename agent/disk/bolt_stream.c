@@ -239,7 +239,7 @@ void bolt_stream_add(struct bolt_stream *stream, const void *piece, size_t bytes
     add_pages(stream, (const uint8_t *)piece + count, bytes - count);
 }
 
-static enum data_health judge_tree(struct bolt_stream *stream, struct usher_error *err)
+static enum data_health verify_tree(struct bolt_stream *stream, struct usher_error *err)
 {
     uint32_t page = (uint32_t)stream->meta.root;
 
@@ -283,5 +283,5 @@ enum data_health bolt_stream_end(struct bolt_stream *stream, struct usher_error 
                         meta->freelist);
         return DATA_DAMAGED;
     }
-    return judge_tree(stream, err);
+    return verify_tree(stream, err);
 }

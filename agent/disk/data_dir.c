@@ -73,7 +73,7 @@ bool data_dir_wal_is_mount_point(const char *data_dir, const char *wal_dir, char
 }
 
 /* Returns the directory itself if it exists, or else the parent in which etcd will create it. */
-static void find_home(const char *path, char out_home[PATH_TEXT_BYTES])
+static void directory_or_parent(const char *path, char out_home[PATH_TEXT_BYTES])
 {
     const char *slash = strrchr(path, '/');
 
@@ -96,7 +96,7 @@ enum data_place data_dir_place(const char *data_dir, const char *wal_dir, bool n
         snprintf(out_detail, detail_bytes, "%s is not a directory", data_dir);
         return PLACE_MISSING;
     }
-    find_home(has_wal_dir ? wal_dir : data_dir, wal_home);
+    directory_or_parent(has_wal_dir ? wal_dir : data_dir, wal_home);
     if (!is_directory(wal_home)) {
         snprintf(out_detail, detail_bytes, "%s, the parent of the WAL directory, is not a directory", wal_home);
         return PLACE_MISSING;
@@ -239,12 +239,12 @@ void data_dir_wal_archive_path(const char *wal_dir, const char *archive_name, ch
  * Finds an interrupted archive: the newest one, if it lacks member/ and does not already hold a WAL that the current
  * one would overwrite. `wal_dir` is empty if the WAL is inside member/.
  */
-static bool find_half_archive(const char *data_dir, const char *wal_dir, char out[PATH_TEXT_BYTES])
+static bool find_interrupted_archive(const char *data_dir, const char *wal_dir, char out[PATH_TEXT_BYTES])
 {
     char member[PATH_TEXT_BYTES + 16], wal_home[PATH_TEXT_BYTES] = "", wal[PATH_TEXT_BYTES + 8];
     struct dirent **entries = NULL;
     int count = data_dir_scan_archives(data_dir, &entries);
-    bool is_half = false;
+    bool is_interrupted = false;
 
     if (count > 0) {
         snprintf(out, PATH_TEXT_BYTES, "%s/%s", data_dir, entries[0]->d_name);
@@ -252,12 +252,12 @@ static bool find_half_archive(const char *data_dir, const char *wal_dir, char ou
         if (wal_dir[0] != '\0')
             data_dir_wal_archive_path(wal_dir, entries[0]->d_name, wal_home);
         snprintf(wal, sizeof wal, "%s/wal", wal_home);
-        is_half =
+        is_interrupted =
             access(member, F_OK) != 0 && errno == ENOENT && (access(wal_dir, F_OK) != 0 || access(wal, F_OK) != 0);
     }
     if (count >= 0)
         data_dir_free_entries(entries, count);
-    return is_half;
+    return is_interrupted;
 }
 
 static void name_archive(const char *data_dir, const char *wal_dir, const char *why, struct member_id id,
@@ -268,7 +268,7 @@ static void name_archive(const char *data_dir, const char *wal_dir, const char *
     struct tm parts;
 
     /* Data that a restore replaced must not end up under a name that --keep-archives deletes. */
-    if (find_half_archive(data_dir, wal_dir, out) &&
+    if (find_interrupted_archive(data_dir, wal_dir, out) &&
         (strcmp(why, ARCHIVE_WHY_REPLACED) != 0 || archive_is_replaced(strrchr(out, '/') + 1)))
         return;
     if (member_id_is_known(id))
@@ -393,7 +393,7 @@ bool data_dir_delete_member(const char *data_dir, const char *wal_dir, bool even
 }
 
 /* Detects an interruption between the last two steps of a restore: moving the WAL into place, then member/. */
-static bool is_half_in_place(const char *data_dir, const char *wal_folder)
+static bool is_restore_interrupted(const char *data_dir, const char *wal_folder)
 {
     char done[PATH_TEXT_BYTES + 32], member[PATH_TEXT_BYTES + 8];
 
@@ -410,7 +410,7 @@ bool data_dir_discard_restore(const char *data_dir, const char *wal_dir, struct 
 
     if (data_dir_has_separate_wal(data_dir, wal_dir)) {
         snprintf(wal_folder, sizeof wal_folder, "%s" RESTORE_FOLDER, wal_dir);
-        if (is_half_in_place(data_dir, wal_folder) && rename(wal_dir, wal_folder) != 0 && errno != ENOENT)
+        if (is_restore_interrupted(data_dir, wal_folder) && rename(wal_dir, wal_folder) != 0 && errno != ENOENT)
             return usher_error_errno(err, errno, "cannot roll back an interrupted restore: cannot move %s", wal_dir);
     }
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {

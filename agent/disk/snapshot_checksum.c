@@ -28,10 +28,10 @@ bool trailing_sum_add(struct trailing_sum *sum, const void *data, size_t bytes, 
 
 bool trailing_sum_is_right(struct trailing_sum *sum)
 {
-    unsigned char made[EVP_MAX_MD_SIZE];
+    unsigned char digest[EVP_MAX_MD_SIZE];
 
-    return sum->bytes > TRAILING_SUM_BYTES && EVP_DigestFinal_ex(sum->sum, made, NULL) == 1 &&
-           memcmp(made, sum->last, TRAILING_SUM_BYTES) == 0;
+    return sum->bytes > TRAILING_SUM_BYTES && EVP_DigestFinal_ex(sum->sum, digest, NULL) == 1 &&
+           memcmp(digest, sum->last, TRAILING_SUM_BYTES) == 0;
 }
 
 void trailing_sum_done(struct trailing_sum *sum)

@@ -32,7 +32,7 @@ static bool read_pair(const json_t *root, const char *key, struct cluster_id *ou
            member_id_is_known(*out_member);
 }
 
-static bool read_switch(const json_t *object, const char *key, bool *out)
+static bool read_bool(const json_t *object, const char *key, bool *out)
 {
     const json_t *value = json_object_get(object, key);
 
@@ -81,8 +81,8 @@ static bool read_lists(const json_t *root, struct usher_file *out)
 
 static bool read_root(const json_t *root, struct usher_file *out)
 {
-    return read_switch(root, "nonce-used", &out->nonce_was_used) && read_switch(root, "was-voter", &out->was_voter) &&
-           read_switch(root, "stopped-for-restore", &out->is_stopped_for_restore) &&
+    return read_bool(root, "nonce-used", &out->nonce_was_used) && read_bool(root, "was-voter", &out->was_voter) &&
+           read_bool(root, "stopped-for-restore", &out->is_stopped_for_restore) &&
            json_read_text(root, "namespace", out->pod_namespace, sizeof out->pod_namespace) &&
            json_read_text(root, "slot", out->slot, sizeof out->slot) &&
            json_read_text(root, "nonce", out->nonce, sizeof out->nonce) &&
@@ -223,18 +223,18 @@ bool usher_file_can_write(const char *data_dir, struct usher_error *err)
 static bool write_in_place(const char *path, const char *text, size_t length_bytes)
 {
     int fd = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
-    char notes[FILE_BYTES];
+    char padded[FILE_BYTES];
     struct stat entry;
     bool is_written = false;
 
     if (fd < 0)
         return false;
     if (fstat(fd, &entry) == 0 && S_ISREG(entry.st_mode) && entry.st_nlink == 1 && entry.st_size <= FILE_BYTES &&
-        (off_t)length_bytes <= entry.st_blocks * 512 && length_bytes <= sizeof notes) {
-        size_t whole = (size_t)entry.st_size > length_bytes ? (size_t)entry.st_size : length_bytes;
-        memset(notes, ' ', sizeof notes);
-        memcpy(notes, text, length_bytes);
-        is_written = text_file_write_all(fd, notes, whole) && fsync(fd) == 0;
+        (off_t)length_bytes <= entry.st_blocks * 512 && length_bytes <= sizeof padded) {
+        size_t padded_bytes = (size_t)entry.st_size > length_bytes ? (size_t)entry.st_size : length_bytes;
+        memset(padded, ' ', sizeof padded);
+        memcpy(padded, text, length_bytes);
+        is_written = text_file_write_all(fd, padded, padded_bytes) && fsync(fd) == 0;
     }
     close(fd);
     return is_written;

@@ -9,12 +9,12 @@
 #include "usher/disk/data_health.h"
 #include "usher/util/text_parts.h"
 
-enum { PIECE_BYTES = 64 * 1024 };
+enum { CHUNK_BYTES = 64 * 1024 };
 
 static bool copy_pages(int fd, uint64_t all_bytes, EVP_MD_CTX *sum, const struct volume_taker *taker,
                        struct deadline deadline, struct usher_error *err)
 {
-    static char piece[PIECE_BYTES];
+    static char piece[CHUNK_BYTES];
 
     for (uint64_t at = 0; at < all_bytes;) {
         size_t wanted = all_bytes - at < sizeof piece ? (size_t)(all_bytes - at) : sizeof piece;
@@ -42,8 +42,8 @@ static bool copy_all(int fd, EVP_MD_CTX *sum, const struct volume_taker *taker, 
                      struct usher_error *err)
 {
     struct bolt_extent before, after;
-    unsigned char made[EVP_MAX_MD_SIZE];
-    unsigned made_bytes = 0;
+    unsigned char digest[EVP_MAX_MD_SIZE];
+    unsigned digest_bytes = 0;
 
     if (bolt_pages_read(fd, deadline, err) != DATA_SOUND || !bolt_extent_read(fd, &before))
         return usher_error_wrap(err, "the database on this volume failed verification");
@@ -54,9 +54,9 @@ static bool copy_all(int fd, EVP_MD_CTX *sum, const struct volume_taker *taker, 
             err,
             "etcd wrote to the database while it was being copied" TEXT_NEXT
             "if the cluster has a quorum, take the snapshot without --from-volume; otherwise stop this etcd first");
-    if (EVP_DigestFinal_ex(sum, made, &made_bytes) != 1)
+    if (EVP_DigestFinal_ex(sum, digest, &digest_bytes) != 1)
         return usher_error_set(err, "cannot compute the SHA-256 checksum");
-    return taker->take(taker->self, made, made_bytes, 0, err);
+    return taker->take(taker->self, digest, digest_bytes, 0, err);
 }
 
 bool volume_copy(const char *data_dir, const struct volume_taker *taker, struct deadline deadline,

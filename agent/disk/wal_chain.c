@@ -55,7 +55,7 @@ static void extend(struct chain *chain, const uint8_t *bytes, size_t count)
     chain->sum = ~sum;
 }
 
-static bool take(const struct segment *segment, uint64_t offset, uint8_t *out, size_t bytes)
+static bool read_at(const struct segment *segment, uint64_t offset, uint8_t *out, size_t bytes)
 {
     return pread(segment->fd, out, bytes, (off_t)offset) == (ssize_t)bytes;
 }
@@ -105,7 +105,7 @@ static bool is_torn(const struct segment *segment, uint64_t offset, uint64_t len
         uint64_t bytes = SECTOR_BYTES - at % SECTOR_BYTES;
         if (bytes > offset + length - at)
             bytes = offset + length - at;
-        if (!take(segment, at, sector, (size_t)bytes) || memcmp(sector, zeros, (size_t)bytes) == 0)
+        if (!read_at(segment, at, sector, (size_t)bytes) || memcmp(sector, zeros, (size_t)bytes) == 0)
             return true;
         at += bytes;
     }
@@ -117,7 +117,7 @@ static bool extend_by_data(struct chain *chain, const struct segment *segment, u
 {
     while (length > 0) {
         size_t bytes = length < PIECE_BYTES ? (size_t)length : PIECE_BYTES;
-        if (!take(segment, offset, chain->piece, bytes) || deadline_is_over(chain->deadline))
+        if (!read_at(segment, offset, chain->piece, bytes) || deadline_is_over(chain->deadline))
             return false;
         extend(chain, chain->piece, bytes);
         offset += bytes;
@@ -148,7 +148,7 @@ static enum data_health read_record(struct chain *chain, const struct segment *s
     *offset = segment->file_bytes;
     if (at > segment->file_bytes)
         return DATA_SOUND;
-    if (!take(segment, at - FRAME_BYTES, frame, sizeof frame))
+    if (!read_at(segment, at - FRAME_BYTES, frame, sizeof frame))
         return DATA_HEALTH_UNKNOWN;
     for (int i = FRAME_BYTES - 1; i >= 0; i--)
         word = word << 8 | frame[i];
@@ -163,7 +163,7 @@ static enum data_health read_record(struct chain *chain, const struct segment *s
     if (at + length + pad > segment->file_bytes)
         return DATA_SOUND; /* truncated: etcd repairs it */
     head_bytes = length < sizeof head ? (size_t)length : sizeof head;
-    if (!take(segment, at, head, head_bytes))
+    if (!read_at(segment, at, head, head_bytes))
         return DATA_HEALTH_UNKNOWN;
     if (!read_head(head, head_bytes, length, &record))
         return damaged_unless_torn(segment, at, length + pad, err);

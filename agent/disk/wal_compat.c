@@ -16,10 +16,10 @@ enum {
     SEGMENTS_MAX = 256,
     NAME_TEXT_BYTES = 64,
     FRAME_BYTES = 8,
-    LOOK_BYTES = 256,
+    PREFIX_BYTES = 256,
     RECORD_ENTRY = 2,
-    WORD_BYTES = 64,
-    LOOKS_A_CHECK = 1024,
+    STRING_BYTES = 64,
+    RECORDS_PER_DEADLINE_CHECK = 1024,
     PATH_TEXT_BYTES = 4600
 };
 
@@ -46,11 +46,11 @@ static bool field(struct span *span, unsigned number, bool is_text, uint64_t *ou
     return varint(span, &key) && key == (number << 3 | (is_text ? 2 : 0)) && varint(span, out);
 }
 
-static bool text(struct span *span, unsigned number, char out[WORD_BYTES])
+static bool text(struct span *span, unsigned number, char out[STRING_BYTES])
 {
     uint64_t length;
 
-    if (!field(span, number, true, &length) || length >= WORD_BYTES || length > (uint64_t)(span->end - span->at))
+    if (!field(span, number, true, &length) || length >= STRING_BYTES || length > (uint64_t)(span->end - span->at))
         return false;
     memcpy(out, span->at, (size_t)length);
     out[length] = '\0';
@@ -59,7 +59,7 @@ static bool text(struct span *span, unsigned number, char out[WORD_BYTES])
 }
 
 /* Matches the v2 requests that 3.6 still accepts (v2ToV3Request): member attributes and the cluster version. */
-static bool is_of_members(const char *method, const char *path)
+static bool is_membership_request(const char *method, const char *path)
 {
     static const char members[] = "/0/members/", attributes[] = "/attributes";
     size_t length = strlen(path);
@@ -74,9 +74,9 @@ static bool is_of_members(const char *method, const char *path)
  * A v2 request is stored directly, or as field 2 of the wrapper. It is recognized by its upper-case method, even if its
  * path is too long to read.
  */
-static enum log_language judge_request(struct span request)
+static enum log_language classify_request(struct span request)
 {
-    char method[WORD_BYTES], path[WORD_BYTES] = "";
+    char method[STRING_BYTES], path[STRING_BYTES] = "";
     struct span inner = request;
     uint64_t id, length;
 
@@ -88,10 +88,10 @@ static enum log_language judge_request(struct span request)
         strspn(method, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != strlen(method))
         return LOG_FOR_ALL;
     (void)text(&request, 3, path);
-    return is_of_members(method, path) ? LOG_UP_TO_3_6 : LOG_UP_TO_3_5;
+    return is_membership_request(method, path) ? LOG_UP_TO_3_6 : LOG_UP_TO_3_5;
 }
 
-static enum log_language judge_record(struct span record, uint64_t after_index)
+static enum log_language classify_record(struct span record, uint64_t after_index)
 {
     uint64_t type, sum, length, kind, term, index;
 
@@ -102,21 +102,21 @@ static enum log_language judge_record(struct span record, uint64_t after_index)
         return LOG_FOR_ALL;
     if (length < (uint64_t)(record.end - record.at))
         record.end = record.at + length;
-    return judge_request(record);
+    return classify_request(record);
 }
 
 static enum log_language worse(enum log_language a, enum log_language b) { return a > b ? a : b; }
 
 static enum log_language read_segment(int fd, uint64_t after_index, struct deadline deadline)
 {
-    enum log_language language = LOG_FOR_ALL;
-    uint8_t bytes[FRAME_BYTES + LOOK_BYTES];
+    enum log_language compat = LOG_FOR_ALL;
+    uint8_t bytes[FRAME_BYTES + PREFIX_BYTES];
     off_t at = 0;
     ssize_t count;
 
-    for (size_t looks = 0; (count = pread(fd, bytes, sizeof bytes, at)) > FRAME_BYTES; looks++) {
+    for (size_t records = 0; (count = pread(fd, bytes, sizeof bytes, at)) > FRAME_BYTES; records++) {
         uint64_t word = 0, length, pad;
-        if (looks % LOOKS_A_CHECK == 0 && deadline_is_over(deadline))
+        if (records % RECORDS_PER_DEADLINE_CHECK == 0 && deadline_is_over(deadline))
             return LOG_UNKNOWN;
         for (int i = FRAME_BYTES - 1; i >= 0; i--)
             word = word << 8 | bytes[i];
@@ -126,10 +126,10 @@ static enum log_language read_segment(int fd, uint64_t after_index, struct deadl
             break; /* end of the written records */
         if (length < (uint64_t)count - FRAME_BYTES)
             count = (ssize_t)length + FRAME_BYTES;
-        language = worse(language, judge_record((struct span){bytes + FRAME_BYTES, bytes + count}, after_index));
+        compat = worse(compat, classify_record((struct span){bytes + FRAME_BYTES, bytes + count}, after_index));
         at += (off_t)(FRAME_BYTES + length + pad);
     }
-    return language;
+    return compat;
 }
 
 /* Returns the highest index of the "TERM-INDEX.snap" files (hex), from which etcd replays its log; 0 = none. */
@@ -172,7 +172,7 @@ static size_t first_segment(char (*names)[NAME_TEXT_BYTES], size_t count, uint64
 static enum log_language read_segments(DIR *directory, char (*names)[NAME_TEXT_BYTES], uint64_t after_index,
                                        struct deadline deadline)
 {
-    enum log_language language = LOG_FOR_ALL, one;
+    enum log_language compat = LOG_FOR_ALL, one;
     const struct dirent *entry;
     size_t count = 0;
 
@@ -189,15 +189,15 @@ static enum log_language read_segments(DIR *directory, char (*names)[NAME_TEXT_B
             close(fd);
         if (one == LOG_UNKNOWN)
             return LOG_UNKNOWN;
-        language = worse(language, one);
+        compat = worse(compat, one);
     }
-    return count == 0 || count == SEGMENTS_MAX ? LOG_UNKNOWN : language;
+    return count == 0 || count == SEGMENTS_MAX ? LOG_UNKNOWN : compat;
 }
 
 enum log_language log_language_read(const char *data_dir, const char *wal_dir, struct deadline deadline)
 {
     char path[PATH_TEXT_BYTES], (*names)[NAME_TEXT_BYTES] = calloc(SEGMENTS_MAX, NAME_TEXT_BYTES);
-    enum log_language language = LOG_UNKNOWN;
+    enum log_language compat = LOG_UNKNOWN;
     DIR *directory;
 
     if (wal_dir != NULL && wal_dir[0] != '\0')
@@ -206,9 +206,9 @@ enum log_language log_language_read(const char *data_dir, const char *wal_dir, s
         snprintf(path, sizeof path, "%s/member/wal", data_dir);
     directory = opendir(path);
     if (directory != NULL && names != NULL)
-        language = read_segments(directory, names, newest_snapshot(data_dir), deadline);
+        compat = read_segments(directory, names, newest_snapshot(data_dir), deadline);
     if (directory != NULL)
         closedir(directory);
     free(names);
-    return language;
+    return compat;
 }

@@ -163,7 +163,7 @@ static bool is_dangling(const char *path)
 
 /* `suffix` NULL: any entry counts. out_first (may be NULL): the entry that sorts first. errno tells why a directory is
  * unreadable. */
-static enum directory_state look_into(const char *path, const char *suffix, char *out_first, size_t first_bytes)
+static enum directory_state scan_directory(const char *path, const char *suffix, char *out_first, size_t first_bytes)
 {
     DIR *directory = opendir(path);
     enum directory_state state = DIRECTORY_EMPTY;
@@ -201,7 +201,7 @@ static void wal_path(const char *data_dir, const char *wal_dir, char *out, size_
  * saved a vote or an entry, so it made no Raft commitments. A bootstrap member restarted on it would have no members,
  * and wait forever.
  */
-static bool is_bare(const uint8_t *bytes, size_t length_bytes)
+static bool has_only_initial_records(const uint8_t *bytes, size_t length_bytes)
 {
     static const uint8_t end_of_log[8];
     struct span frames = {bytes, bytes + length_bytes};
@@ -215,7 +215,7 @@ static bool is_bare(const uint8_t *bytes, size_t length_bytes)
 }
 
 /* Reports errno. For a permission error, adds the owner of the nearest path that stat() can reach. */
-static void say_unreadable(const char *what, const char *path, struct wal_facts *out, struct usher_error *err)
+static void report_unreadable(const char *what, const char *path, struct wal_facts *out, struct usher_error *err)
 {
     int problem = errno;
     struct stat entry;
@@ -242,7 +242,7 @@ static void read_segment(const char *path, struct wal_facts *out, struct usher_e
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
     if (fd < 0) {
-        say_unreadable("open", path, out, err);
+        report_unreadable("open", path, out, err);
         return;
     }
     while (length < sizeof bytes) {
@@ -250,7 +250,7 @@ static void read_segment(const char *path, struct wal_facts *out, struct usher_e
         if (count < 0 && errno == EINTR)
             continue;
         if (count < 0) {
-            say_unreadable("read", path, out, err);
+            report_unreadable("read", path, out, err);
             close(fd);
             return;
         }
@@ -262,7 +262,7 @@ static void read_segment(const char *path, struct wal_facts *out, struct usher_e
     if (!wal_header_parse(bytes, length, &out->cluster, &out->member, err)) {
         usher_error_wrap(err, "%s", path);
         out->state = WAL_TORN;
-    } else if (is_bare(bytes, length)) {
+    } else if (has_only_initial_records(bytes, length)) {
         usher_error_set(err, "%s contains only a member ID: etcd exited before it saved any state", path);
         *out = (struct wal_facts){.state = WAL_REMAINS};
     } else {
@@ -279,15 +279,15 @@ void wal_header_read(const char *data_dir, const char *wal_dir, struct wal_facts
     wal_path(data_dir, wal_dir, wal, sizeof wal);
     snprintf(member, sizeof member, "%s/member", data_dir);
     snprintf(snap, sizeof snap, "%s/member/snap", data_dir);
-    wal_state = look_into(wal, ".wal", first, sizeof first);
+    wal_state = scan_directory(wal, ".wal", first, sizeof first);
     if (wal_state != DIRECTORY_UNREADABLE)
-        snap_state = look_into(snap, NULL, NULL, 0);
+        snap_state = scan_directory(snap, NULL, NULL, 0);
     if (wal_state == DIRECTORY_UNREADABLE || snap_state == DIRECTORY_UNREADABLE) {
-        say_unreadable("list", wal_state == DIRECTORY_UNREADABLE ? wal : snap, out, err);
+        report_unreadable("list", wal_state == DIRECTORY_UNREADABLE ? wal : snap, out, err);
         return;
     }
-    if (snap_state == DIRECTORY_ABSENT && look_into(member, NULL, NULL, 0) == DIRECTORY_UNREADABLE) {
-        say_unreadable("list", member, out, err);
+    if (snap_state == DIRECTORY_ABSENT && scan_directory(member, NULL, NULL, 0) == DIRECTORY_UNREADABLE) {
+        report_unreadable("list", member, out, err);
         return;
     }
     if (wal_state != DIRECTORY_FILLED) {
@@ -313,15 +313,15 @@ static bool is_same_directory(const char *path, const char *wal_dir, const char 
     return strcmp(path, configured) == 0;
 }
 
-static bool wal_lies_in(const char *base, const char *data_dir, const char *wal_dir, char *out_path, size_t path_bytes)
+static bool find_wal_in(const char *base, const char *data_dir, const char *wal_dir, char *out_path, size_t path_bytes)
 {
-    static const char *const places[] = {"wal", "member/wal"};
+    static const char *const subdirectories[] = {"wal", "member/wal"};
 
-    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
+    for (size_t i = 0; i < sizeof subdirectories / sizeof subdirectories[0]; i++) {
         char path[4096], first[256];
-        snprintf(path, sizeof path, "%s/%s", base, places[i]);
+        snprintf(path, sizeof path, "%s/%s", base, subdirectories[i]);
         if (is_same_directory(path, wal_dir, data_dir) ||
-            look_into(path, ".wal", first, sizeof first) != DIRECTORY_FILLED)
+            scan_directory(path, ".wal", first, sizeof first) != DIRECTORY_FILLED)
             continue;
         snprintf(out_path, path_bytes, "%s/%s", path, first);
         return true;
@@ -337,11 +337,11 @@ bool wal_lies_elsewhere(const char *data_dir, const char *wal_dir, char *out_pat
     DIR *directory;
     bool is_found = false;
 
-    if (wal_lies_in(data_dir, data_dir, wal_dir, out_path, path_bytes))
+    if (find_wal_in(data_dir, data_dir, wal_dir, out_path, path_bytes))
         return true;
     if (slash != NULL && slash != data_dir) {
         snprintf(base, sizeof base, "%.*s", (int)(slash - data_dir), data_dir);
-        if (wal_lies_in(base, data_dir, wal_dir, out_path, path_bytes))
+        if (find_wal_in(base, data_dir, wal_dir, out_path, path_bytes))
             return true;
     }
     directory = opendir(data_dir);
@@ -350,7 +350,7 @@ bool wal_lies_elsewhere(const char *data_dir, const char *wal_dir, char *out_pat
             strncmp(entry->d_name, USHER_ARCHIVE_PREFIX, strlen(USHER_ARCHIVE_PREFIX)) == 0)
             continue;
         snprintf(base, sizeof base, "%s/%s", data_dir, entry->d_name);
-        is_found = wal_lies_in(base, data_dir, wal_dir, out_path, path_bytes);
+        is_found = find_wal_in(base, data_dir, wal_dir, out_path, path_bytes);
     }
     if (directory != NULL)
         closedir(directory);

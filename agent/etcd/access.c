@@ -28,9 +28,9 @@ bool access_shows_quorum(enum etcd_refusal refusal)
 /* Matches Go's default response for an unknown path. A proxy's error page is longer. */
 static bool is_bare_404(const struct http_reply *reply)
 {
-    static const char words[] = "404 page not found";
-    return reply->status == 404 && reply->body_bytes >= sizeof words - 1 && reply->body_bytes <= sizeof words + 1 &&
-           memcmp(reply->body, words, sizeof words - 1) == 0;
+    static const char text[] = "404 page not found";
+    return reply->status == 404 && reply->body_bytes >= sizeof text - 1 && reply->body_bytes <= sizeof text + 1 &&
+           memcmp(reply->body, text, sizeof text - 1) == 0;
 }
 
 enum reason access_of_reply(const struct http_reply *reply)

@@ -22,7 +22,7 @@ bool etcd_agent_url(const char *member_url, unsigned long port, char out_url[HTT
 }
 
 /* Returns the port on which this agent listens. Other agents normally use the same one. */
-static unsigned long port_of(const struct settings *settings)
+static unsigned long listen_port(const struct settings *settings)
 {
     const char *colon = strrchr(settings->listen, ':');
     return colon != NULL ? strtoul(colon + 1, NULL, 10) : 0;
@@ -36,7 +36,7 @@ static json_t *status_of(const struct http_reply *reply)
 }
 
 /* Returns 0 if the ID is missing or invalid. */
-static uint64_t told_id(const json_t *status, const char *key)
+static uint64_t status_id(const json_t *status, const char *key)
 {
     const char *text = json_string_value(json_object_get(status, key));
     uint64_t id = 0;
@@ -44,16 +44,17 @@ static uint64_t told_id(const json_t *status, const char *key)
     return text != NULL && id_from_hex(text, &id) ? id : 0;
 }
 
-static unsigned long port_in(const char *url)
+static unsigned long trailing_port(const char *url)
 {
     const char *colon = strrchr(url, ':');
     return colon != NULL ? strtoul(colon + 1, NULL, 10) : 0;
 }
 
 /* A container's ports are mapped together: 12379 and 12383 for 2379 and 2383. */
-static unsigned long port_beside(const char *member_url, const struct settings *settings)
+static unsigned long mapped_agent_port(const char *member_url, const struct settings *settings)
 {
-    unsigned long ours = port_in(settings->local_endpoint), listen = port_of(settings), theirs = port_in(member_url);
+    unsigned long ours = trailing_port(settings->local_endpoint), listen = listen_port(settings),
+                  theirs = trailing_port(member_url);
     return ours != 0 && theirs != 0 && listen > ours && theirs != ours ? theirs + listen - ours : 0;
 }
 
@@ -61,10 +62,10 @@ static unsigned long port_beside(const char *member_url, const struct settings *
  * Tries three ports: this agent's port; the default port, in case --listen is being changed one machine at a time; and
  * the port that a container port mapping would give.
  */
-static void ask_with(struct http_batch *batch, const char *member_url, const char *argument,
-                     const struct settings *settings, void *tag)
+static void request_status_with(struct http_batch *batch, const char *member_url, const char *argument,
+                                const struct settings *settings, void *tag)
 {
-    const unsigned long ports[] = {port_of(settings), DEFAULT_PORT, port_beside(member_url, settings)};
+    const unsigned long ports[] = {listen_port(settings), DEFAULT_PORT, mapped_agent_port(member_url, settings)};
     char url[HTTP_URL_BYTES];
     const struct http_request request = {.url = url, .max_body_bytes = STATUS_BYTES, .tag = tag};
 
@@ -75,37 +76,37 @@ static void ask_with(struct http_batch *batch, const char *member_url, const cha
         }
 }
 
-static void ask(struct http_batch *batch, const char *member_url, const struct settings *settings, void *tag)
+static void request_status(struct http_batch *batch, const char *member_url, const struct settings *settings, void *tag)
 {
-    ask_with(batch, member_url, "", settings, tag);
+    request_status_with(batch, member_url, "", settings, tag);
 }
 
-struct asked {
+struct query {
     const struct member_list *list;
     bool *has; /* by index */
 };
 
-static void take_member(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_member_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    const struct asked *asked = self;
+    const struct query *query = self;
     bool *has = tag;
     json_t *status = status_of(reply);
-    uint64_t id = told_id(status, "member_id");
+    uint64_t id = status_id(status, "member_id");
 
     (void)batch;
     json_decref(status);
-    *has |= id != 0 && id == asked->list->members[has - asked->has].id.value;
+    *has |= id != 0 && id == query->list->members[has - query->has].id.value;
 }
 
 /* Queries the agent on each member's host. The tag of member i is `tags` + i * `tag_bytes`. */
-static void ask_members(struct http_batch *batch, const struct settings *settings, const struct member_list *list,
-                        void *tags, size_t tag_bytes)
+static void query_member_agents(struct http_batch *batch, const struct settings *settings,
+                                const struct member_list *list, void *tags, size_t tag_bytes)
 {
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
         const struct url_list *urls = member_is_started(member) ? &member->client_urls : &member->peer_urls;
         if (urls->count > 0)
-            ask(batch, urls->url[0], settings, (char *)tags + i * tag_bytes);
+            request_status(batch, urls->url[0], settings, (char *)tags + i * tag_bytes);
     }
     (void)http_batch_run(batch, false);
 }
@@ -113,15 +114,15 @@ static void ask_members(struct http_batch *batch, const struct settings *setting
 void etcd_agents(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
                  bool out_has[MEMBERS_MAX])
 {
-    struct asked asked = {list, out_has};
+    struct query query = {list, out_has};
     struct http_batch *batch;
 
     memset(out_has, 0, MEMBERS_MAX * sizeof *out_has);
-    if (http_batch_begin(client->http, deadline, take_member, &asked, &batch, NULL))
-        ask_members(batch, client->settings, list, out_has, sizeof *out_has);
+    if (http_batch_begin(client->http, deadline, on_member_reply, &query, &batch, NULL))
+        query_member_agents(batch, client->settings, list, out_has, sizeof *out_has);
 }
 
-static void take_snapshot(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_snapshot_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     struct told_snapshot *out = tag;
     json_t *status = status_of(reply);
@@ -129,7 +130,7 @@ static void take_snapshot(void *self, struct http_batch *batch, void *tag, const
 
     (void)self, (void)batch;
     if (taken_snapshot_read(json_object_get(snapshots, "last"), &out->last))
-        out->last.cluster.value = told_id(status, "cluster_id");
+        out->last.cluster.value = status_id(status, "cluster_id");
     out->is_taking |= json_is_true(json_object_get(snapshots, "is_taking"));
     json_decref(status);
 }
@@ -140,8 +141,8 @@ void etcd_agents_snapshots(struct etcd_client *client, const struct member_list 
     struct http_batch *batch;
 
     memset(out, 0, MEMBERS_MAX * sizeof *out);
-    if (http_batch_begin(client->http, deadline, take_snapshot, NULL, &batch, NULL))
-        ask_members(batch, client->settings, list, out, sizeof *out);
+    if (http_batch_begin(client->http, deadline, on_snapshot_reply, NULL, &batch, NULL))
+        query_member_agents(batch, client->settings, list, out, sizeof *out);
 }
 
 struct spaces {
@@ -149,7 +150,7 @@ struct spaces {
     int64_t *bytes; /* by index */
 };
 
-static void take_free_space(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_free_space_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     const struct spaces *spaces = self;
     int64_t *out = tag;
@@ -157,7 +158,7 @@ static void take_free_space(void *self, struct http_batch *batch, void *tag, con
     const json_t *bytes = json_object_get(status, "volume_free_bytes");
 
     (void)batch;
-    if (json_is_integer(bytes) && told_id(status, "member_id") == spaces->list->members[out - spaces->bytes].id.value)
+    if (json_is_integer(bytes) && status_id(status, "member_id") == spaces->list->members[out - spaces->bytes].id.value)
         *out = json_integer_value(bytes);
     json_decref(status);
 }
@@ -168,8 +169,8 @@ void etcd_agents_free_space(struct etcd_client *client, const struct member_list
     struct spaces spaces = {list, out_bytes};
     struct http_batch *batch;
 
-    if (http_batch_begin(client->http, deadline, take_free_space, &spaces, &batch, NULL))
-        ask_members(batch, client->settings, list, out_bytes, sizeof *out_bytes);
+    if (http_batch_begin(client->http, deadline, on_free_space_reply, &spaces, &batch, NULL))
+        query_member_agents(batch, client->settings, list, out_bytes, sizeof *out_bytes);
 }
 
 static void copy_text(const json_t *status, const char *key, char *out, size_t out_bytes)
@@ -180,22 +181,22 @@ static void copy_text(const json_t *status, const char *key, char *out, size_t o
         memcpy(out, text, strlen(text) + 1);
 }
 
-struct ends {
+struct terminations {
     const struct member_list *list;
-    struct told_end *told; /* by index */
+    struct told_end *reported; /* by index */
 };
 
 /* Accepts only the agent of this member, because another agent may listen on a mapped port. */
-static void take_end(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_termination_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    const struct ends *ends = self;
+    const struct terminations *terminations = self;
     struct told_end *out = tag;
     json_t *status = status_of(reply);
     const json_t *leave = json_object_get(status, "leave");
-    uint64_t id = told_id(status, "member_id");
+    uint64_t id = status_id(status, "member_id");
 
     (void)batch;
-    if (id != 0 && id == ends->list->members[out - ends->told].id.value) {
+    if (id != 0 && id == terminations->list->members[out - terminations->reported].id.value) {
         out->was_heard = true;
         out->end.is_ending = json_is_true(json_object_get(leave, "pod_is_ending"));
         copy_text(leave, "set_uid", out->end.set_uid, sizeof out->end.set_uid);
@@ -208,20 +209,20 @@ static void take_end(void *self, struct http_batch *batch, void *tag, const stru
 void etcd_agents_ends(struct etcd_client *client, const struct member_list *list, struct deadline deadline,
                       struct told_end out[MEMBERS_MAX])
 {
-    struct ends ends = {list, out};
+    struct terminations terminations = {list, out};
     struct http_batch *batch;
 
     memset(out, 0, MEMBERS_MAX * sizeof *out);
-    if (http_batch_begin(client->http, deadline, take_end, &ends, &batch, NULL))
-        ask_members(batch, client->settings, list, out, sizeof *out);
+    if (http_batch_begin(client->http, deadline, on_termination_reply, &terminations, &batch, NULL))
+        query_member_agents(batch, client->settings, list, out, sizeof *out);
 }
 
 /* An agent serves /status before it has read its volume. Older versions do not report the volume at all. */
-static enum neighbour_word word_of(const json_t *status)
+static enum neighbour_word neighbour_state_of(const json_t *status)
 {
     const char *volume = json_string_value(json_object_get(status, "volume"));
 
-    if (told_id(status, "cluster_id") != 0)
+    if (status_id(status, "cluster_id") != 0)
         return NEIGHBOUR_OF_CLUSTER;
     if (json_is_null(json_object_get(json_object_get(status, "age_seconds"), "snapshot")))
         return NEIGHBOUR_UNKNOWN;
@@ -230,35 +231,35 @@ static enum neighbour_word word_of(const json_t *status)
     return strcmp(volume, "empty") == 0 ? NEIGHBOUR_EMPTY : NEIGHBOUR_UNKNOWN;
 }
 
-static enum tri first_word_of(const json_t *told)
+static enum tri tri_from_json(const json_t *reported)
 {
-    return json_is_null(told) ? TRI_UNKNOWN : json_is_true(told) ? TRI_YES : TRI_NO;
+    return json_is_null(reported) ? TRI_UNKNOWN : json_is_true(reported) ? TRI_YES : TRI_NO;
 }
 
 /*
  * Keeps the most informative result of the ports tried. A port that accepts the connection but does not respond
  * outweighs the absence of an agent on all others.
  */
-static void take_neighbour(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_neighbour_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    struct neighbour *neighbour = tag, told = {.word = NEIGHBOUR_ABSENT};
+    struct neighbour *neighbour = tag, reported = {.word = NEIGHBOUR_ABSENT};
     json_t *status = status_of(reply);
 
     (void)self, (void)batch;
     if (status != NULL && json_is_string(json_object_get(status, "version"))) {
-        told.word = word_of(status);
-        told.cluster.value = told_id(status, "cluster_id");
-        copy_text(status, "client_url", told.client_url, sizeof told.client_url);
-        copy_text(status, "name", told.name, sizeof told.name);
-        copy_text(status, "slot", told.slot, sizeof told.slot);
-        told.stands_first = first_word_of(json_object_get(status, "stands_first"));
-        copy_text(status, "record_reader", told.reader, sizeof told.reader);
+        reported.word = neighbour_state_of(status);
+        reported.cluster.value = status_id(status, "cluster_id");
+        copy_text(status, "client_url", reported.client_url, sizeof reported.client_url);
+        copy_text(status, "name", reported.name, sizeof reported.name);
+        copy_text(status, "slot", reported.slot, sizeof reported.slot);
+        reported.stands_first = tri_from_json(json_object_get(status, "stands_first"));
+        copy_text(status, "record_reader", reported.reader, sizeof reported.reader);
     } else if (reply->outcome != HTTP_ANSWERED && reply->tcp_accepted && !reply->was_hung_up) {
-        told.word = NEIGHBOUR_UNKNOWN;
+        reported.word = NEIGHBOUR_UNKNOWN;
     }
     json_decref(status);
-    if (told.word != NEIGHBOUR_ABSENT && (neighbour->word == NEIGHBOUR_ABSENT || told.word > neighbour->word))
-        *neighbour = told;
+    if (reported.word != NEIGHBOUR_ABSENT && (neighbour->word == NEIGHBOUR_ABSENT || reported.word > neighbour->word))
+        *neighbour = reported;
 }
 
 void etcd_neighbours(struct etcd_client *client, const char *const *client_urls, size_t count, struct deadline deadline,
@@ -267,11 +268,11 @@ void etcd_neighbours(struct etcd_client *client, const char *const *client_urls,
     struct http_batch *batch;
 
     memset(out_neighbours, 0, count * sizeof *out_neighbours);
-    if (!http_batch_begin(client->http, deadline, take_neighbour, NULL, &batch, NULL))
+    if (!http_batch_begin(client->http, deadline, on_neighbour_reply, NULL, &batch, NULL))
         return;
     for (size_t i = 0; i < count; i++) {
         out_neighbours[i].word = NEIGHBOUR_ABSENT;
-        ask(batch, client_urls[i], client->settings, &out_neighbours[i]);
+        request_status(batch, client_urls[i], client->settings, &out_neighbours[i]);
     }
     (void)http_batch_run(batch, false);
     for (size_t i = 0; i < count; i++)
@@ -279,14 +280,14 @@ void etcd_neighbours(struct etcd_client *client, const char *const *client_urls,
             out_neighbours[i].word = NEIGHBOUR_NO_CLUSTER;
 }
 
-static void take_identity(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_identity_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     const struct cluster_id *ours = self;
     struct agent_identity *out = tag;
     json_t *status = status_of(reply);
     const json_t *former = json_object_get(status, "former_cluster_ids");
     const char *ready_reason = json_string_value(json_object_get(status, "ready_reason"));
-    struct cluster_id cluster = {told_id(status, "cluster_id")};
+    struct cluster_id cluster = {status_id(status, "cluster_id")};
 
     (void)batch;
     if (cluster_id_differs(cluster, *ours)) {
@@ -307,17 +308,17 @@ void etcd_identify_agent(struct etcd_client *client, const char *client_url, str
     struct http_batch *batch;
 
     *out = (struct agent_identity){0};
-    if (!http_batch_begin(client->http, deadline, take_identity, &ours, &batch, NULL))
+    if (!http_batch_begin(client->http, deadline, on_identity_reply, &ours, &batch, NULL))
         return;
-    ask(batch, client_url, client->settings, out);
+    request_status(batch, client_url, client->settings, out);
     (void)http_batch_run(batch, false);
 }
 
-static void take_last_data(const json_t *told, struct last_data *out)
+static void parse_last_data(const json_t *reported, struct last_data *out)
 {
-    const json_t *members = json_object_get(told, "members");
-    json_int_t applied = json_integer_value(json_object_get(told, "applied_index"));
-    json_int_t revision = json_integer_value(json_object_get(told, "revision"));
+    const json_t *members = json_object_get(reported, "members");
+    json_int_t applied = json_integer_value(json_object_get(reported, "applied_index"));
+    json_int_t revision = json_integer_value(json_object_get(reported, "revision"));
 
     *out = (struct last_data){0};
     if (applied <= 0 || revision < 0 || json_array_size(members) > MEMBERS_MAX)
@@ -325,7 +326,7 @@ static void take_last_data(const json_t *told, struct last_data *out)
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *member = json_array_get(members, i);
         const char *role = json_string_value(json_object_get(member, "role"));
-        out->members[i].id.value = told_id(member, "id");
+        out->members[i].id.value = status_id(member, "id");
         if (out->members[i].id.value == 0 || role == NULL) /* discard a partial list */
             return;
         out->members[i].is_learner = strcmp(role, "learner") == 0;
@@ -336,7 +337,7 @@ static void take_last_data(const json_t *told, struct last_data *out)
     out->applied_index = (uint64_t)applied;
 }
 
-static void take_restore(const json_t *restore, struct told_volume *out)
+static void parse_restore(const json_t *restore, struct told_volume *out)
 {
     json_int_t min_revision = json_integer_value(json_object_get(restore, "min_revision"));
     const json_t *id;
@@ -355,29 +356,30 @@ static void take_restore(const json_t *restore, struct told_volume *out)
 }
 
 /* Keeps the most informative result of the ports tried. Older agents report only the IDs of their data. */
-static void take_volume(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_volume_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    struct told_volume *out = tag, told = {0};
+    struct told_volume *out = tag, reported = {0};
     json_t *status = status_of(reply);
     const char *volume = json_string_value(json_object_get(status, "volume"));
     const json_t *quorum_age = json_object_get(json_object_get(status, "age_seconds"), "quorum_read");
 
     (void)self, (void)batch;
-    told.cluster.value = told_id(status, "cluster_id");
-    told.member.value = told_id(status, "member_id");
-    told.is_empty = volume != NULL && strcmp(volume, "empty") == 0;
-    told.has_quorum = json_is_number(quorum_age) && json_number_value(quorum_age) < (double)LAST_DATA_AFTER_MS / 1000;
-    copy_text(status, "slot", told.slot, sizeof told.slot);
-    take_last_data(json_object_get(status, "last_data"), &told.data);
+    reported.cluster.value = status_id(status, "cluster_id");
+    reported.member.value = status_id(status, "member_id");
+    reported.is_empty = volume != NULL && strcmp(volume, "empty") == 0;
+    reported.has_quorum =
+        json_is_number(quorum_age) && json_number_value(quorum_age) < (double)LAST_DATA_AFTER_MS / 1000;
+    copy_text(status, "slot", reported.slot, sizeof reported.slot);
+    parse_last_data(json_object_get(status, "last_data"), &reported.data);
     if (json_is_number(quorum_age) && json_number_value(quorum_age) >= 0 && json_number_value(quorum_age) < INT32_MAX)
-        told.quorum_at_s = time(NULL) - (int64_t)json_number_value(quorum_age);
-    told.free_bytes = json_integer_value(json_object_get(status, "volume_free_bytes"));
-    told.has_agent = json_is_string(json_object_get(status, "version"));
-    take_restore(json_object_get(status, "restore"), &told);
+        reported.quorum_at_s = time(NULL) - (int64_t)json_number_value(quorum_age);
+    reported.free_bytes = json_integer_value(json_object_get(status, "volume_free_bytes"));
+    reported.has_agent = json_is_string(json_object_get(status, "version"));
+    parse_restore(json_object_get(status, "restore"), &reported);
     json_decref(status);
-    if (member_id_is_known(told.member) ? told.data.applied_index >= out->data.applied_index
-                                        : told.has_agent && !member_id_is_known(out->member))
-        *out = told;
+    if (member_id_is_known(reported.member) ? reported.data.applied_index >= out->data.applied_index
+                                            : reported.has_agent && !member_id_is_known(out->member))
+        *out = reported;
 }
 
 void etcd_agents_volumes(struct etcd_client *client, const char *const *client_urls, size_t count,
@@ -385,9 +387,9 @@ void etcd_agents_volumes(struct etcd_client *client, const char *const *client_u
 {
     struct http_batch *batch;
 
-    if (!http_batch_begin(client->http, deadline, take_volume, NULL, &batch, NULL))
+    if (!http_batch_begin(client->http, deadline, on_volume_reply, NULL, &batch, NULL))
         return;
     for (size_t i = 0; i < count; i++)
-        ask_with(batch, client_urls[i], "&reread", client->settings, &out[i]);
+        request_status_with(batch, client_urls[i], "&reread", client->settings, &out[i]);
     (void)http_batch_run(batch, false);
 }

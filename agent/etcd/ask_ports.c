@@ -23,7 +23,7 @@ int64_t etcd_clock_off_ms(int64_t date_s, int64_t now_ms, int64_t took_ms)
 }
 
 /* --- port identification --- */
-static enum port_word word_of(const struct http_reply *reply)
+static enum port_word classify_failure(const struct http_reply *reply)
 {
     if (reply->distrust == HTTP_WE_DISTRUST)
         return PORT_WE_DISTRUST;
@@ -32,7 +32,7 @@ static enum port_word word_of(const struct http_reply *reply)
     return reply->nothing_learnt ? PORT_UNKNOWN : PORT_SILENT;
 }
 
-static void take_answer(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_version_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     struct port_answer *answer = tag;
     const char *greeting;
@@ -40,7 +40,7 @@ static void take_answer(void *self, struct http_batch *batch, void *tag, const s
 
     (void)self, (void)batch;
     if (reply->outcome != HTTP_ANSWERED) {
-        answer->word = word_of(reply);
+        answer->word = classify_failure(reply);
         snprintf(answer->text, sizeof answer->text, "%s", reply->problem);
         return;
     }
@@ -56,12 +56,12 @@ static void take_answer(void *self, struct http_batch *batch, void *tag, const s
 }
 
 /* Queries the URLs that have not responded yet. `tls_or_null` overrides the client's TLS configuration. */
-static void ask_once(struct etcd_client *client, const char *const *urls, size_t count,
-                     const struct http_tls *tls_or_null, struct deadline deadline, struct port_answer *out_answers)
+static void probe_pending(struct etcd_client *client, const char *const *urls, size_t count,
+                          const struct http_tls *tls_or_null, struct deadline deadline, struct port_answer *out_answers)
 {
     struct http_batch *batch;
 
-    if (!http_batch_begin(client->http, deadline, take_answer, NULL, &batch, NULL))
+    if (!http_batch_begin(client->http, deadline, on_version_reply, NULL, &batch, NULL))
         return;
     for (size_t i = 0; i < count; i++) {
         char url[HTTP_URL_BYTES];
@@ -86,14 +86,14 @@ void etcd_ask_ports(struct etcd_client *client, const char *const *urls, size_t 
         tls.ca_file = files_or_null->authority;
         tls.cert_file = files_or_null->certificate;
         tls.key_file = files_or_null->key;
-        ask_once(client, urls, count, &tls, deadline, out_answers);
+        probe_pending(client, urls, count, &tls, deadline, out_answers);
         tls.hears_refusals = false; /* some servers support only TLS 1.3 */
     }
-    ask_once(client, urls, count, files_or_null != NULL ? &tls : NULL, deadline, out_answers);
+    probe_pending(client, urls, count, files_or_null != NULL ? &tls : NULL, deadline, out_answers);
 }
 
 /* --- server certificates --- */
-static void take_nothing(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void ignore_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     (void)self, (void)batch, (void)tag, (void)reply; /* even a failed handshake delivers the certificate */
 }
@@ -104,7 +104,7 @@ void etcd_ask_certificates(struct etcd_client *client, const char *const *urls, 
     struct http_batch *batch;
 
     memset(out, 0, count * sizeof *out);
-    if (!http_batch_begin(client->http, deadline, take_nothing, NULL, &batch, NULL))
+    if (!http_batch_begin(client->http, deadline, ignore_reply, NULL, &batch, NULL))
         return;
     for (size_t i = 0; i < count; i++) {
         char url[HTTP_URL_BYTES];
@@ -121,16 +121,16 @@ void etcd_ask_certificates(struct etcd_client *client, const char *const *urls, 
 /* --- etcd flags --- */
 bool etcd_read_command(const char *text, size_t bytes, struct started_how *out)
 {
-    json_t *vars = json_loadb(text, bytes, JSON_DECODE_INT_AS_REAL, NULL), *words = json_object_get(vars, "cmdline");
-    size_t count = json_array_size(words);
-    const char *program = json_string_value(json_array_get(words, 0));
+    json_t *vars = json_loadb(text, bytes, JSON_DECODE_INT_AS_REAL, NULL), *args = json_object_get(vars, "cmdline");
+    size_t count = json_array_size(args);
+    const char *program = json_string_value(json_array_get(args, 0));
     struct etcd_flags flags = {.is_whole = false}; /* ETCD_ variables set flags too, and etcd does not show them */
 
     for (size_t i = 1; i < count; i++) {
-        const char *word = json_string_value(json_array_get(words, i));
+        const char *word = json_string_value(json_array_get(args, i));
         if (word == NULL)
             continue;
-        etcd_flags_take(&flags, word, json_string_value(json_array_get(words, i + 1)));
+        etcd_flags_take(&flags, word, json_string_value(json_array_get(args, i + 1)));
     }
     if (program != NULL) {
         out->flags = flags;
@@ -140,7 +140,7 @@ bool etcd_read_command(const char *text, size_t bytes, struct started_how *out)
     return program != NULL;
 }
 
-static void take_metrics(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_metrics_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     struct started_how *how = tag;
 
@@ -151,19 +151,19 @@ static void take_metrics(void *self, struct http_batch *batch, void *tag, const 
     etcd_wire_read_ways(reply->body, reply->body_bytes, &how->ways);
 }
 
-static void take_command(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_vars_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     (void)self, (void)batch;
     if (reply->outcome == HTTP_ANSWERED && reply->status == 200)
         (void)etcd_read_command(reply->body, reply->body_bytes, tag);
 }
 
-static void ask(struct etcd_client *client, const char *const *addresses, size_t count, const char *path,
-                http_on_reply take, struct deadline deadline, struct started_how *out)
+static void get_from_all(struct etcd_client *client, const char *const *addresses, size_t count, const char *path,
+                         http_on_reply on_reply, struct deadline deadline, struct started_how *out)
 {
     struct http_batch *batch;
 
-    if (!http_batch_begin(client->http, deadline, take, NULL, &batch, NULL))
+    if (!http_batch_begin(client->http, deadline, on_reply, NULL, &batch, NULL))
         return;
     for (size_t i = 0; i < count; i++) {
         char url[HTTP_URL_BYTES];
@@ -180,6 +180,6 @@ void etcd_ask_flags(struct etcd_client *client, const char *const *addresses, si
                     struct started_how *out)
 {
     memset(out, 0, count * sizeof *out);
-    ask(client, addresses, count, "/metrics", take_metrics, deadline, out);
-    ask(client, addresses, count, "/debug/vars", take_command, deadline, out);
+    get_from_all(client, addresses, count, "/metrics", on_metrics_reply, deadline, out);
+    get_from_all(client, addresses, count, "/debug/vars", on_vars_reply, deadline, out);
 }

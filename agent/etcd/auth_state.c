@@ -18,7 +18,7 @@ struct result {
     char message[PROBLEM_BYTES]; /* unless it was accepted */
 };
 
-static void take_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     struct result *result = self;
 
@@ -42,7 +42,7 @@ static void call_anonymously(struct etcd_client *client, const char *address, co
 
     *out = (struct result){.message = "the request was not sent"};
     request.authorization = NULL;
-    if (http_batch_begin(client->http, deadline, take_reply, out, &batch, NULL)) {
+    if (http_batch_begin(client->http, deadline, on_reply, out, &batch, NULL)) {
         http_batch_add(batch, &request);
         (void)http_batch_run(batch, false);
     }

@@ -8,9 +8,9 @@
  * Parses {"etcdserver":"3.5.36","etcdcluster":"3.5.0"}. A new cluster briefly reports "not_decided", and a lagging
  * member may report an older version.
  */
-static void take_version(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_version_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    struct version_range *told = self;
+    struct version_range *versions = self;
     json_t *root = reply->outcome == HTTP_ANSWERED && reply->status == 200
                        ? json_loadb(reply->body, reply->body_bytes, 0, NULL)
                        : NULL;
@@ -19,18 +19,18 @@ static void take_version(void *self, struct http_batch *batch, void *tag, const 
     (void)batch;
     (void)tag;
     if (text != NULL)
-        version_range_add(told, version_parse(text));
+        version_range_add(versions, version_parse(text));
     json_decref(root);
 }
 
 void etcd_cluster_version(struct etcd_client *client, const char *const *addresses, size_t count,
                           struct deadline deadline, char out[VERSION_BYTES])
 {
-    struct version_range told = {0};
+    struct version_range versions = {0};
     struct http_batch *batch;
 
     out[0] = '\0';
-    if (!http_batch_begin(client->http, deadline, take_version, &told, &batch, NULL))
+    if (!http_batch_begin(client->http, deadline, on_version_reply, &versions, &batch, NULL))
         return;
     for (size_t i = 0; i < count; i++) {
         char url[HTTP_URL_BYTES];
@@ -39,6 +39,6 @@ void etcd_cluster_version(struct etcd_client *client, const char *const *address
         http_batch_add(batch, &request);
     }
     (void)http_batch_run(batch, false);
-    told.lowest.patch_and_one = VERSION_PATCH_UNKNOWN; /* a cluster version always has patch level 0 */
-    version_text(told.lowest, out, VERSION_BYTES);
+    versions.lowest.patch_and_one = VERSION_PATCH_UNKNOWN; /* a cluster version always has patch level 0 */
+    version_text(versions.lowest, out, VERSION_BYTES);
 }

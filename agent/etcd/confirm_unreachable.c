@@ -18,10 +18,10 @@ static enum live_cluster live_of(const struct cluster_view *view)
  * libcurl does not distinguish "no such name" from a failing name server. The latter proves nothing and must not allow
  * a bootstrap (I9), so query the resolver directly. dns: and srv: entries have been through it already.
  */
-static void doubt_missing_names(struct cluster_view *view, struct deadline deadline)
+static void recheck_missing_names(struct cluster_view *view, struct deadline deadline)
 {
     struct resolve_job *jobs[ENDPOINTS_MAX] = {NULL};
-    bool is_doubted[ENDPOINTS_MAX] = {false};
+    bool is_rechecked[ENDPOINTS_MAX] = {false};
 
     for (size_t i = 0; i < view->endpoint_count; i++) {
         const char *host = strstr(view->endpoints[i].address, "://");
@@ -30,13 +30,13 @@ static void doubt_missing_names(struct cluster_view *view, struct deadline deadl
             continue;
         snprintf(text, sizeof text, "dns:%.*s", (int)strcspn(host + 3, "/"), host + 3);
         jobs[i] = resolve_start(text, false);
-        is_doubted[i] = true;
+        is_rechecked[i] = true;
     }
     for (size_t i = 0; i < view->endpoint_count; i++) {
         struct endpoint_view *endpoint = &view->endpoints[i];
         struct resolved resolved;
         struct usher_error err = {.text = "the name did not resolve at first, but does now"};
-        if (!is_doubted[i] || resolve_finish(jobs[i], deadline, &resolved, &err) == RESOLVE_NO_SUCH_NAME)
+        if (!is_rechecked[i] || resolve_finish(jobs[i], deadline, &resolved, &err) == RESOLVE_NO_SUCH_NAME)
             continue;
         endpoint->state = ENDPOINT_UNKNOWN;
         endpoint->reach = REACH_UNKNOWN;
@@ -45,7 +45,7 @@ static void doubt_missing_names(struct cluster_view *view, struct deadline deadl
 }
 
 /* libcurl reports on only one address of a name, but "refused" must hold for all of them. */
-static void doubt_refusals(struct cluster_view *view, struct deadline deadline)
+static void recheck_refusals(struct cluster_view *view, struct deadline deadline)
 {
     const char *urls[ENDPOINTS_MAX];
     struct endpoint_view *refused[ENDPOINTS_MAX];
@@ -73,8 +73,8 @@ static void doubt_refusals(struct cluster_view *view, struct deadline deadline)
 enum live_cluster doubt_absence(struct cluster_view *view, struct deadline deadline)
 {
     if (live_of(view) == LIVE_UNREACHABLE)
-        doubt_missing_names(view, deadline);
+        recheck_missing_names(view, deadline);
     if (live_of(view) == LIVE_UNREACHABLE)
-        doubt_refusals(view, deadline);
+        recheck_refusals(view, deadline);
     return live_of(view);
 }

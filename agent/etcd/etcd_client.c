@@ -57,7 +57,7 @@ static bool read_success(struct one_call *call, const struct http_reply *reply, 
     return etcd_wire_read_header(reply->body, reply->body_bytes, out_header, err);
 }
 
-static void take_call(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_call_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     struct one_call *call = self;
     struct etcd_answer *out = call->out;
@@ -91,7 +91,7 @@ static void call_once(struct etcd_client *client, const char *address, const cha
     struct usher_error err = {0};
 
     memset(call->out, 0, sizeof *call->out);
-    if (!http_batch_begin(client->http, deadline, take_call, call, &batch, &err)) {
+    if (!http_batch_begin(client->http, deadline, on_call_reply, call, &batch, &err)) {
         call->out->outcome = CALL_NOT_SENT;
         return;
     }
@@ -101,17 +101,17 @@ static void call_once(struct etcd_client *client, const char *address, const cha
     http_batch_run(batch, client->gives_way);
 }
 
-static bool is_about_the_token(enum etcd_refusal refusal)
+static bool is_token_error(enum etcd_refusal refusal)
 {
     return refusal == REFUSAL_BAD_TOKEN || refusal == REFUSAL_USER_EMPTY;
 }
 
 /* etcd rejects a call without a token with "user name is empty", which hides why the login failed. */
-static void say_why_no_token(const struct etcd_client *client, struct etcd_answer *out)
+static void append_login_error(const struct etcd_client *client, struct etcd_answer *out)
 {
     char message[PROBLEM_BYTES];
 
-    if (out->outcome != CALL_REFUSED || !is_about_the_token(out->refusal) || client->login.problem[0] == '\0')
+    if (out->outcome != CALL_REFUSED || !is_token_error(out->refusal) || client->login.problem[0] == '\0')
         return;
     snprintf(message, sizeof message, "%.100s (no auth token: %.130s)", out->message, client->login.problem);
     memcpy(out->message, message, sizeof out->message);
@@ -124,12 +124,12 @@ static void call_with_token(struct etcd_client *client, const char *address, con
 
     (void)etcd_client_authenticate(client, &address, 1, deadline_left_ms(deadline) / 2);
     call_once(client, address, path, body, call, deadline);
-    if (out->outcome == CALL_REFUSED && is_about_the_token(out->refusal)) { /* etcd rejected it without executing it */
+    if (out->outcome == CALL_REFUSED && is_token_error(out->refusal)) { /* etcd rejected it without executing it */
         etcd_client_token_refused(client, address);
         if (etcd_client_authenticate(client, &address, 1, deadline_left_ms(deadline) / 2))
             call_once(client, address, path, body, call, deadline);
     }
-    say_why_no_token(client, call->out);
+    append_login_error(client, call->out);
 }
 
 void etcd_client_call(struct etcd_client *client, const char *address, const char *path, const char *body,
@@ -148,24 +148,25 @@ void etcd_client_add(struct etcd_client *client, const char *address, const char
     call_with_token(client, address, "/v3/cluster/member/add", body, &call, deadline);
 }
 
-struct gauge_taker {
+struct peer_metrics_query {
     struct gauge_reading *readings;
     struct member_id target;
 };
 
-struct status_taker {
+struct status_query {
     struct etcd_client *client;
     const char *const *addresses;
     struct etcd_status *statuses;
     bool *known;
-    bool was_refused;                         /* because of the token */
-    const struct gauge_taker *gauges_or_null; /* if set, also read the peer metrics of all addresses but the first */
+    bool was_refused; /* because of the token */
+    const struct peer_metrics_query
+        *peer_metrics_or_null; /* if set, also read the peer metrics of all addresses but the first */
 };
 
-enum { ASKED_METRICS = 1 << 16, ASKED_GAUGES = 1 << 17 }; /* flags in a tag, added to the index */
+enum { TAG_METRICS = 1 << 16, TAG_PEER_METRICS = 1 << 17 }; /* flags in a tag, added to the index */
 
 /* The kernel's TCP tables show an IPv4 address as an IPv4-mapped IPv6 address. */
-static void note_address(const char *text, uint8_t out[TCP_ADDRESS_BYTES])
+static void parse_address(const char *text, uint8_t out[TCP_ADDRESS_BYTES])
 {
     char mapped[INET6_ADDRSTRLEN + 8];
 
@@ -174,20 +175,20 @@ static void note_address(const char *text, uint8_t out[TCP_ADDRESS_BYTES])
         memset(out, 0, TCP_ADDRESS_BYTES);
 }
 
-static void take_gauges(const struct gauge_taker *taker, size_t index, const struct http_reply *reply)
+static void parse_peer_metrics(const struct peer_metrics_query *query, size_t index, const struct http_reply *reply)
 {
-    struct gauge_reading *reading = &taker->readings[index];
+    struct gauge_reading *reading = &query->readings[index];
 
     if (reply->outcome != HTTP_ANSWERED || reply->status != 200)
         return;
-    etcd_wire_read_gauges(reply->body, reply->body_bytes, taker->target, reading);
+    etcd_wire_read_gauges(reply->body, reply->body_bytes, query->target, reading);
     reading->way_ms = reply->took_ms;
     reading->is_here = reply->ours[0] != '\0' && strcmp(reply->ours, reply->theirs) == 0;
-    note_address(reply->theirs, reading->address);
+    parse_address(reply->theirs, reading->address);
 }
 
 /* Fetches all metrics, compressed: that takes one round trip, and keeps the connection reusable. */
-static void ask_gauges(struct etcd_client *client, struct http_batch *batch, const char *address, void *tag)
+static void request_peer_metrics(struct etcd_client *client, struct http_batch *batch, const char *address, void *tag)
 {
     char url[HTTP_URL_BYTES];
     struct http_request request = etcd_client_request(client, address, "/metrics", NULL, url);
@@ -202,21 +203,22 @@ static void ask_gauges(struct etcd_client *client, struct http_batch *batch, con
  * Applies only to members that the list shows as learners. A voter can handle a login, and then reports its current
  * role itself.
  */
-static bool take_metrics(const struct told_cluster *told, const struct http_reply *reply, struct etcd_status *out)
+static bool learner_status_from_metrics(const struct cached_cluster *cached, const struct http_reply *reply,
+                                        struct etcd_status *out)
 {
     struct etcd_status status;
     bool sees_leader = false, is_learner = false;
 
     if (!etcd_wire_read_own_metrics(reply->body, reply->body_bytes, &status, &sees_leader))
         return false;
-    for (size_t i = 0; i < told->learner_count; i++)
-        is_learner |= member_id_equals(told->learners[i], status.member);
+    for (size_t i = 0; i < cached->learner_count; i++)
+        is_learner |= member_id_equals(cached->learners[i], status.member);
     if (!is_learner)
         return false;
     status.is_learner = true;
-    status.cluster = told->cluster;
+    status.cluster = cached->cluster;
     if (sees_leader)
-        status.leader = told->leader;
+        status.leader = cached->leader;
     *out = status;
     return true;
 }
@@ -225,144 +227,145 @@ static bool take_metrics(const struct told_cluster *told, const struct http_repl
  * Mirrors what a poll records, so that the first poll after a promotion needs only MemberList from the local etcd. A
  * learner rejects that call.
  */
-static void note_lister(struct etcd_client *client, const char *address, const struct etcd_status *status)
+static void remember_linearizable_list(struct etcd_client *client, const char *address,
+                                       const struct etcd_status *status)
 {
     if (url_equals(client->settings->local_endpoint, address) &&
         etcd_has(version_parse(status->version), ETCD_LISTS_BY_QUORUM))
-        client->lister = status->member;
+        client->linearizable_member = status->member;
 }
 
-static void take_status(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_status_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    struct status_taker *taker = self;
-    size_t index = (uintptr_t)tag % ASKED_METRICS;
-    struct etcd_status *status = &taker->statuses[index];
+    struct status_query *query = self;
+    size_t index = (uintptr_t)tag % TAG_METRICS;
+    struct etcd_status *status = &query->statuses[index];
     char message[PROBLEM_BYTES], url[HTTP_URL_BYTES];
     struct http_request request;
 
-    if ((uintptr_t)tag >= ASKED_GAUGES) {
-        take_gauges(taker->gauges_or_null, index, reply);
+    if ((uintptr_t)tag >= TAG_PEER_METRICS) {
+        parse_peer_metrics(query->peer_metrics_or_null, index, reply);
         return;
     }
     if (reply->outcome != HTTP_ANSWERED)
         return;
     if (reply->status == 200) {
-        taker->known[index] = (uintptr_t)tag >= ASKED_METRICS
-                                  ? take_metrics(&taker->client->told, reply, status)
+        query->known[index] = (uintptr_t)tag >= TAG_METRICS
+                                  ? learner_status_from_metrics(&query->client->cached, reply, status)
                                   : etcd_wire_read_status(reply->body, reply->body_bytes, status, NULL);
-        if (taker->known[index])
-            note_lister(taker->client, taker->addresses[index], status);
-    } else if ((uintptr_t)tag < ASKED_METRICS &&
-               is_about_the_token(etcd_wire_read_refusal(reply->body, reply->body_bytes, message, sizeof message))) {
-        taker->was_refused = true;
-        etcd_client_token_refused(taker->client, taker->addresses[index]);
-        request = etcd_client_request(taker->client, taker->addresses[index], "/metrics", NULL, url);
+        if (query->known[index])
+            remember_linearizable_list(query->client, query->addresses[index], status);
+    } else if ((uintptr_t)tag < TAG_METRICS &&
+               is_token_error(etcd_wire_read_refusal(reply->body, reply->body_bytes, message, sizeof message))) {
+        query->was_refused = true;
+        etcd_client_token_refused(query->client, query->addresses[index]);
+        request = etcd_client_request(query->client, query->addresses[index], "/metrics", NULL, url);
         request.max_body_bytes = METRICS_BYTES;
-        request.tag = (void *)((uintptr_t)tag | ASKED_METRICS);
+        request.tag = (void *)((uintptr_t)tag | TAG_METRICS);
         http_batch_add(batch, &request);
     }
 }
 
-static void ask_statuses(struct status_taker *taker, size_t count, struct deadline deadline)
+static void request_statuses(struct status_query *query, size_t count, struct deadline deadline)
 {
-    struct etcd_client *client = taker->client;
+    struct etcd_client *client = query->client;
     struct http_batch *batch;
 
-    if (!http_batch_begin(client->http, deadline, take_status, taker, &batch, NULL))
+    if (!http_batch_begin(client->http, deadline, on_status_reply, query, &batch, NULL))
         return;
     for (size_t i = 0; i < count; i++) {
         char url[HTTP_URL_BYTES];
         struct http_request request =
-            etcd_client_request(client, taker->addresses[i], "/v3/maintenance/status", "{}", url);
+            etcd_client_request(client, query->addresses[i], "/v3/maintenance/status", "{}", url);
         request.tag = (void *)(uintptr_t)i;
-        if (!taker->known[i])
+        if (!query->known[i])
             http_batch_add(batch, &request);
     }
-    for (size_t i = 1; taker->gauges_or_null != NULL && i < count; i++)
-        ask_gauges(client, batch, taker->addresses[i], (void *)(uintptr_t)(i + ASKED_GAUGES));
+    for (size_t i = 1; query->peer_metrics_or_null != NULL && i < count; i++)
+        request_peer_metrics(client, batch, query->addresses[i], (void *)(uintptr_t)(i + TAG_PEER_METRICS));
     http_batch_run(batch, false);
 }
 
-static void ask_both(struct status_taker *taker, size_t count, struct deadline deadline)
+static void request_statuses_with_login(struct status_query *query, size_t count, struct deadline deadline)
 {
     for (size_t i = 0; i < count; i++)
-        taker->known[i] = false;
-    ask_statuses(taker, count, deadline);
-    taker->gauges_or_null = NULL; /* metrics need no token, so do not fetch them again */
-    if (taker->was_refused &&
-        etcd_client_authenticate(taker->client, taker->addresses, count, deadline_left_ms(deadline) / 2))
-        ask_statuses(taker, count, deadline);
+        query->known[i] = false;
+    request_statuses(query, count, deadline);
+    query->peer_metrics_or_null = NULL; /* metrics need no token, so do not fetch them again */
+    if (query->was_refused &&
+        etcd_client_authenticate(query->client, query->addresses, count, deadline_left_ms(deadline) / 2))
+        request_statuses(query, count, deadline);
 }
 
 void etcd_client_statuses(struct etcd_client *client, const char *const *addresses, size_t count,
                           struct deadline deadline, struct etcd_status *out_statuses, bool *out_known)
 {
-    struct status_taker taker = {client, addresses, out_statuses, out_known, false, NULL};
+    struct status_query query = {client, addresses, out_statuses, out_known, false, NULL};
 
-    ask_both(&taker, count, deadline);
+    request_statuses_with_login(&query, count, deadline);
 }
 
 void etcd_client_hear(struct etcd_client *client, const char *const *addresses, size_t count, struct member_id target,
                       struct deadline deadline, struct etcd_status *out_statuses, bool *out_known,
                       struct gauge_reading *out_readings)
 {
-    const struct gauge_taker gauges = {out_readings, target};
-    struct status_taker taker = {client, addresses, out_statuses, out_known, false, &gauges};
+    const struct peer_metrics_query peer_metrics = {out_readings, target};
+    struct status_query query = {client, addresses, out_statuses, out_known, false, &peer_metrics};
 
-    ask_both(&taker, count, deadline);
+    request_statuses_with_login(&query, count, deadline);
 }
 
-static void take_gauges_alone(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_peer_metrics_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     (void)batch;
-    take_gauges(self, (size_t)(uintptr_t)tag, reply);
+    parse_peer_metrics(self, (size_t)(uintptr_t)tag, reply);
 }
 
 void etcd_client_gauges(struct etcd_client *client, const char *const *addresses, size_t count, struct member_id target,
                         struct deadline deadline, struct gauge_reading *out_readings)
 {
-    struct gauge_taker taker = {out_readings, target};
+    struct peer_metrics_query query = {out_readings, target};
     struct http_batch *batch;
 
-    if (!http_batch_begin(client->http, deadline, take_gauges_alone, &taker, &batch, NULL))
+    if (!http_batch_begin(client->http, deadline, on_peer_metrics_reply, &query, &batch, NULL))
         return;
     for (size_t i = 0; i < count; i++)
-        ask_gauges(client, batch, addresses[i], (void *)(uintptr_t)i);
+        request_peer_metrics(client, batch, addresses[i], (void *)(uintptr_t)i);
     http_batch_run(batch, false);
 }
 
-struct list_taker {
+struct list_query {
     struct etcd_header header;
     struct member_list *list;
     bool is_read;
 };
 
-static void take_own_list(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_own_list_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    struct list_taker *taker = self;
+    struct list_query *query = self;
 
     (void)batch;
     (void)tag;
-    taker->is_read = reply->outcome == HTTP_ANSWERED && reply->status == 200 &&
-                     etcd_wire_read_list(reply->body, reply->body_bytes, &taker->header, taker->list, NULL);
+    query->is_read = reply->outcome == HTTP_ANSWERED && reply->status == 200 &&
+                     etcd_wire_read_list(reply->body, reply->body_bytes, &query->header, query->list, NULL);
 }
 
 bool etcd_client_own_list(struct etcd_client *client, const char *address, struct deadline deadline,
                           struct cluster_id *out_cluster, struct member_id *out_from, struct member_list *out_list)
 {
-    struct list_taker taker = {.list = out_list};
+    struct list_query query = {.list = out_list};
     char url[HTTP_URL_BYTES];
     struct http_request request =
         etcd_client_request(client, address, "/v3/cluster/member/list", "{\"linearizable\":false}", url);
     struct http_batch *batch;
 
-    if (!http_batch_begin(client->http, deadline, take_own_list, &taker, &batch, NULL))
+    if (!http_batch_begin(client->http, deadline, on_own_list_reply, &query, &batch, NULL))
         return false;
     http_batch_add(batch, &request);
     http_batch_run(batch, false);
-    if (taker.is_read) {
-        *out_cluster = taker.header.cluster;
-        *out_from = taker.header.member;
+    if (query.is_read) {
+        *out_cluster = query.header.cluster;
+        *out_from = query.header.member;
     }
-    return taker.is_read;
+    return query.is_read;
 }

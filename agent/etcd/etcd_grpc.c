@@ -24,16 +24,16 @@ static bool decode(const void *answer, const char *message, size_t bytes, struct
  * in 3.5 before 3.5.10), and return a 404 without JSON. A gateway with a server-only certificate presents it to its own
  * etcd, and is rejected permanently; that error does not show whether the call was sent, so a write is not retried.
  */
-static bool is_wanted(const struct http_reply *reply, bool is_write)
+static bool needs_grpc(const struct http_reply *reply, bool is_write)
 {
-    char words[PROBLEM_BYTES];
+    char message[PROBLEM_BYTES];
     enum etcd_refusal refusal;
 
     if (reply->was_hung_up || access_of_reply(reply) == REASON_ACCESS_NO_GATEWAY)
         return true;
     if (reply->outcome != HTTP_ANSWERED || reply->status == 200)
         return false;
-    refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, words, sizeof words);
+    refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, message, sizeof message);
     return refusal == REFUSAL_CN_GATEWAY || (refusal == REFUSAL_GATEWAY && !is_write) ||
            (reply->status == 404 && !etcd_wire_is_object(reply->body, reply->body_bytes));
 }
@@ -43,7 +43,7 @@ static bool is_wanted(const struct http_reply *reply, bool is_write)
         path,                                                                                                          \
         {                                                                                                              \
             "/etcdserverpb." method, "token", is_stream, &etcdserverpb__##question, &etcdserverpb__##answer, encode,   \
-                decode, is_wanted                                                                                      \
+                decode, needs_grpc                                                                                     \
         }                                                                                                              \
     }
 

@@ -15,7 +15,13 @@
 #include "usher/etcd/etcd_wire.h"
 #include "usher/util/base64.h"
 
-enum { LOGIN_MS = 30 * 1000, LOGIN_EVERY_MS = 5000, ROLES_EVERY_MS = 30 * 1000, LOGIN_SHARE = 10, KNOCK_MS = 1000 };
+enum {
+    LOGIN_MS = 30 * 1000,
+    LOGIN_EVERY_MS = 5000,
+    ROLES_EVERY_MS = 30 * 1000,
+    LOGIN_SHARE = 10,
+    CONNECT_WAIT_MS = 1000
+};
 
 static char *authenticate_body(const struct tls_settings *settings)
 {
@@ -64,14 +70,14 @@ bool etcd_client_basic(const struct etcd_client *client, const char *address, ch
     return is_known;
 }
 
-static void say_problem(struct etcd_login *login, enum reason access, const char *words)
+static void set_problem(struct etcd_login *login, enum reason access, const char *message)
 {
     login->access = access;
-    snprintf(login->problem, sizeof login->problem, "%.250s", words);
+    snprintf(login->problem, sizeof login->problem, "%.250s", message);
 }
 
 /* Sends the login to the next address that has a user. Returns false if none is left. */
-static bool ask_next(struct etcd_client *client)
+static bool try_next_address(struct etcd_client *client)
 {
     struct etcd_login *login = &client->login;
 
@@ -82,7 +88,7 @@ static bool ask_next(struct etcd_client *client)
         struct http_request request;
         if (body == NULL) {
             if (credentials->user[0] != '\0')
-                say_problem(login, REASON_ACCESS_LOGIN, "the password file cannot be read, or is empty");
+                set_problem(login, REASON_ACCESS_LOGIN, "the password file cannot be read, or is empty");
             continue;
         }
         request = etcd_client_request(client, address, "/v3/auth/authenticate", body, url);
@@ -98,7 +104,7 @@ static bool ask_next(struct etcd_client *client)
 }
 
 /* Only the root role may change membership. etcd lets a user read its own roles. */
-static void ask_for_roles(struct etcd_client *client, const char *address)
+static void request_roles(struct etcd_client *client, const char *address)
 {
     json_t *root = json_pack("{s:s}", "name", credentials_for(client, address)->user);
     char *body = root == NULL ? NULL : json_dumps(root, JSON_COMPACT), url[HTTP_URL_BYTES];
@@ -111,20 +117,20 @@ static void ask_for_roles(struct etcd_client *client, const char *address)
     free(body);
 }
 
-static void take_roles(struct etcd_login *login, const struct http_reply *reply)
+static void on_roles_reply(struct etcd_login *login, const struct http_reply *reply)
 {
     enum tri is_root = TRI_UNKNOWN;
 
     if (reply->outcome == HTTP_ANSWERED && reply->status == 200)
         is_root = etcd_wire_has_role(reply->body, reply->body_bytes, "root");
     if (is_root == TRI_NO)
-        say_problem(login, REASON_ACCESS_NOT_ROOT, "the agent's etcd user does not have the root role");
+        set_problem(login, REASON_ACCESS_NOT_ROOT, "the agent's etcd user does not have the root role");
     login->is_wanted = is_root == TRI_NO; /* the role may be granted later */
 }
 
 /* A login to another cluster says nothing about permissions in this one. */
-static bool take_token(struct etcd_client *client, const char *address, const struct http_reply *reply,
-                       struct usher_error *err)
+static bool store_token(struct etcd_client *client, const char *address, const struct http_reply *reply,
+                        struct usher_error *err)
 {
     struct etcd_login *login = &client->login;
     struct etcd_header header = {{0}, {0}};
@@ -138,8 +144,8 @@ static bool take_token(struct etcd_client *client, const char *address, const st
     if (!etcd_wire_read_header(reply->body, reply->body_bytes, &header, NULL) ||
         !cluster_id_differs(login->cluster, header.cluster)) {
         memcpy(login->token, token, sizeof token);
-        say_problem(login, REASON_UNKNOWN, "");
-        ask_for_roles(client, address);
+        set_problem(login, REASON_UNKNOWN, "");
+        request_roles(client, address);
     }
     OPENSSL_cleanse(token, sizeof token);
     return true;
@@ -158,31 +164,31 @@ static int64_t work_ms_of(const struct http_reply *reply)
 }
 
 /* The first token wins. Learners reject all logins, and unresponsive members are skipped. */
-static void take_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_login_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     struct etcd_client *client = self;
     struct etcd_login *login = &client->login;
-    char words[PROBLEM_BYTES];
+    char message[PROBLEM_BYTES];
     struct usher_error err = {0};
 
     if (tag == NULL) {
-        take_roles(login, reply);
+        on_roles_reply(login, reply);
         return;
     }
     login->work_ms += work_ms_of(reply);
     if (login->has_new_token)
         return;
-    if (reply->outcome == HTTP_ANSWERED && reply->status == 200 && take_token(client, tag, reply, &err)) {
-        http_batch_end_by(batch, deadline_in_ms(KNOCK_MS)); /* wait only for the roles */
+    if (reply->outcome == HTTP_ANSWERED && reply->status == 200 && store_token(client, tag, reply, &err)) {
+        http_batch_end_by(batch, deadline_in_ms(CONNECT_WAIT_MS)); /* wait only for the roles */
         return;
     }
-    snprintf(words, sizeof words, "%.250s", reply->outcome == HTTP_ANSWERED ? err.text : reply->problem);
+    snprintf(message, sizeof message, "%.250s", reply->outcome == HTTP_ANSWERED ? err.text : reply->problem);
     if (reply->outcome == HTTP_ANSWERED && reply->status != 200) {
-        switch ((int)etcd_wire_read_refusal(reply->body, reply->body_bytes, words, sizeof words)) {
+        switch ((int)etcd_wire_read_refusal(reply->body, reply->body_bytes, message, sizeof message)) {
         case REFUSAL_AUTH_NOT_ENABLED:
             login->next = login->address_count;
             login->is_wanted = false;
-            say_problem(login, REASON_UNKNOWN, "");
+            set_problem(login, REASON_UNKNOWN, "");
             return;
         case REFUSAL_AUTH_FAILED:
             login->next = login->address_count; /* all members have the same users */
@@ -196,11 +202,11 @@ static void take_reply(void *self, struct http_batch *batch, void *tag, const st
             break;
         }
     }
-    say_problem(login, REASON_ACCESS_LOGIN, words);
-    (void)ask_next(client);
+    set_problem(login, REASON_ACCESS_LOGIN, message);
+    (void)try_next_address(client);
 }
 
-static void note_address(struct etcd_login *login, const char *address)
+static void add_address(struct etcd_login *login, const char *address)
 {
     for (size_t i = 0; i < login->address_count; i++)
         if (url_equals(login->addresses[i], address))
@@ -213,27 +219,27 @@ static void note_address(struct etcd_login *login, const char *address)
  * Starts with the member that rejected a token, which may accept only its own. Next come the members that served the
  * last poll, because a learner cannot handle a login and the local etcd may be one.
  */
-static bool begin(struct etcd_client *client, const char *const *addresses, size_t count)
+static bool begin_login(struct etcd_client *client, const char *const *addresses, size_t count)
 {
     struct etcd_login *login = &client->login;
 
     login->address_count = login->next = 0;
     login->has_new_token = false;
     login->work_ms = 0;
-    if (login->refuser[0] != '\0')
-        note_address(login, login->refuser);
-    login->refuser[0] = '\0';
+    if (login->rejected_by[0] != '\0')
+        add_address(login, login->rejected_by);
+    login->rejected_by[0] = '\0';
     for (size_t i = 0; i < client->voter_count; i++)
-        note_address(login, client->voters[i]);
+        add_address(login, client->voters[i]);
     for (size_t i = 0; i < count; i++)
-        note_address(login, addresses[i]);
-    if (!http_batch_begin(client->http, deadline_in_ms(LOGIN_MS), take_reply, client, &login->batch, NULL))
+        add_address(login, addresses[i]);
+    if (!http_batch_begin(client->http, deadline_in_ms(LOGIN_MS), on_login_reply, client, &login->batch, NULL))
         return false;
-    return ask_next(client);
+    return try_next_address(client);
 }
 
 /* Backs off so that logins occupy etcd for at most a tenth of the time. Returns true if there is a new token. */
-static bool end(struct etcd_login *login)
+static bool end_login(struct etcd_login *login)
 {
     int64_t now_ms = monotonic_ms(), pause_ms = login->work_ms * LOGIN_SHARE;
     int64_t least_ms = login->access == REASON_ACCESS_NOT_ROOT ? ROLES_EVERY_MS : LOGIN_EVERY_MS;
@@ -248,27 +254,26 @@ static bool has_user(const struct etcd_client *client)
     return client->settings->tls.user[0] != '\0' || client->settings->remote_tls.user[0] != '\0';
 }
 
-bool etcd_client_authenticate(struct etcd_client *client, const char *const *addresses, size_t count,
-                              int64_t patience_ms)
+bool etcd_client_authenticate(struct etcd_client *client, const char *const *addresses, size_t count, int64_t wait_ms)
 {
     struct etcd_login *login = &client->login;
-    struct deadline until = deadline_in_ms(login->batch == NULL ? patience_ms : 0); /* wait only once for each login */
+    struct deadline until = deadline_in_ms(login->batch == NULL ? wait_ms : 0); /* wait only once for each login */
 
     if (login->batch == NULL) {
         if (!login->is_wanted || !has_user(client) || count == 0 || monotonic_ms() < login->again_at_ms)
             return false;
-        if (!begin(client, addresses, count))
+        if (!begin_login(client, addresses, count))
             until = deadline_in_ms(0);
         if (login->batch == NULL)
             return false;
     }
     do {
-        if (http_batch_step(login->batch, deadline_earlier(until, deadline_in_ms(KNOCK_MS))))
-            return end(login);
+        if (http_batch_step(login->batch, deadline_earlier(until, deadline_in_ms(CONNECT_WAIT_MS))))
+            return end_login(login);
         /* An address that drops packets must not delay the attempt at the next one. */
-        if (!login->has_new_token && monotonic_ms() - login->asked_at_ms >= KNOCK_MS &&
+        if (!login->has_new_token && monotonic_ms() - login->asked_at_ms >= CONNECT_WAIT_MS &&
             http_batch_knocks(login->batch, login->addresses[login->next - 1]))
-            (void)ask_next(client);
+            (void)try_next_address(client);
     } while (!deadline_is_over(until));
     return false;
 }

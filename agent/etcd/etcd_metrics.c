@@ -94,7 +94,7 @@ bool etcd_wire_counts_peers(const char *text, size_t bytes)
 #define ROUND_TRIP "\netcd_network_peer_round_trip_time_seconds"
 
 /* Computes the average from the histogram's sum and count. */
-static bool read_way(const char *text, size_t bytes, const char *id, const char *sum, int64_t *out_ms)
+static bool read_round_trip(const char *text, size_t bytes, const char *id, const char *sum, int64_t *out_ms)
 {
     char count_line[sizeof ROUND_TRIP + ID_TEXT_BYTES + 16], *end = NULL;
     uint64_t count = 0;
@@ -122,7 +122,7 @@ void etcd_wire_read_ways(const char *text, size_t bytes, struct member_ways *out
         snprintf(after_id, sizeof after_id, "%s%s\"} ", start, has_id ? id : "");
         if (has_id && id_from_hex(id, &out->of[out->count].to.value) &&
             find_text(at, (size_t)(end - at), after_id, '\n', sum, sizeof sum) &&
-            read_way(text, bytes, id, sum, &out->of[out->count].round_trip_ms))
+            read_round_trip(text, bytes, id, sum, &out->of[out->count].round_trip_ms))
             out->count++;
         at += sizeof start - 1;
     }

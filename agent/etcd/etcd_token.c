@@ -65,5 +65,5 @@ void etcd_client_token_refused(struct etcd_client *client, const char *address)
     if (held != NULL)
         held->token[0] = '\0';
     client->login.is_wanted = true;
-    snprintf(client->login.refuser, sizeof client->login.refuser, "%s", address);
+    snprintf(client->login.rejected_by, sizeof client->login.rejected_by, "%s", address);
 }

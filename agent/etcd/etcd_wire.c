@@ -182,11 +182,11 @@ bool etcd_wire_is_proxys_list(const char *text, size_t bytes)
 {
     json_t *root = load(text, bytes, NULL);
     const json_t *first = json_array_get(json_object_get(root, "members"), 0);
-    bool is_proxys = json_is_array(json_object_get(first, "clientURLs")) && json_object_get(first, "ID") == NULL &&
-                     json_object_get(first, "peerURLs") == NULL;
+    bool is_proxy = json_is_array(json_object_get(first, "clientURLs")) && json_object_get(first, "ID") == NULL &&
+                    json_object_get(first, "peerURLs") == NULL;
 
     json_decref(root);
-    return is_proxys;
+    return is_proxy;
 }
 
 static void add_alarm(struct alarm_members *alarms, struct member_id member)
@@ -358,7 +358,7 @@ static bool read_sample(const char *line, double *out)
 }
 
 /* Parses one sample line: NAME{...} VALUE. Returns false if it is the target's connection gauge and is invalid. */
-static bool read_gauge_line(const char *line, const char *remote, const char *from, struct gauge_reading *out)
+static bool read_peer_metric_line(const char *line, const char *remote, const char *from, struct gauge_reading *out)
 {
     double value = 0;
 
@@ -392,7 +392,7 @@ void etcd_wire_read_gauges(const char *text, size_t bytes, struct member_id targ
             line[length] = '\0';
             is_etcd |= strncmp(line, "etcd_server_has_leader", 22) == 0;
             out->is_from_leader |= strcmp(line, "etcd_server_is_leader 1") == 0;
-            is_clear &= read_gauge_line(line, remote, from, out);
+            is_clear &= read_peer_metric_line(line, remote, from, out);
         } else if (strncmp(text, "etcd_network_active_peers{", 26) == 0) {
             is_clear = false; /* the overlong line may be the target's */
         }

@@ -5,10 +5,10 @@
 #include "usher/etcd/etcd_wire.h"
 #include "usher/etcd/snapshot_stream.h"
 
-enum { LOGIN_MS = 10 * 1000, TURN_MS = 200 };
+enum { LOGIN_MS = 10 * 1000, STEP_MS = 200 };
 
 /* Logs in again if etcd rejected the token, and so did not execute the call. Returns true for a new token. */
-static bool may_ask_again(struct etcd_client *client, const char *address, enum etcd_refusal refusal)
+static bool renew_rejected_token(struct etcd_client *client, const char *address, enum etcd_refusal refusal)
 {
     if (refusal != REFUSAL_BAD_TOKEN && refusal != REFUSAL_USER_EMPTY)
         return false;
@@ -18,104 +18,106 @@ static bool may_ask_again(struct etcd_client *client, const char *address, enum 
 }
 
 /* --- snapshot --- */
-struct reading {
+struct download {
     struct snapshot_stream stream;
-    int64_t heard_at_ms;
+    int64_t received_at_ms;
     bool is_done;
     enum etcd_refusal refusal;
     struct usher_error *err;
-    bool has_told; /* err is already set */
+    bool has_error; /* err is already set */
 };
 
 static bool take_piece(void *tag, const char *piece, size_t bytes)
 {
-    struct reading *reading = tag;
+    struct download *download = tag;
 
-    if (reading->has_told)
+    if (download->has_error)
         return false; /* already aborted */
-    reading->has_told = !snapshot_stream_add(&reading->stream, piece, bytes, reading->err);
-    reading->heard_at_ms = monotonic_ms(); /* after the write, because nothing can be received during it */
-    return !reading->has_told;
+    download->has_error = !snapshot_stream_add(&download->stream, piece, bytes, download->err);
+    download->received_at_ms = monotonic_ms(); /* after the write, because nothing can be received during it */
+    return !download->has_error;
 }
 
-static void take_end(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_snapshot_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    struct reading *reading = tag;
-    char words[PROBLEM_BYTES];
+    struct download *download = tag;
+    char message[PROBLEM_BYTES];
 
     (void)self;
     (void)batch;
     if (reply->outcome == HTTP_ANSWERED && reply->status == 200) {
-        reading->is_done = snapshot_stream_end(&reading->stream, reading->err);
+        download->is_done = snapshot_stream_end(&download->stream, download->err);
     } else if (reply->outcome == HTTP_ANSWERED) {
-        reading->refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, words, sizeof words);
-        usher_error_set(reading->err, "etcd rejected the snapshot request: %s", words);
-    } else if (!reading->has_told) {
-        usher_error_set(reading->err, "the snapshot stream was interrupted after %llu bytes: %s",
-                        (unsigned long long)reading->stream.sum.bytes, reply->problem);
+        download->refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, message, sizeof message);
+        usher_error_set(download->err, "etcd rejected the snapshot request: %s", message);
+    } else if (!download->has_error) {
+        usher_error_set(download->err, "the snapshot stream was interrupted after %llu bytes: %s",
+                        (unsigned long long)download->stream.sum.bytes, reply->problem);
     }
 }
 
 /* Runs the transfer until it ends or hits one of the limits. */
-static void run(struct http_batch *batch, struct reading *reading, const struct snapshot_limits *limits)
+static void run(struct http_batch *batch, struct download *download, const struct snapshot_limits *limits)
 {
-    while (!http_batch_step(batch, deadline_in_ms(TURN_MS))) {
-        unsigned long long bytes = reading->stream.sum.bytes;
-        if (monotonic_ms() - reading->heard_at_ms >= limits->silence_ms)
-            usher_error_set(reading->err, "the snapshot stream stalled: etcd sent nothing for %lld s, after %llu bytes",
+    while (!http_batch_step(batch, deadline_in_ms(STEP_MS))) {
+        unsigned long long bytes = download->stream.sum.bytes;
+        if (monotonic_ms() - download->received_at_ms >= limits->silence_ms)
+            usher_error_set(download->err,
+                            "the snapshot stream stalled: etcd sent nothing for %lld s, after %llu bytes",
                             (long long)limits->silence_ms / 1000, bytes);
         else if (limits->is_over != NULL && limits->is_over(limits->self))
-            usher_error_set(reading->err, "the snapshot was canceled after %llu bytes", bytes);
+            usher_error_set(download->err, "the snapshot was canceled after %llu bytes", bytes);
         else
             continue;
-        reading->has_told = true;
+        download->has_error = true;
         http_batch_end_by(batch, deadline_in_ms(0));
     }
 }
 
-static bool read_by(struct etcd_client *client, const char *address, bool is_grpc, struct reading *reading,
+static bool read_by(struct etcd_client *client, const char *address, bool is_grpc, struct download *download,
                     const struct snapshot_limits *limits)
 {
     struct http_batch *batch;
     struct http_request request;
     char url[HTTP_URL_BYTES];
 
-    if (!http_batch_begin(client->http, limits->deadline, take_end, NULL, &batch, reading->err))
+    if (!http_batch_begin(client->http, limits->deadline, on_snapshot_reply, NULL, &batch, download->err))
         return false;
     request = etcd_client_request(client, address, "/v3/maintenance/snapshot", "{}", url);
     request.take_piece = take_piece;
-    request.tag = reading;
+    request.tag = download;
     request.is_grpc_first = is_grpc;
-    reading->heard_at_ms = monotonic_ms();
+    download->received_at_ms = monotonic_ms();
     http_batch_add(batch, &request);
-    run(batch, reading, limits);
-    return reading->is_done;
+    run(batch, download, limits);
+    return download->is_done;
 }
 
 /*
  * Tries gRPC first, because JSON costs the member five times as much. Falls back to JSON if no data has arrived, as
  * when a proxy does not support gRPC.
  */
-static bool read_once(struct etcd_client *client, const char *address, struct reading *reading,
+static bool read_once(struct etcd_client *client, const char *address, struct download *download,
                       const struct snapshot_limits *limits)
 {
-    reading->refusal = REFUSAL_UNKNOWN;
-    return read_by(client, address, true, reading, limits) ||
-           (reading->refusal == REFUSAL_UNKNOWN && !reading->has_told && reading->stream.sum.bytes == 0 &&
-            read_by(client, address, false, reading, limits));
+    download->refusal = REFUSAL_UNKNOWN;
+    return read_by(client, address, true, download, limits) ||
+           (download->refusal == REFUSAL_UNKNOWN && !download->has_error && download->stream.sum.bytes == 0 &&
+            read_by(client, address, false, download, limits));
 }
 
 bool etcd_client_snapshot(struct etcd_client *client, const char *address, const struct snapshot_taker *taker,
                           const struct snapshot_limits *limits, struct usher_error *err)
 {
-    struct reading reading = {.err = err};
-    bool is_done = snapshot_stream_init(&reading.stream, taker, err);
+    struct download download = {.err = err};
+    bool is_done = snapshot_stream_init(&download.stream, taker, err);
 
     (void)etcd_client_authenticate(client, &address, 1, LOGIN_MS);
     if (is_done)
-        is_done = read_once(client, address, &reading, limits) ||
-                  (may_ask_again(client, address, reading.refusal) && read_once(client, address, &reading, limits));
-    snapshot_stream_done(&reading.stream);
+        is_done =
+            read_once(client, address, &download, limits) ||
+            (renew_rejected_token(client, address, download.refusal) && read_once(client, address, &download, limits));
+    snapshot_stream_done(&download.stream);
     return is_done;
 }
 
@@ -125,10 +127,10 @@ struct hashing {
     enum etcd_refusal refusal;
 };
 
-static void take_hash(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_hash_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     struct hashing *hashing = self;
-    char words[PROBLEM_BYTES];
+    char message[PROBLEM_BYTES];
 
     (void)batch;
     (void)tag;
@@ -139,7 +141,7 @@ static void take_hash(void *self, struct http_batch *batch, void *tag, const str
             hashing->out->answer = KEYS_UNKNOWN;
         return;
     }
-    hashing->refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, words, sizeof words);
+    hashing->refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, message, sizeof message);
     if (hashing->refusal == REFUSAL_NO_REVISION)
         hashing->out->answer = KEYS_NO_REVISION;
     else if (reply->status == 404 &&
@@ -155,7 +157,7 @@ static void hash_once(struct etcd_client *client, const char *address, const cha
     char url[HTTP_URL_BYTES];
 
     hashing->refusal = REFUSAL_UNKNOWN;
-    if (!http_batch_begin(client->http, deadline, take_hash, hashing, &batch, NULL))
+    if (!http_batch_begin(client->http, deadline, on_hash_reply, hashing, &batch, NULL))
         return;
     request = etcd_client_request(client, address, "/v3/maintenance/hashkv", body, url);
     http_batch_add(batch, &request);
@@ -172,6 +174,6 @@ void etcd_client_hash_keys(struct etcd_client *client, const char *address, uint
     snprintf(body, sizeof body, "{\"revision\":\"%llu\"}", (unsigned long long)revision);
     (void)etcd_client_authenticate(client, &address, 1, LOGIN_MS);
     hash_once(client, address, body, deadline, &hashing);
-    if (may_ask_again(client, address, hashing.refusal))
+    if (renew_rejected_token(client, address, hashing.refusal))
         hash_once(client, address, body, deadline, &hashing);
 }

@@ -26,7 +26,7 @@ static void add_address(struct url_place *place, const char *host, const char *p
 }
 
 /* The resolver also accepts IP addresses, and returns them in a canonical form that can be compared. */
-static struct resolve_job *begin(const char *url)
+static struct resolve_job *start_lookup(const char *url)
 {
     const char *host = strstr(url, "://"), *colon;
     char text[URL_BYTES];
@@ -47,7 +47,7 @@ static struct resolve_job *begin(const char *url)
     return length > 0 && (size_t)length < sizeof text ? resolve_start(text, false) : NULL;
 }
 
-static void take(const struct resolved *resolved, struct url_place *place)
+static void add_addresses(const struct resolved *resolved, struct url_place *place)
 {
     for (size_t i = 0; i < resolved->count; i++) {
         char host[NI_MAXHOST];
@@ -67,23 +67,23 @@ void etcd_places(const char *const *urls, size_t count, struct deadline deadline
     if (count > REACH_URLS_MAX)
         count = REACH_URLS_MAX;
     for (size_t i = 0; i < count; i++)
-        jobs[i] = begin(urls[i]);
+        jobs[i] = start_lookup(urls[i]);
     for (size_t i = 0; i < count; i++) {
         struct resolved resolved;
         if (jobs[i] != NULL && resolve_finish(jobs[i], deadline, &resolved, NULL) == RESOLVE_FOUND)
-            take(&resolved, &out_places[i]);
+            add_addresses(&resolved, &out_places[i]);
     }
 }
 
-struct acquaintance {
+struct search {
     const struct member_list *list;
     bool is_known;
 };
 
 /* Here etcd writes IDs as 64-bit JSON numbers. The parser keeps the top 53 bits, which is enough to match them. */
-static void take_members(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_members_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    struct acquaintance *acquaintance = self;
+    struct search *search = self;
     json_t *members, *member;
     size_t i;
 
@@ -94,8 +94,8 @@ static void take_members(void *self, struct http_batch *batch, void *tag, const 
     json_array_foreach(members, i, member)
     {
         double id = json_real_value(json_object_get(member, "id"));
-        for (size_t k = 0; id > 0 && k < acquaintance->list->count; k++)
-            acquaintance->is_known |= id == (double)acquaintance->list->members[k].id.value;
+        for (size_t k = 0; id > 0 && k < search->list->count; k++)
+            search->is_known |= id == (double)search->list->members[k].id.value;
     }
     json_decref(members);
 }
@@ -103,7 +103,7 @@ static void take_members(void *self, struct http_batch *batch, void *tag, const 
 bool etcd_knows_members(struct etcd_client *client, const char *peer_url, const struct member_list *list,
                         struct deadline deadline)
 {
-    struct acquaintance acquaintance = {.list = list};
+    struct search search = {.list = list};
     char url[HTTP_URL_BYTES];
     size_t length = strlen(peer_url);
     struct http_request request = {.url = url, .tls = etcd_client_tls(client, peer_url), .max_body_bytes = REPLY_BYTES};
@@ -112,9 +112,9 @@ bool etcd_knows_members(struct etcd_client *client, const char *peer_url, const 
     if (length > 0 && peer_url[length - 1] == '/')
         length--;
     snprintf(url, sizeof url, "%.*s/members", (int)length, peer_url);
-    if (!http_batch_begin(client->http, deadline, take_members, &acquaintance, &batch, NULL))
+    if (!http_batch_begin(client->http, deadline, on_members_reply, &search, &batch, NULL))
         return false;
     http_batch_add(batch, &request);
     http_batch_run(batch, false);
-    return acquaintance.is_known;
+    return search.is_known;
 }

@@ -13,7 +13,7 @@ static bool take_piece(void *tag, const char *piece, size_t bytes)
                                    : bounded_text_add(&out->text, piece, bytes);
 }
 
-static void take(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     struct plain_answer *out = tag;
 
@@ -30,8 +30,8 @@ static void take(void *self, struct http_batch *batch, void *tag, const struct h
 }
 
 /* `basic_or_null` is for the v2 API, which has its own users and no tokens. */
-static void ask_once(struct etcd_client *client, const char *address, const char *path, const char *body,
-                     const char *basic_or_null, struct deadline deadline, struct plain_answer *out)
+static void send_once(struct etcd_client *client, const char *address, const char *path, const char *body,
+                      const char *basic_or_null, struct deadline deadline, struct plain_answer *out)
 {
     char url[HTTP_URL_BYTES];
     struct http_request request;
@@ -39,7 +39,7 @@ static void ask_once(struct etcd_client *client, const char *address, const char
 
     out->status = 0;
     bounded_text_reset(&out->text);
-    if (!http_batch_begin(client->http, deadline, take, NULL, &batch, NULL))
+    if (!http_batch_begin(client->http, deadline, on_reply, NULL, &batch, NULL))
         return;
     request = etcd_client_request(client, address, path, body, url);
     request.max_body_bytes = ANSWER_BYTES;
@@ -52,14 +52,14 @@ static void ask_once(struct etcd_client *client, const char *address, const char
 }
 
 /* Logs in again if etcd rejected the token, and so did not execute the call. Returns true for a new token. */
-static bool may_ask_again(struct etcd_client *client, const char *address, const struct plain_answer *answer)
+static bool renew_rejected_token(struct etcd_client *client, const char *address, const struct plain_answer *answer)
 {
-    char words[PROBLEM_BYTES];
+    char message[PROBLEM_BYTES];
     enum etcd_refusal refusal;
 
     if (answer->status == 0 || answer->status == 200)
         return false;
-    refusal = etcd_wire_read_refusal(bounded_text_c(&answer->text), answer->text.length_bytes, words, sizeof words);
+    refusal = etcd_wire_read_refusal(bounded_text_c(&answer->text), answer->text.length_bytes, message, sizeof message);
     if (refusal != REFUSAL_BAD_TOKEN && refusal != REFUSAL_USER_EMPTY)
         return false;
     etcd_client_token_refused(client, address);
@@ -67,16 +67,16 @@ static bool may_ask_again(struct etcd_client *client, const char *address, const
 }
 
 /* The user may exist only in v3. The v2 API then rejects it even for keys that anonymous clients may read. */
-static void ask_v2(struct etcd_client *client, const char *address, const char *path, struct deadline deadline,
-                   struct plain_answer *out)
+static void send_v2(struct etcd_client *client, const char *address, const char *path, struct deadline deadline,
+                    struct plain_answer *out)
 {
     char basic[BASIC_BYTES];
     bool has_user = etcd_client_basic(client, address, basic);
 
-    ask_once(client, address, path, NULL, has_user ? basic : NULL, deadline, out);
+    send_once(client, address, path, NULL, has_user ? basic : NULL, deadline, out);
     OPENSSL_cleanse(basic, sizeof basic);
     if (has_user && out->status == UNAUTHORIZED)
-        ask_once(client, address, path, NULL, NULL, deadline, out);
+        send_once(client, address, path, NULL, NULL, deadline, out);
 }
 
 void etcd_client_ask(struct etcd_client *client, const char *address, const char *path, const char *body,
@@ -84,11 +84,11 @@ void etcd_client_ask(struct etcd_client *client, const char *address, const char
 {
     bounded_text_init(&out->text, ANSWER_BYTES);
     if (body == NULL) {
-        ask_v2(client, address, path, deadline, out);
+        send_v2(client, address, path, deadline, out);
         return;
     }
     (void)etcd_client_authenticate(client, &address, 1, LOGIN_MS);
-    ask_once(client, address, path, body, NULL, deadline, out);
-    if (may_ask_again(client, address, out))
-        ask_once(client, address, path, body, NULL, deadline, out);
+    send_once(client, address, path, body, NULL, deadline, out);
+    if (renew_rejected_token(client, address, out))
+        send_once(client, address, path, body, NULL, deadline, out);
 }

@@ -7,17 +7,17 @@
 
 #include "usher/etcd/etcd_client.h"
 
-enum question { ASK_STATUS = 0, ASK_RANGE, ASK_LIST, ASK_OTHER_SCHEME, QUESTIONS };
+enum request_type { ASK_STATUS = 0, ASK_RANGE, ASK_LIST, ASK_OTHER_SCHEME, REQUEST_TYPES };
 
-struct look;
+struct poll_state;
 
 struct probe {
-    struct look *look;
+    struct poll_state *poll;
     struct endpoint_view *endpoint;
     struct member_id range_from;   /* the member that must also return the list */
     bool was_accepted, is_settled; /* settled: the endpoint's state is final */
     bool was_silent;               /* copied from the request */
-    bool lists_by_quorum;          /* if so, the range request is skipped */
+    bool has_linearizable_list;    /* if so, the range request is skipped */
     bool was_asked_without_token;  /* a login may complete before the reply arrives */
     bool has_status_reply;         /* including an error reply */
     enum reason access;            /* why a request was denied, even if others succeeded */
@@ -26,26 +26,26 @@ struct probe {
 /* Identifies the probe and the request type of a reply. */
 struct tag {
     struct probe *probe;
-    enum question question;
+    enum request_type request_type;
 };
 
-struct look {
+struct poll_state {
     struct etcd_client *client;
     const struct look_request *request;
     struct cluster_view *view;
     struct deadline deadline;
     int64_t began_ms;
-    bool has_list, ended_early, token_was_refused;
-    struct deadline others_by; /* set by the first linearizable read; the local etcd may take longer */
+    bool has_list, ended_early, token_was_rejected;
+    struct deadline others_deadline; /* set by the first linearizable read; the local etcd may take longer */
     struct probe probes[ENDPOINTS_MAX];
-    struct tag tags[ENDPOINTS_MAX][QUESTIONS];
+    struct tag tags[ENDPOINTS_MAX][REQUEST_TYPES];
 };
 
-void look_ask(struct look *look, struct http_batch *batch, struct probe *probe, enum question question);
+void poll_send(struct poll_state *poll, struct http_batch *batch, struct probe *probe, enum request_type request_type);
 /* Sets the endpoint's final state. Only the first call has an effect. `problem` may be NULL. */
-void look_settle(struct probe *probe, enum endpoint_state state, const char *problem);
-void look_note_status(struct endpoint_view *endpoint, const struct etcd_status *status);
+void poll_settle(struct probe *probe, enum endpoint_state state, const char *problem);
+void poll_record_status(struct endpoint_view *endpoint, const struct etcd_status *status);
 /* Handles each reply of the batch, and requests the member list after a successful range request. */
-void look_take_reply(void *self, struct http_batch *batch, void *tag_pointer, const struct http_reply *reply);
+void poll_on_reply(void *self, struct http_batch *batch, void *tag_pointer, const struct http_reply *reply);
 
 #endif

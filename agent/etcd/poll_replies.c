@@ -7,7 +7,7 @@
 #include "usher/etcd/etcd_wire.h"
 
 /* base64("etcd-usher/barrier"). The key need not exist, and count_only keeps the response empty. */
-#define BARRIER_BODY "{\"key\":\"ZXRjZC11c2hlci9iYXJyaWVy\",\"count_only\":true}"
+#define RANGE_BODY "{\"key\":\"ZXRjZC11c2hlci9iYXJyaWVy\",\"count_only\":true}"
 
 static bool was_silent(const struct etcd_client *client, const char *address)
 {
@@ -23,76 +23,77 @@ static bool was_silent(const struct etcd_client *client, const char *address)
  * no longer needed. One that has not even accepted a connection while another responded twice is distant or drops
  * packets, and gets KNOCK_CHANCE_MS. One that was also unresponsive in the previous poll gets no time.
  */
-static int64_t chance_for_others_ms(const struct look *look, const struct http_batch *batch)
+static int64_t grace_for_others_ms(const struct poll_state *poll, const struct http_batch *batch)
 {
-    int64_t now_ms = monotonic_ms(), took_ms = now_ms - look->began_ms, chance_ms = 1;
-    bool silence_is_kept = now_ms - look->client->silent_at_ms <= SILENCE_KEPT_MS;
+    int64_t now_ms = monotonic_ms(), took_ms = now_ms - poll->began_ms, grace_ms = 1;
+    bool last_poll_is_recent = now_ms - poll->client->silent_at_ms <= SILENCE_KEPT_MS;
 
-    if (look->request->others_get_ms > took_ms)
-        return look->request->others_get_ms;
-    for (size_t i = 0; i < look->view->endpoint_count; i++) {
-        const struct endpoint_view *endpoint = &look->view->endpoints[i];
-        bool knocks =
-            http_batch_knocks(batch, &look->tags[i][ASK_STATUS]) || http_batch_knocks(batch, &look->tags[i][ASK_RANGE]);
-        if (look->probes[i].is_settled || (silence_is_kept && was_silent(look->client, endpoint->address)))
+    if (poll->request->others_get_ms > took_ms)
+        return poll->request->others_get_ms;
+    for (size_t i = 0; i < poll->view->endpoint_count; i++) {
+        const struct endpoint_view *endpoint = &poll->view->endpoints[i];
+        bool is_connecting =
+            http_batch_knocks(batch, &poll->tags[i][ASK_STATUS]) || http_batch_knocks(batch, &poll->tags[i][ASK_RANGE]);
+        if (poll->probes[i].is_settled || (last_poll_is_recent && was_silent(poll->client, endpoint->address)))
             continue;
-        if (!knocks && !member_id_is_known(endpoint->member))
+        if (!is_connecting && !member_id_is_known(endpoint->member))
             return took_ms > FAIR_CHANCE_MS ? took_ms : FAIR_CHANCE_MS;
-        if (chance_ms < FAIR_CHANCE_MS)
-            chance_ms = knocks ? KNOCK_CHANCE_MS : FAIR_CHANCE_MS;
+        if (grace_ms < FAIR_CHANCE_MS)
+            grace_ms = is_connecting ? KNOCK_CHANCE_MS : FAIR_CHANCE_MS;
     }
-    return chance_ms;
+    return grace_ms;
 }
 
 /* Also waits for the local status, which may arrive after a MemberList that no range request preceded. */
-static bool waits_for_own(const struct look *look)
+static bool waits_for_own(const struct poll_state *poll)
 {
-    const struct probe *own = &look->probes[0];
+    const struct probe *own = &poll->probes[0];
 
-    return look->request->includes_own && (!own->is_settled || (own->lists_by_quorum && !own->has_status_reply));
+    return poll->request->includes_own && (!own->is_settled || (own->has_linearizable_list && !own->has_status_reply));
 }
 
 /* Ends the poll early, because one linearizable read is enough for this request. */
-static void end_soon(struct look *look, struct http_batch *batch)
+static void end_soon(struct poll_state *poll, struct http_batch *batch)
 {
-    look->ended_early = true;
-    look->others_by = deadline_in_ms(chance_for_others_ms(look, batch));
-    http_batch_end_by(batch, waits_for_own(look) ? deadline_in_ms(OWN_CHANCE_MS) : look->others_by);
+    poll->ended_early = true;
+    poll->others_deadline = deadline_in_ms(grace_for_others_ms(poll, batch));
+    http_batch_end_by(batch, waits_for_own(poll) ? deadline_in_ms(OWN_CHANCE_MS) : poll->others_deadline);
 }
 
 /*
  * Ends the poll early if only endpoints that were already unresponsive remain. Otherwise a dead machine would cost the
  * full timeout in every poll.
  */
-static void end_without_silent(struct look *look, struct http_batch *batch)
+static void end_without_unresponsive(struct poll_state *poll, struct http_batch *batch)
 {
-    int64_t took_ms = monotonic_ms() - look->began_ms;
+    int64_t took_ms = monotonic_ms() - poll->began_ms;
     bool waits = false;
 
-    if (!look->has_list || look->ended_early)
+    if (!poll->has_list || poll->ended_early)
         return;
-    for (size_t i = 0; i < look->view->endpoint_count; i++) {
-        if (!look->probes[i].is_settled && !look->probes[i].was_silent)
+    for (size_t i = 0; i < poll->view->endpoint_count; i++) {
+        if (!poll->probes[i].is_settled && !poll->probes[i].was_silent)
             return;
-        waits |= !look->probes[i].is_settled;
+        waits |= !poll->probes[i].is_settled;
     }
     if (!waits)
         return;
-    look->ended_early = true;
+    poll->ended_early = true;
     http_batch_end_by(batch, deadline_in_ms(took_ms > FAIR_CHANCE_MS ? took_ms : FAIR_CHANCE_MS));
 }
 
-void look_ask(struct look *look, struct http_batch *batch, struct probe *probe, enum question question)
+void poll_send(struct poll_state *poll, struct http_batch *batch, struct probe *probe, enum request_type request_type)
 {
-    static const char *const paths[QUESTIONS] = {"/v3/maintenance/status", "/v3/kv/range", "/v3/cluster/member/list"};
-    static const char *const bodies[QUESTIONS] = {"{}", BARRIER_BODY, "{\"linearizable\":true}"};
-    struct tag *tag = &look->tags[probe - look->probes][question];
+    static const char *const paths[REQUEST_TYPES] = {"/v3/maintenance/status", "/v3/kv/range",
+                                                     "/v3/cluster/member/list"};
+    static const char *const bodies[REQUEST_TYPES] = {"{}", RANGE_BODY, "{\"linearizable\":true}"};
+    struct tag *tag = &poll->tags[probe - poll->probes][request_type];
     char url[HTTP_URL_BYTES];
     struct http_request request =
-        etcd_client_request(look->client, probe->endpoint->address, paths[question], bodies[question], url);
+        etcd_client_request(poll->client, probe->endpoint->address, paths[request_type], bodies[request_type], url);
 
     probe->was_asked_without_token |= request.authorization[0] == '\0';
-    *tag = (struct tag){probe, question};
+    *tag = (struct tag){probe, request_type};
     request.tag = tag;
     http_batch_add(batch, &request);
 }
@@ -101,10 +102,10 @@ void look_ask(struct look *look, struct http_batch *batch, struct probe *probe, 
  * Tries https instead of http, or the reverse: a connection that closes without a response may be a scheme mismatch.
  * The request carries no credentials.
  */
-static void ask_other_scheme(struct http_batch *batch, struct probe *probe)
+static void try_other_scheme(struct http_batch *batch, struct probe *probe)
 {
-    struct look *look = probe->look;
-    struct tag *tag = &look->tags[probe - look->probes][ASK_OTHER_SCHEME];
+    struct poll_state *poll = probe->poll;
+    struct tag *tag = &poll->tags[probe - poll->probes][ASK_OTHER_SCHEME];
     const char *address = probe->endpoint->address, *rest = strstr(address, "://");
     bool has_tls = strncmp(address, "https", 5) == 0;
     char other[URL_BYTES], url[HTTP_URL_BYTES];
@@ -113,7 +114,7 @@ static void ask_other_scheme(struct http_batch *batch, struct probe *probe)
     if (rest == NULL)
         return;
     snprintf(other, sizeof other, "%s%.*s", has_tls ? "http" : "https", URL_BYTES - 6, rest);
-    request = etcd_client_request(look->client, other, "/version", NULL, url);
+    request = etcd_client_request(poll->client, other, "/version", NULL, url);
     *tag = (struct tag){probe, ASK_OTHER_SCHEME};
     request.authorization = NULL;
     request.tag = tag;
@@ -124,7 +125,7 @@ static void ask_other_scheme(struct http_batch *batch, struct probe *probe)
  * A certificate that either side rejects proves TLS, as a response does. Over plain HTTP only a 200 counts, because
  * many TLS ports return a plain-text error.
  */
-static void take_other_scheme(struct probe *probe, const struct http_reply *reply)
+static void on_other_scheme_reply(struct probe *probe, const struct http_reply *reply)
 {
     bool has_answered = reply->outcome == HTTP_ANSWERED;
 
@@ -138,7 +139,7 @@ static void take_other_scheme(struct probe *probe, const struct http_reply *repl
         probe->endpoint->state = ENDPOINT_REFUSES;
 }
 
-void look_settle(struct probe *probe, enum endpoint_state state, const char *problem)
+void poll_settle(struct probe *probe, enum endpoint_state state, const char *problem)
 {
     struct endpoint_view *endpoint = probe->endpoint;
 
@@ -151,13 +152,13 @@ void look_settle(struct probe *probe, enum endpoint_state state, const char *pro
 }
 
 /* Adds the login error, because "user name is empty" does not show that the password is wrong. */
-static void refuse(struct probe *probe, const char *message)
+static void settle_as_refusing(struct probe *probe, const char *message)
 {
-    const struct etcd_login *login = &probe->look->client->login;
+    const struct etcd_login *login = &probe->poll->client->login;
     char text[PROBLEM_BYTES];
 
     snprintf(text, sizeof text, "%.100s (no auth token: %.120s)", message, login->problem);
-    look_settle(probe, ENDPOINT_REFUSES,
+    poll_settle(probe, ENDPOINT_REFUSES,
                 probe->access == REASON_ACCESS_LOGIN && login->problem[0] != '\0' ? text : message);
 }
 
@@ -165,7 +166,7 @@ static void refuse(struct probe *probe, const char *message)
 static enum etcd_refusal read_refusal(struct probe *probe, const struct http_reply *reply, char message[PROBLEM_BYTES])
 {
     enum etcd_refusal refusal = etcd_wire_read_refusal(reply->body, reply->body_bytes, message, PROBLEM_BYTES);
-    enum reason access = access_of_refusal(refusal, etcd_client_has_user(probe->look->client, probe->endpoint->address),
+    enum reason access = access_of_refusal(refusal, etcd_client_has_user(probe->poll->client, probe->endpoint->address),
                                            !probe->was_asked_without_token);
 
     if (access == REASON_UNKNOWN)
@@ -173,13 +174,13 @@ static enum etcd_refusal read_refusal(struct probe *probe, const struct http_rep
     if (access != REASON_UNKNOWN)
         probe->access = access;
     if (access == REASON_ACCESS_LOGIN) {
-        probe->look->token_was_refused = true;
-        etcd_client_token_refused(probe->look->client, probe->endpoint->address);
+        probe->poll->token_was_rejected = true;
+        etcd_client_token_refused(probe->poll->client, probe->endpoint->address);
     }
     return refusal;
 }
 
-void look_note_status(struct endpoint_view *endpoint, const struct etcd_status *status)
+void poll_record_status(struct endpoint_view *endpoint, const struct etcd_status *status)
 {
     endpoint->cluster = status->cluster;
     endpoint->member = status->member;
@@ -199,7 +200,7 @@ void look_note_status(struct endpoint_view *endpoint, const struct etcd_status *
     memcpy(endpoint->downgrade_to, status->downgrade_to, sizeof endpoint->downgrade_to);
 }
 
-static void take_status(struct probe *probe, const struct http_reply *reply)
+static void on_status_reply(struct probe *probe, const struct http_reply *reply)
 {
     struct etcd_status status;
     char message[PROBLEM_BYTES];
@@ -207,88 +208,88 @@ static void take_status(struct probe *probe, const struct http_reply *reply)
     if (reply->status != 200)
         (void)read_refusal(probe, reply, message);
     else if (etcd_wire_read_status(reply->body, reply->body_bytes, &status, NULL))
-        look_note_status(probe->endpoint, &status);
+        poll_record_status(probe->endpoint, &status);
 }
 
 /*
  * Classifies a failed linearizable read: learner, no quorum, or unusable. Returns true if the member list should be
  * requested anyway.
  */
-static bool judge_refusal(struct probe *probe, const struct http_reply *reply)
+static bool classify_read_error(struct probe *probe, const struct http_reply *reply)
 {
     char message[PROBLEM_BYTES];
     enum etcd_refusal refusal = read_refusal(probe, reply, message);
 
     probe->endpoint->has_quorum = access_shows_quorum(refusal);
     if (refusal == REFUSAL_BAD_TOKEN)
-        etcd_client_voter_refused(probe->look->client, probe->endpoint->address);
+        etcd_client_voter_refused(probe->poll->client, probe->endpoint->address);
     switch ((int)refusal) {
     case REFUSAL_PERMISSION_DENIED: /* the read passed the quorum, so the member is healthy */
     case REFUSAL_USER_EMPTY:
         return true;
     case REFUSAL_NOT_FOR_LEARNER:
         probe->endpoint->is_learner = true;
-        look_settle(probe, ENDPOINT_LEARNER, NULL);
+        poll_settle(probe, ENDPOINT_LEARNER, NULL);
         return false;
     case REFUSAL_NO_LEADER:
     case REFUSAL_LEADER_CHANGED:
     case REFUSAL_TIMED_OUT:
     case REFUSAL_STOPPED:
-        look_settle(probe, ENDPOINT_NO_QUORUM, message);
+        poll_settle(probe, ENDPOINT_NO_QUORUM, message);
         return false;
     default:
-        refuse(probe, message);
+        settle_as_refusing(probe, message);
         return false;
     }
 }
 
 /* Records that a linearizable read succeeded: the endpoint has a quorum, and accepted the token. */
-static void note_quorum(struct probe *probe)
+static void record_quorum(struct probe *probe)
 {
     probe->endpoint->has_quorum = true;
-    etcd_client_token_taken(probe->look->client, probe->endpoint->address);
+    etcd_client_token_taken(probe->poll->client, probe->endpoint->address);
 }
 
-static void take_refused_list(struct probe *probe, const struct http_reply *reply)
+static void on_list_error(struct probe *probe, const struct http_reply *reply)
 {
     char message[PROBLEM_BYTES];
 
-    if (probe->lists_by_quorum && !judge_refusal(probe, reply))
+    if (probe->has_linearizable_list && !classify_read_error(probe, reply))
         return;
     (void)read_refusal(probe, reply, message);
-    refuse(probe, message);
+    settle_as_refusing(probe, message);
 }
 
-static void take_list(struct probe *probe, struct http_batch *batch, const struct http_reply *reply)
+static void on_list_reply(struct probe *probe, struct http_batch *batch, const struct http_reply *reply)
 {
-    struct look *look = probe->look;
-    struct member_list *list = look->has_list ? NULL : &look->view->list;
+    struct poll_state *poll = probe->poll;
+    struct member_list *list = poll->has_list ? NULL : &poll->view->list;
     struct etcd_header header = {{0}, {0}};
     struct usher_error err = {0};
 
     if (reply->status != 200) {
-        take_refused_list(probe, reply);
+        on_list_error(probe, reply);
     } else if (!etcd_wire_read_list(reply->body, reply->body_bytes, &header, list, &err)) {
         if (etcd_wire_is_proxys_list(reply->body, reply->body_bytes))
             probe->access = REASON_ACCESS_PROXY;
-        look_settle(probe, ENDPOINT_REFUSES,
+        poll_settle(probe, ENDPOINT_REFUSES,
                     probe->access == REASON_ACCESS_PROXY ? reason_sentence(REASON_ACCESS_PROXY) : err.text);
     } else if (member_id_is_known(probe->range_from) && !member_id_equals(probe->range_from, header.member)) {
-        look_settle(probe, ENDPOINT_REFUSES,
+        poll_settle(probe, ENDPOINT_REFUSES,
                     "different members respond at this address (a load balancer?), so the member list cannot be read "
                     "consistently");
     } else {
         probe->endpoint->cluster = header.cluster;
         probe->endpoint->member = header.member;
-        if (probe->lists_by_quorum)
-            note_quorum(probe);
-        look_settle(probe, ENDPOINT_SERVING, NULL);
-        if (list != NULL && !cluster_id_differs(look->request->wanted, header.cluster)) {
-            look->has_list = true;
-            look->view->cluster = header.cluster;
-            look->view->list_from = header.member;
-            if (look->request->first_barrier_is_enough)
-                end_soon(look, batch);
+        if (probe->has_linearizable_list)
+            record_quorum(probe);
+        poll_settle(probe, ENDPOINT_SERVING, NULL);
+        if (list != NULL && !cluster_id_differs(poll->request->wanted, header.cluster)) {
+            poll->has_list = true;
+            poll->view->cluster = header.cluster;
+            poll->view->list_from = header.member;
+            if (poll->request->first_barrier_is_enough)
+                end_soon(poll, batch);
         }
     }
 }
@@ -305,13 +306,13 @@ static bool is_other_protocol(const struct http_reply *reply)
 
 static bool was_not_waited_for(const struct probe *probe, const struct http_reply *reply)
 {
-    const struct look *look = probe->look;
-    bool is_own = look->request->includes_own && probe == &look->probes[0];
+    const struct poll_state *poll = probe->poll;
+    bool is_own = poll->request->includes_own && probe == &poll->probes[0];
 
     if (reply->was_refused || reply->name_not_found)
         return false;
     return reply->was_cut_short ||
-           (look->ended_early && deadline_left_ms(look->deadline) > 0 &&
+           (poll->ended_early && deadline_left_ms(poll->deadline) > 0 &&
             (reply->took_ms < 1000 || (!is_own && member_id_is_known(probe->endpoint->member))));
 }
 
@@ -326,73 +327,73 @@ static enum reach reach_of(const struct probe *probe, const struct http_reply *r
     return reply->nothing_learnt || was_not_waited_for(probe, reply) ? REACH_UNKNOWN : REACH_SILENT;
 }
 
-static void take_silence(struct probe *probe, enum question question, struct http_batch *batch,
-                         const struct http_reply *reply)
+static void on_no_response(struct probe *probe, enum request_type request_type, struct http_batch *batch,
+                           const struct http_reply *reply)
 {
-    if (question == ASK_STATUS)
+    if (request_type == ASK_STATUS)
         return;
     probe->endpoint->reach = reach_of(probe, reply);
     if (probe->access == REASON_UNKNOWN)
         probe->access = access_of_reply(reply);
     if (was_not_waited_for(probe, reply))
-        look_settle(probe, ENDPOINT_UNKNOWN, "the poll ended before it responded");
+        poll_settle(probe, ENDPOINT_UNKNOWN, "the poll ended before it responded");
     else if (probe->was_accepted && !is_other_protocol(reply))
-        look_settle(probe, ENDPOINT_NO_QUORUM, reply->problem);
+        poll_settle(probe, ENDPOINT_NO_QUORUM, reply->problem);
     else if (!probe->was_accepted && reply->nothing_learnt)
-        look_settle(probe, ENDPOINT_UNKNOWN, reply->problem);
+        poll_settle(probe, ENDPOINT_UNKNOWN, reply->problem);
     else
-        look_settle(probe, probe->was_accepted ? ENDPOINT_REFUSES : ENDPOINT_UNREACHABLE, reply->problem);
+        poll_settle(probe, probe->was_accepted ? ENDPOINT_REFUSES : ENDPOINT_UNREACHABLE, reply->problem);
     if (probe->was_accepted && probe->access == REASON_UNKNOWN && !was_not_waited_for(probe, reply) &&
-        deadline_left_ms(probe->look->deadline) > 0)
-        ask_other_scheme(batch, probe);
+        deadline_left_ms(probe->poll->deadline) > 0)
+        try_other_scheme(batch, probe);
 }
 
-static void take_reply(struct http_batch *batch, const struct tag *tag, const struct http_reply *reply)
+static void dispatch_reply(struct http_batch *batch, const struct tag *tag, const struct http_reply *reply)
 {
     struct probe *probe = tag->probe;
     struct etcd_header header = {{0}, {0}};
 
-    if (tag->question == ASK_OTHER_SCHEME) {
-        take_other_scheme(probe, reply);
+    if (tag->request_type == ASK_OTHER_SCHEME) {
+        on_other_scheme_reply(probe, reply);
         return;
     }
-    probe->has_status_reply |= tag->question == ASK_STATUS;
+    probe->has_status_reply |= tag->request_type == ASK_STATUS;
     probe->was_accepted |= reply->tcp_accepted;
     if (reply->outcome != HTTP_ANSWERED) {
-        take_silence(probe, tag->question, batch, reply);
+        on_no_response(probe, tag->request_type, batch, reply);
         return;
     }
     probe->endpoint->reach = REACH_ACCEPTS;
-    switch (tag->question) {
+    switch (tag->request_type) {
     case ASK_STATUS:
-        take_status(probe, reply);
+        on_status_reply(probe, reply);
         break;
     case ASK_RANGE:
         if (reply->status == 200 && etcd_wire_read_header(reply->body, reply->body_bytes, &header, NULL)) {
             probe->range_from = header.member;
-            note_quorum(probe);
-        } else if (!judge_refusal(probe, reply)) {
+            record_quorum(probe);
+        } else if (!classify_read_error(probe, reply)) {
             break;
         }
-        look_ask(probe->look, batch, probe, ASK_LIST);
+        poll_send(probe->poll, batch, probe, ASK_LIST);
         break;
     case ASK_LIST:
-        take_list(probe, batch, reply);
+        on_list_reply(probe, batch, reply);
         break;
     case ASK_OTHER_SCHEME:
-    case QUESTIONS:
+    case REQUEST_TYPES:
         break;
     }
 }
 
-void look_take_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+void poll_on_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    struct look *look = ((const struct tag *)tag)->probe->look;
-    bool waited = look->ended_early && waits_for_own(look);
+    struct poll_state *poll = ((const struct tag *)tag)->probe->poll;
+    bool waited = poll->ended_early && waits_for_own(poll);
 
     (void)self;
-    take_reply(batch, tag, reply);
-    if (waited && !waits_for_own(look))
-        http_batch_end_by(batch, look->others_by);
-    end_without_silent(look, batch);
+    dispatch_reply(batch, tag, reply);
+    if (waited && !waits_for_own(poll))
+        http_batch_end_by(batch, poll->others_deadline);
+    end_without_unresponsive(poll, batch);
 }

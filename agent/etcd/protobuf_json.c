@@ -13,9 +13,9 @@
 /* --- requests: JSON to protobuf --- */
 
 /* An allocation that a message points to until it is packed. Strings point into the JSON instead. */
-struct piece {
-    struct piece *next;
-    max_align_t room[];
+struct allocation {
+    struct allocation *next;
+    max_align_t storage[];
 };
 
 /* A message that is allocated and linked to its parent, but not yet filled from its JSON object. */
@@ -26,42 +26,42 @@ struct part {
     ProtobufCMessage *message;
 };
 
-struct question {
-    struct piece *pieces;
+struct encoder {
+    struct allocation *allocations;
     struct part *parts;
 };
 
-static void *make_room(struct question *question, size_t bytes)
+static void *allocate(struct encoder *encoder, size_t bytes)
 {
-    struct piece *piece = calloc(1, sizeof *piece + bytes);
+    struct allocation *allocation = calloc(1, sizeof *allocation + bytes);
 
-    if (piece == NULL)
+    if (allocation == NULL)
         return NULL;
-    piece->next = question->pieces;
-    question->pieces = piece;
-    return piece->room;
+    allocation->next = encoder->allocations;
+    encoder->allocations = allocation;
+    return allocation->storage;
 }
 
-static void free_pieces(struct piece *piece)
+static void free_allocations(struct allocation *allocation)
 {
-    while (piece != NULL) {
-        struct piece *next = piece->next;
-        free(piece);
-        piece = next;
+    while (allocation != NULL) {
+        struct allocation *next = allocation->next;
+        free(allocation);
+        allocation = next;
     }
 }
 
-static ProtobufCMessage *begin_message(struct question *question, const ProtobufCMessageDescriptor *kind,
+static ProtobufCMessage *begin_message(struct encoder *encoder, const ProtobufCMessageDescriptor *kind,
                                        const json_t *object)
 {
-    ProtobufCMessage *message = json_is_object(object) ? make_room(question, kind->sizeof_message) : NULL;
+    ProtobufCMessage *message = json_is_object(object) ? allocate(encoder, kind->sizeof_message) : NULL;
     struct part *part = message == NULL ? NULL : malloc(sizeof *part);
 
     if (part == NULL)
         return NULL;
     protobuf_c_message_init(kind, message);
-    *part = (struct part){question->parts, kind, object, message};
-    question->parts = part;
+    *part = (struct part){encoder->parts, kind, object, message};
+    encoder->parts = part;
     return message;
 }
 
@@ -91,10 +91,10 @@ static bool read_enum(const json_t *value, const ProtobufCEnumDescriptor *kind, 
     return found != NULL;
 }
 
-static bool read_blob(struct question *question, const json_t *value, void *out)
+static bool read_blob(struct encoder *encoder, const json_t *value, void *out)
 {
     size_t length = json_string_length(value);
-    uint8_t *bytes = json_is_string(value) ? make_room(question, length / 4 * 3 + 1) : NULL;
+    uint8_t *bytes = json_is_string(value) ? allocate(encoder, length / 4 * 3 + 1) : NULL;
     int count = bytes == NULL ? -1 : base64_read(json_string_value(value), length, bytes);
     ProtobufCBinaryData data;
 
@@ -106,7 +106,7 @@ static bool read_blob(struct question *question, const json_t *value, void *out)
     return true;
 }
 
-static bool read_value(struct question *question, const json_t *value, const ProtobufCFieldDescriptor *field, void *out)
+static bool read_value(struct encoder *encoder, const json_t *value, const ProtobufCFieldDescriptor *field, void *out)
 {
     protobuf_c_boolean is_true = json_is_true(value);
     const void *pointer = NULL;
@@ -118,7 +118,7 @@ static bool read_value(struct question *question, const json_t *value, const Pro
     case PROTOBUF_C_TYPE_ENUM:
         return read_enum(value, field->descriptor, out);
     case PROTOBUF_C_TYPE_BYTES:
-        return read_blob(question, value, out);
+        return read_blob(encoder, value, out);
     case PROTOBUF_C_TYPE_BOOL:
         memcpy(out, &is_true, sizeof is_true);
         return json_is_boolean(value);
@@ -126,7 +126,7 @@ static bool read_value(struct question *question, const json_t *value, const Pro
         pointer = json_string_value(value);
         break;
     case PROTOBUF_C_TYPE_MESSAGE:
-        pointer = begin_message(question, field->descriptor, value);
+        pointer = begin_message(encoder, field->descriptor, value);
         break;
     default:
         return false;
@@ -136,16 +136,16 @@ static bool read_value(struct question *question, const json_t *value, const Pro
 }
 
 /* In etcd's requests only string and message fields are repeated, so the result is an array of pointers. */
-static bool read_list(struct question *question, const json_t *list, const ProtobufCFieldDescriptor *field,
+static bool read_list(struct encoder *encoder, const json_t *list, const ProtobufCFieldDescriptor *field,
                       unsigned char *message)
 {
     size_t count = json_array_size(list);
     bool is_known =
         field->type == PROTOBUF_C_TYPE_MESSAGE || (field->type == PROTOBUF_C_TYPE_STRING && count <= MEMBER_URLS_MAX);
-    void **values = is_known && json_is_array(list) ? make_room(question, count * sizeof *values) : NULL;
+    void **values = is_known && json_is_array(list) ? allocate(encoder, count * sizeof *values) : NULL;
 
     for (size_t i = 0; i < count && values != NULL; i++)
-        if (!read_value(question, json_array_get(list, i), field, &values[i]))
+        if (!read_value(encoder, json_array_get(list, i), field, &values[i]))
             return false;
     memcpy(message + field->quantifier_offset, &count, sizeof count);
     memcpy(message + field->offset, &values, sizeof values);
@@ -153,7 +153,7 @@ static bool read_list(struct question *question, const json_t *list, const Proto
 }
 
 /* Returns false for an unknown field or an invalid value. */
-static bool read_part(struct question *question, const struct part *part)
+static bool read_part(struct encoder *encoder, const struct part *part)
 {
     unsigned char *message = (unsigned char *)part->message;
     const char *name;
@@ -163,8 +163,8 @@ static bool read_part(struct question *question, const struct part *part)
     {
         const ProtobufCFieldDescriptor *field = protobuf_c_message_descriptor_get_field_by_name(part->kind, name);
         if (field == NULL ||
-            !(field->label == PROTOBUF_C_LABEL_REPEATED ? read_list(question, value, field, message)
-                                                        : read_value(question, value, field, message + field->offset)))
+            !(field->label == PROTOBUF_C_LABEL_REPEATED ? read_list(encoder, value, field, message)
+                                                        : read_value(encoder, value, field, message + field->offset)))
             return false;
     }
     return true;
@@ -184,18 +184,18 @@ static bool pack(const ProtobufCMessage *message, struct bounded_text *out)
 bool protobuf_from_json(const ProtobufCMessageDescriptor *kind, const char *json, struct bounded_text *out)
 {
     json_t *root = json_loads(json, JSON_REJECT_DUPLICATES, NULL);
-    struct question question = {0};
-    const ProtobufCMessage *message = begin_message(&question, kind, root);
+    struct encoder encoder = {0};
+    const ProtobufCMessage *message = begin_message(&encoder, kind, root);
     bool is_read = message != NULL;
 
-    while (question.parts != NULL) {
-        struct part *part = question.parts;
-        question.parts = part->next;
-        is_read = is_read && read_part(&question, part);
+    while (encoder.parts != NULL) {
+        struct part *part = encoder.parts;
+        encoder.parts = part->next;
+        is_read = is_read && read_part(&encoder, part);
         free(part);
     }
     is_read = is_read && pack(message, out);
-    free_pieces(question.pieces);
+    free_allocations(encoder.allocations);
     json_decref(root);
     return is_read;
 }
@@ -203,7 +203,7 @@ bool protobuf_from_json(const ProtobufCMessageDescriptor *kind, const char *json
 /* --- responses: protobuf to JSON --- */
 
 /* Limits the memory of a response, because a few bytes of input can allocate a message of hundreds. */
-static void *take_memory(void *left_bytes, size_t size)
+static void *limited_alloc(void *left_bytes, size_t size)
 {
     size_t *left = left_bytes;
 
@@ -213,29 +213,29 @@ static void *take_memory(void *left_bytes, size_t size)
     return malloc(size);
 }
 
-static void give_back(void *left_bytes, void *memory)
+static void limited_free(void *left_bytes, void *memory)
 {
     (void)left_bytes;
     free(memory);
 }
 
 /* A message whose JSON object is linked to its parent, but not yet filled. */
-struct answer_part {
-    struct answer_part *next;
+struct response_part {
+    struct response_part *next;
     const ProtobufCMessage *message;
     json_t *object; /* borrowed */
 };
 
-static json_t *begin_object(struct answer_part **parts, const ProtobufCMessage *message)
+static json_t *begin_object(struct response_part **parts, const ProtobufCMessage *message)
 {
-    struct answer_part *part = malloc(sizeof *part);
+    struct response_part *part = malloc(sizeof *part);
     json_t *object = part == NULL ? NULL : json_object();
 
     if (object == NULL) {
         free(part);
         return NULL;
     }
-    *part = (struct answer_part){*parts, message, object};
+    *part = (struct response_part){*parts, message, object};
     *parts = part;
     return object;
 }
@@ -253,7 +253,7 @@ static json_t *blob_to_json(const void *at)
     return value;
 }
 
-static json_t *value_to_json(struct answer_part **parts, const ProtobufCFieldDescriptor *field, const void *at)
+static json_t *value_to_json(struct response_part **parts, const ProtobufCFieldDescriptor *field, const void *at)
 {
     uint64_t number = 0;
     int64_t signed_number = 0;
@@ -344,7 +344,7 @@ static bool put(json_t *object, const ProtobufCFieldDescriptor *field, json_t *v
     return json_array_append_new(json_object_get(object, field->name), value) == 0;
 }
 
-static bool fill_object(struct answer_part **parts, json_t *object, const ProtobufCMessage *message, bool has_blobs)
+static bool fill_object(struct response_part **parts, json_t *object, const ProtobufCMessage *message, bool has_blobs)
 {
     const ProtobufCMessageDescriptor *kind = message->descriptor;
 
@@ -361,19 +361,19 @@ static bool fill_object(struct answer_part **parts, json_t *object, const Protob
 /* Converts everything except the bytes fields of the outermost message. */
 static json_t *message_to_json(const ProtobufCMessage *message)
 {
-    struct answer_part *parts = NULL;
-    json_t *whole = json_object();
-    bool is_whole = whole != NULL && fill_object(&parts, whole, message, false);
+    struct response_part *parts = NULL;
+    json_t *root = json_object();
+    bool is_complete = root != NULL && fill_object(&parts, root, message, false);
 
     while (parts != NULL) {
-        struct answer_part *part = parts;
+        struct response_part *part = parts;
         parts = part->next;
-        is_whole = is_whole && fill_object(&parts, part->object, part->message, true);
+        is_complete = is_complete && fill_object(&parts, part->object, part->message, true);
         free(part);
     }
-    if (is_whole)
-        return whole;
-    json_decref(whole);
+    if (is_complete)
+        return root;
+    json_decref(root);
     return NULL;
 }
 
@@ -407,7 +407,7 @@ bool protobuf_to_json(const ProtobufCMessageDescriptor *kind, const char *messag
                       struct bounded_text *out_json)
 {
     size_t left_bytes = PROTOBUF_MEMORY_BYTES;
-    ProtobufCAllocator memory = {take_memory, give_back, &left_bytes};
+    ProtobufCAllocator memory = {limited_alloc, limited_free, &left_bytes};
     ProtobufCMessage *read = protobuf_c_message_unpack(kind, &memory, bytes, (const uint8_t *)message);
     json_t *object = read == NULL ? NULL : message_to_json(read);
     bool is_written =

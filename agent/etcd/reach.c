@@ -16,16 +16,19 @@
 #include "usher/core/cluster/member_list.h"
 #include "usher/etcd/resolve.h"
 
-enum { NAMES_GET_MS = 2000 };
+enum { RESOLVE_MS = 2000 };
 
-struct knocks {
+struct probes {
     size_t count;
     size_t url[REACH_KNOCKS_MAX]; /* index of the URL that each socket belongs to */
     struct pollfd fds[REACH_KNOCKS_MAX];
     unsigned seen[REACH_URLS_MAX]; /* for each URL, a bit for each enum reach that one of its addresses gave */
 };
 
-static void note(struct knocks *knocks, size_t url, enum reach reach) { knocks->seen[url] |= 1U << (unsigned)reach; }
+static void record_result(struct probes *probes, size_t url, enum reach reach)
+{
+    probes->seen[url] |= 1U << (unsigned)reach;
+}
 
 /* One reachable address is enough, and a name is not dead while any of its addresses may be alive. */
 static enum reach verdict(unsigned seen)
@@ -76,127 +79,127 @@ static bool split_url(const char *url, char host[URL_BYTES], char port[8])
     return true;
 }
 
-static void knock(struct knocks *knocks, size_t url, const struct addrinfo *address)
+static void start_connect(struct probes *probes, size_t url, const struct addrinfo *address)
 {
     int fd;
 
-    if (knocks->count == REACH_KNOCKS_MAX) {
-        note(knocks, url, REACH_UNKNOWN);
+    if (probes->count == REACH_KNOCKS_MAX) {
+        record_result(probes, url, REACH_UNKNOWN);
         return;
     }
     fd = socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd >= 0 && connect(fd, address->ai_addr, address->ai_addrlen) != 0 && errno == EINPROGRESS) {
-        knocks->url[knocks->count] = url;
-        knocks->fds[knocks->count++] = (struct pollfd){.fd = fd, .events = POLLOUT};
+        probes->url[probes->count] = url;
+        probes->fds[probes->count++] = (struct pollfd){.fd = fd, .events = POLLOUT};
         return;
     }
-    note(knocks, url, fd < 0 ? REACH_UNKNOWN : reach_of(errno));
+    record_result(probes, url, fd < 0 ? REACH_UNKNOWN : reach_of(errno));
     if (fd >= 0)
         close(fd);
 }
 
 /* Returns false if the host is not an IP address. */
-static bool knock_at_address(struct knocks *knocks, size_t index, const char *host, const char *port)
+static bool probe_address(struct probes *probes, size_t index, const char *host, const char *port)
 {
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV}, *found = NULL;
 
     if (getaddrinfo(host, port, &hints, &found) != 0)
         return false;
-    knock(knocks, index, found);
+    start_connect(probes, index, found);
     freeaddrinfo(found);
     return true;
 }
 
 /* Connects to an IP address, or starts the lookup of a name. */
-static struct resolve_job *begin(struct knocks *knocks, size_t index, const char *url)
+static struct resolve_job *begin(struct probes *probes, size_t index, const char *url)
 {
     char host[URL_BYTES], port[8], text[URL_BYTES + 16];
 
-    if (!split_url(url, host, port) || knock_at_address(knocks, index, host, port))
+    if (!split_url(url, host, port) || probe_address(probes, index, host, port))
         return NULL;
     snprintf(text, sizeof text, "dns:%s:%s", host, port);
     return strlen(text) < URL_BYTES ? resolve_start(text, false) : NULL;
 }
 
-static void knock_at_all(struct knocks *knocks, size_t index, const struct resolved *resolved)
+static void probe_resolved(struct probes *probes, size_t index, const struct resolved *resolved)
 {
     char host[URL_BYTES], port[8];
 
     for (size_t i = 0; i < resolved->count; i++)
-        if (!split_url(resolved->urls[i], host, port) || !knock_at_address(knocks, index, host, port))
-            note(knocks, index, REACH_UNKNOWN);
+        if (!split_url(resolved->urls[i], host, port) || !probe_address(probes, index, host, port))
+            record_result(probes, index, REACH_UNKNOWN);
 }
 
 /* The lookups run in parallel. At least half of the time is left for connecting. */
-static void knock_at_names(struct knocks *knocks, struct resolve_job **jobs, size_t count, struct deadline deadline)
+static void probe_names(struct probes *probes, struct resolve_job **jobs, size_t count, struct deadline deadline)
 {
     int64_t left_ms = deadline_left_ms(deadline);
-    struct deadline by = deadline_in_ms(left_ms / 2 < NAMES_GET_MS ? left_ms / 2 : NAMES_GET_MS);
+    struct deadline by = deadline_in_ms(left_ms / 2 < RESOLVE_MS ? left_ms / 2 : RESOLVE_MS);
 
     for (size_t i = 0; i < count; i++) {
         struct resolved resolved;
         enum resolve_outcome outcome =
             jobs[i] != NULL ? resolve_finish(jobs[i], by, &resolved, NULL) : RESOLVE_UNANSWERED;
         if (outcome == RESOLVE_FOUND)
-            knock_at_all(knocks, i, &resolved);
+            probe_resolved(probes, i, &resolved);
         else if (outcome == RESOLVE_NO_SUCH_NAME)
-            note(knocks, i, REACH_NO_NAME);
+            record_result(probes, i, REACH_NO_NAME);
     }
 }
 
 /* Records the connection attempts that have completed, and returns their number. */
-static size_t collect(struct knocks *knocks)
+static size_t collect(struct probes *probes)
 {
     size_t answered = 0;
 
-    for (size_t i = 0; i < knocks->count; i++) {
+    for (size_t i = 0; i < probes->count; i++) {
         int error = 0;
         socklen_t length = sizeof error;
-        if (knocks->fds[i].fd < 0 || knocks->fds[i].revents == 0)
+        if (probes->fds[i].fd < 0 || probes->fds[i].revents == 0)
             continue;
-        if (getsockopt(knocks->fds[i].fd, SOL_SOCKET, SO_ERROR, &error, &length) != 0)
+        if (getsockopt(probes->fds[i].fd, SOL_SOCKET, SO_ERROR, &error, &length) != 0)
             error = errno;
-        note(knocks, knocks->url[i], reach_of(error));
-        close(knocks->fds[i].fd);
-        knocks->fds[i].fd = -1; /* poll() ignores it */
+        record_result(probes, probes->url[i], reach_of(error));
+        close(probes->fds[i].fd);
+        probes->fds[i].fd = -1; /* poll() ignores it */
         answered++;
     }
     return answered;
 }
 
-static void listen_for_answers(struct knocks *knocks, struct deadline deadline)
+static void wait_for_connects(struct probes *probes, struct deadline deadline)
 {
-    size_t open = knocks->count;
+    size_t open = probes->count;
     bool is_over = false;
 
     while (open > 0 && !is_over) {
         int64_t left_ms = deadline_left_ms(deadline);
-        int ready = poll(knocks->fds, (nfds_t)knocks->count, (int)left_ms);
+        int ready = poll(probes->fds, (nfds_t)probes->count, (int)left_ms);
         if (ready > 0)
-            open -= collect(knocks);
+            open -= collect(probes);
         is_over = left_ms == 0 || (ready < 0 && errno != EINTR);
     }
-    for (size_t i = 0; i < knocks->count; i++)
-        if (knocks->fds[i].fd >= 0) {
-            note(knocks, knocks->url[i], REACH_SILENT);
-            close(knocks->fds[i].fd);
+    for (size_t i = 0; i < probes->count; i++)
+        if (probes->fds[i].fd >= 0) {
+            record_result(probes, probes->url[i], REACH_SILENT);
+            close(probes->fds[i].fd);
         }
 }
 
 void etcd_reach(const char *const *urls, size_t count, struct deadline deadline, enum reach *out_reach)
 {
     struct resolve_job *jobs[REACH_URLS_MAX] = {NULL};
-    struct knocks *knocks = calloc(1, sizeof *knocks);
+    struct probes *probes = calloc(1, sizeof *probes);
     size_t asked = count < REACH_URLS_MAX ? count : REACH_URLS_MAX;
 
     memset(out_reach, 0, count * sizeof *out_reach);
-    if (knocks == NULL)
+    if (probes == NULL)
         return;
     for (size_t i = 0; i < asked; i++)
-        jobs[i] = begin(knocks, i, urls[i]);
-    knock_at_names(knocks, jobs, asked, deadline);
-    listen_for_answers(knocks, deadline);
+        jobs[i] = begin(probes, i, urls[i]);
+    probe_names(probes, jobs, asked, deadline);
+    wait_for_connects(probes, deadline);
     for (size_t i = 0; i < asked; i++)
-        out_reach[i] = verdict(knocks->seen[i]);
-    free(knocks);
+        out_reach[i] = verdict(probes->seen[i]);
+    free(probes);
 }

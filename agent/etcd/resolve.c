@@ -17,7 +17,7 @@ enum { SRV_ANSWER_BYTES = 8192, RESOLVER_STACK_BYTES = 256 * 1024 };
 struct resolve_job {
     pthread_mutex_t lock;
     pthread_cond_t finished;
-    unsigned holders;
+    unsigned references;
     bool is_finished, uses_tls;
     enum resolve_outcome outcome;
     char text[URL_BYTES];
@@ -25,12 +25,12 @@ struct resolve_job {
     struct usher_error err;
 };
 
-static void let_go(struct resolve_job *job)
+static void release_job(struct resolve_job *job)
 {
     bool is_last;
 
     pthread_mutex_lock(&job->lock);
-    is_last = --job->holders == 0;
+    is_last = --job->references == 0;
     pthread_mutex_unlock(&job->lock);
     if (!is_last)
         return;
@@ -133,7 +133,7 @@ static void *run_job(void *self)
     job->outcome = outcome;
     pthread_cond_signal(&job->finished);
     pthread_mutex_unlock(&job->lock);
-    let_go(job);
+    release_job(job);
     return NULL;
 }
 
@@ -147,7 +147,7 @@ struct resolve_job *resolve_start(const char *text, bool uses_tls)
 
     if (job == NULL)
         return NULL;
-    job->holders = 2;
+    job->references = 2;
     job->uses_tls = uses_tls;
     snprintf(job->text, sizeof job->text, "%s", text);
     pthread_mutex_init(&job->lock, NULL);
@@ -162,8 +162,8 @@ struct resolve_job *resolve_start(const char *text, bool uses_tls)
     pthread_attr_destroy(&attributes);
     if (status == 0)
         return job;
-    job->holders = 1;
-    let_go(job);
+    job->references = 1;
+    release_job(job);
     return NULL;
 }
 
@@ -192,6 +192,6 @@ enum resolve_outcome resolve_finish(struct resolve_job *job, struct deadline dea
             *err = job->err;
     }
     pthread_mutex_unlock(&job->lock);
-    let_go(job);
+    release_job(job);
     return outcome;
 }

@@ -23,7 +23,7 @@ void snapshot_stream_done(struct snapshot_stream *stream)
     stream->piece = NULL;
 }
 
-static uint64_t left_of(const json_t *result)
+static uint64_t remaining_bytes_of(const json_t *result)
 {
     const char *text = json_string_value(json_object_get(result, "remaining_bytes"));
     return text != NULL ? strtoull(text, NULL, 10) : 0; /* the checksum is what proves completeness */
@@ -47,13 +47,13 @@ static int cut_blob(char *line, size_t *length, unsigned char *out)
     return count;
 }
 
-static bool take_line(struct snapshot_stream *stream, struct usher_error *err)
+static bool process_line(struct snapshot_stream *stream, struct usher_error *err)
 {
     size_t length = stream->line.length_bytes;
     int count = cut_blob(stream->line.data, &length, stream->piece);
     json_t *root = json_loadb(stream->line.data, length, 0, NULL);
     const json_t *result = json_object_get(root, "result"), *blob = json_object_get(result, "blob");
-    char words[PROBLEM_BYTES];
+    char message[PROBLEM_BYTES];
     bool is_taken = false;
 
     if (count < 0)
@@ -61,12 +61,12 @@ static bool take_line(struct snapshot_stream *stream, struct usher_error *err)
                 : json_is_string(blob) ? base64_read(json_string_value(blob), json_string_length(blob), stream->piece)
                                        : -1;
     if (!json_is_object(result)) {
-        (void)etcd_wire_read_refusal(stream->line.data, length, words, sizeof words);
-        usher_error_set(err, "etcd aborted the snapshot stream: %s", words);
+        (void)etcd_wire_read_refusal(stream->line.data, length, message, sizeof message);
+        usher_error_set(err, "etcd aborted the snapshot stream: %s", message);
     } else if (count < 0) {
         usher_error_set(err, "the snapshot stream from etcd's JSON gateway contains invalid base64");
     } else if (trailing_sum_add(&stream->sum, stream->piece, (size_t)count, err)) {
-        stream->left_bytes = left_of(result);
+        stream->left_bytes = remaining_bytes_of(result);
         is_taken = count == 0 ||
                    stream->taker->take(stream->taker->self, stream->piece, (size_t)count, stream->left_bytes, err);
     }
@@ -75,7 +75,7 @@ static bool take_line(struct snapshot_stream *stream, struct usher_error *err)
     return is_taken;
 }
 
-static bool keep_part(struct snapshot_stream *stream, const char *text, size_t bytes, struct usher_error *err)
+static bool append_to_line(struct snapshot_stream *stream, const char *text, size_t bytes, struct usher_error *err)
 {
     return bounded_text_add(&stream->line, text, bytes) ||
            usher_error_set(err, "the response is not an etcd snapshot stream: a line exceeds %d bytes",
@@ -87,18 +87,18 @@ bool snapshot_stream_add(struct snapshot_stream *stream, const char *text, size_
     const char *end = text + bytes, *newline;
 
     while ((newline = memchr(text, '\n', (size_t)(end - text))) != NULL) {
-        if (!keep_part(stream, text, (size_t)(newline - text), err))
+        if (!append_to_line(stream, text, (size_t)(newline - text), err))
             return false;
-        if (stream->line.length_bytes > 0 && !take_line(stream, err))
+        if (stream->line.length_bytes > 0 && !process_line(stream, err))
             return false;
         text = newline + 1;
     }
-    return keep_part(stream, text, (size_t)(end - text), err);
+    return append_to_line(stream, text, (size_t)(end - text), err);
 }
 
 bool snapshot_stream_end(struct snapshot_stream *stream, struct usher_error *err)
 {
-    if (stream->line.length_bytes > 0 && !take_line(stream, err))
+    if (stream->line.length_bytes > 0 && !process_line(stream, err))
         return false;
     if (stream->left_bytes > 0 || stream->sum.bytes <= TRAILING_SUM_BYTES)
         return usher_error_set(err, "the snapshot stream was interrupted after %llu bytes, with %llu bytes remaining",

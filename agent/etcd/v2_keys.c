@@ -3,7 +3,7 @@
 #include <jansson.h>
 
 /* Parses {"action":"get","node":{"dir":true,"nodes":[...]}}. If the v2 API is disabled, the response is a 404. */
-static void take_keys(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_keys_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     enum tri *has = self;
     json_t *root = reply->outcome == HTTP_ANSWERED && reply->status == 200
@@ -26,7 +26,7 @@ enum tri etcd_has_v2_keys(struct etcd_client *client, const char *const *address
     enum tri has = TRI_UNKNOWN;
     struct http_batch *batch;
 
-    if (!http_batch_begin(client->http, deadline, take_keys, &has, &batch, NULL))
+    if (!http_batch_begin(client->http, deadline, on_keys_reply, &has, &batch, NULL))
         return TRI_UNKNOWN;
     for (size_t i = 0; i < count; i++) {
         char url[HTTP_URL_BYTES];

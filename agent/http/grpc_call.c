@@ -7,14 +7,14 @@
 #include <string.h>
 
 enum { PREFIX_BYTES = 5 /* compression flag and big-endian length */ };
-enum { TIMEOUT_MOST = 99999999 };
+enum { TIMEOUT_MAX = 99999999 };
 
 void grpc_write_timeout(int64_t left_ms, char out[GRPC_TIMEOUT_BYTES])
 {
-    bool is_long = left_ms > TIMEOUT_MOST;
+    bool is_long = left_ms > TIMEOUT_MAX;
     int64_t value = is_long ? left_ms / 1000 : left_ms;
 
-    value = value < 1 ? 1 : value > TIMEOUT_MOST ? TIMEOUT_MOST : value;
+    value = value < 1 ? 1 : value > TIMEOUT_MAX ? TIMEOUT_MAX : value;
     snprintf(out, GRPC_TIMEOUT_BYTES, "%d%c", (int)value, is_long ? 'S' : 'm');
 }
 
@@ -50,7 +50,7 @@ static size_t missing(const struct bounded_text *frame)
 }
 
 /* The client advertises no compression, so a compressed frame is invalid. */
-static bool take_message(struct grpc_reading *reading, struct bounded_text *out_text)
+static bool decode_message(struct grpc_reading *reading, struct bounded_text *out_text)
 {
     const struct http_grpc *call = reading->call;
     const struct bounded_text *frame = &reading->frame;
@@ -70,7 +70,7 @@ bool grpc_read(struct grpc_reading *reading, const char *bytes, size_t count, st
         size_t wanted = missing(&reading->frame), taken = wanted < count ? wanted : count;
         reading->is_broken = !bounded_text_add(&reading->frame, bytes, taken) ||
                              missing(&reading->frame) > reading->frame.max_bytes - reading->frame.length_bytes ||
-                             (missing(&reading->frame) == 0 && !take_message(reading, out_text));
+                             (missing(&reading->frame) == 0 && !decode_message(reading, out_text));
         bytes += taken;
         count -= taken;
     }
@@ -83,10 +83,10 @@ bool grpc_is_whole(const struct grpc_reading *reading)
            (reading->call->is_stream || reading->messages == 1);
 }
 
-void grpc_write_refusal(long code, const char *words, struct bounded_text *out_text)
+void grpc_write_refusal(long code, const char *message, struct bounded_text *out_text)
 {
     int length = 0;
-    char *plain = curl_easy_unescape(NULL, words != NULL ? words : "", 0, &length);
+    char *plain = curl_easy_unescape(NULL, message != NULL ? message : "", 0, &length);
     json_t *refusal = json_pack("{s:I, s:s}", "code", (json_int_t)code, "message", plain);
     char *text = refusal == NULL ? NULL : json_dumps(refusal, JSON_COMPACT);
 

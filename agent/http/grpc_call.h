@@ -30,7 +30,7 @@ USHER_MUST_CHECK bool grpc_read(struct grpc_reading *reading, const char *bytes,
 /* Call at the end of the response. Returns true if it was one message, or a stream, with no partial frame left. */
 bool grpc_is_whole(const struct grpc_reading *reading);
 
-/* Replaces `out_text` with the JSON of an error. `words` is the percent-encoded grpc-message, and may be NULL. */
-void grpc_write_refusal(long code, const char *words, struct bounded_text *out_text);
+/* Replaces `out_text` with the JSON of an error. `message` is the percent-encoded grpc-message, and may be NULL. */
+void grpc_write_refusal(long code, const char *message, struct bounded_text *out_text);
 
 #endif

@@ -10,7 +10,7 @@
 #include "transfer.h"
 
 enum { IDLE_CONNECTIONS_MAX = 32, RETRY_AFTER_MAX_S = 3600 };
-enum ending { FAILED = 0, NAMELESS, CUT_OFF, CUT_SHORT, COMPLETE };
+enum completion { FAILED = 0, UNRESOLVED, TIMED_OUT, INTERRUPTED, COMPLETE };
 
 struct http_client {
     CURLM *multi;
@@ -77,20 +77,20 @@ bool http_batch_begin(struct http_client *client, struct deadline deadline, http
     return true;
 }
 
-static bool take_messages(struct transfer *transfer, const char *data, size_t bytes)
+static bool on_grpc_data(struct transfer *transfer, const char *data, size_t bytes)
 {
     const struct http_request *request = &transfer->request;
     struct bounded_text *text = &transfer->reply;
-    bool goes_on = grpc_read(&transfer->grpc, data, bytes, text);
+    bool should_continue = grpc_read(&transfer->grpc, data, bytes, text);
 
-    if (!goes_on || request->take_piece == NULL || text->length_bytes == 0)
-        return goes_on;
-    goes_on = request->take_piece(request->tag, bounded_text_c(text), text->length_bytes);
+    if (!should_continue || request->take_piece == NULL || text->length_bytes == 0)
+        return should_continue;
+    should_continue = request->take_piece(request->tag, bounded_text_c(text), text->length_bytes);
     bounded_text_reset(text);
-    return goes_on;
+    return should_continue;
 }
 
-static size_t take_body(char *data, size_t size, size_t count, void *self)
+static size_t on_body(char *data, size_t size, size_t count, void *self)
 {
     struct transfer *transfer = self;
     const struct http_request *request = &transfer->request;
@@ -99,7 +99,7 @@ static size_t take_body(char *data, size_t size, size_t count, void *self)
 
     (void)curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &status);
     if (transfer->speaks_grpc && status == 200)
-        return take_messages(transfer, data, size * count) ? size * count : 0;
+        return on_grpc_data(transfer, data, size * count) ? size * count : 0;
     if (request->take_piece != NULL && status == 200)
         return request->take_piece(request->tag, data, size * count) ? size * count : 0;
     if (!bounded_text_add(reply, data, size * count))
@@ -129,7 +129,7 @@ static bool begin_transfer(struct transfer *transfer)
     struct http_batch *batch = transfer->batch;
     struct http_client *client = batch->client;
 
-    return transfer_set(transfer, take_body, deadline_left_ms(batch->deadline)) &&
+    return transfer_set(transfer, on_body, deadline_left_ms(batch->deadline)) &&
            curl_multi_add_handle(client->multi, transfer->easy) == CURLM_OK;
 }
 
@@ -143,8 +143,8 @@ void http_batch_add(struct http_batch *batch, const struct http_request *request
     if (transfer != NULL) {
         transfer->certificates = &client->certificates;
         transfer->tls = tls_memory_set(&client->tls, request);
-        transfer->uses_former =
-            transfer->tls != NULL && tls_memory_prefers_former(&client->tls, transfer->tls, request->url);
+        transfer->uses_previous =
+            transfer->tls != NULL && tls_memory_prefers_previous(&client->tls, transfer->tls, request->url);
         transfer->speaks_grpc =
             request->grpc != NULL && (request->is_grpc_first || host_set_has(&client->grpc_hosts, request->url));
         if (begin_transfer(transfer)) {
@@ -216,22 +216,22 @@ int64_t http_reply_date_s(const struct http_reply *reply)
 }
 
 /* Classifies a missing response, and whether it says anything about the server. */
-static const char *judge_silence(struct transfer *transfer, enum ending ending, struct http_reply *reply,
-                                 const char *problem)
+static const char *classify_failure(struct transfer *transfer, enum completion completion, struct http_reply *reply,
+                                    const char *problem)
 {
     long os_error = 0;
 
     curl_easy_getinfo(transfer->easy, CURLINFO_OS_ERRNO, &os_error);
-    reply->name_not_found = ending == NAMELESS;
-    reply->was_cut_short = ending == CUT_SHORT;
-    reply->speaks_http2 = ending == FAILED && speaks_http2(transfer->problem);
-    reply->was_refused = ending == FAILED && !reply->tcp_accepted && os_error == ECONNREFUSED;
-    if (ending == CUT_SHORT && !reply->tcp_accepted) {
+    reply->name_not_found = completion == UNRESOLVED;
+    reply->was_cut_short = completion == INTERRUPTED;
+    reply->speaks_http2 = completion == FAILED && speaks_http2(transfer->problem);
+    reply->was_refused = completion == FAILED && !reply->tcp_accepted && os_error == ECONNREFUSED;
+    if (completion == INTERRUPTED && !reply->tcp_accepted) {
         reply->nothing_learnt = true;
-    } else if (ending == CUT_OFF && !reply->tcp_accepted && waits_for_name(transfer->easy)) {
+    } else if (completion == TIMED_OUT && !reply->tcp_accepted && waits_for_name(transfer->easy)) {
         reply->nothing_learnt = true;
         return "DNS lookup timed out";
-    } else if (ending == FAILED && !reply->tcp_accepted &&
+    } else if (completion == FAILED && !reply->tcp_accepted &&
                os_error == 0) { /* "refused" and "no route" come from the network, and set an errno */
         reply->nothing_learnt = true;
         return "a local error prevented the connection attempt";
@@ -260,9 +260,10 @@ static bool is_out_of_time(const struct transfer *transfer, char out[CERTIFICATE
     return ours.state == CERTIFICATE_READ && !certificate_is_in_time(&ours.times, files->cert_file, out);
 }
 
-static void describe(struct transfer *transfer, enum ending ending, const char *problem, struct http_reply *reply)
+static void describe(struct transfer *transfer, enum completion completion, const char *problem,
+                     struct http_reply *reply)
 {
-    bool is_complete = ending == COMPLETE;
+    bool is_complete = completion == COMPLETE;
     char dates[CERTIFICATE_DATES_BYTES], *theirs = NULL, *ours = NULL;
     struct curl_header *date = NULL;
     long request_bytes = 0;
@@ -271,7 +272,7 @@ static void describe(struct transfer *transfer, enum ending ending, const char *
     curl_easy_getinfo(transfer->easy, CURLINFO_REQUEST_SIZE, &request_bytes);
     curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &reply->status);
     reply->tcp_accepted = is_complete || is_accepted(transfer);
-    problem = judge_silence(transfer, ending, reply, problem);
+    problem = classify_failure(transfer, completion, reply, problem);
     if (is_complete && transfer->speaks_grpc && !transfer_end_grpc(transfer, &reply->status)) {
         is_complete = false;
         problem = "the gRPC response was incomplete";
@@ -291,7 +292,7 @@ static void describe(struct transfer *transfer, enum ending ending, const char *
         /* A server that rejects the client certificate aborts the handshake, and reads no request. */
         reply->outcome =
             request_bytes > 0 && transfer->distrust == HTTP_DISTRUST_UNKNOWN ? HTTP_UNKNOWN : HTTP_NOT_SENT;
-        reply->was_hung_up = reply->outcome == HTTP_UNKNOWN && ending == FAILED && reply->status == 0;
+        reply->was_hung_up = reply->outcome == HTTP_UNKNOWN && completion == FAILED && reply->status == 0;
         reply->is_out_of_time = is_out_of_time(transfer, dates);
         snprintf(reply->problem, sizeof reply->problem, "%.200s",
                  reply->is_out_of_time          ? dates
@@ -331,13 +332,13 @@ static bool try_grpc(struct transfer *transfer, struct http_reply *reply)
  * Remembers a server that responded over gRPC. If the server does not support gRPC either, reports the first reply,
  * unless the gRPC call was a write that may have arrived.
  */
-static void judge_grpc(const struct transfer *transfer, enum ending ending, struct http_reply *reply)
+static void record_grpc_result(const struct transfer *transfer, enum completion completion, struct http_reply *reply)
 {
     struct host_set *hosts = &transfer->batch->client->grpc_hosts;
 
     if (transfer->has_status)
         host_set_add(hosts, transfer->request.url);
-    if (transfer->has_status || (ending != COMPLETE && ending != FAILED))
+    if (transfer->has_status || (completion != COMPLETE && completion != FAILED))
         return;
     if (reply->tcp_accepted)
         host_set_drop(hosts, transfer->request.url);
@@ -346,16 +347,16 @@ static void judge_grpc(const struct transfer *transfer, enum ending ending, stru
 }
 
 /* Reports and frees the transfer, unless it is retried over gRPC. */
-static void end_transfer(struct transfer *transfer, enum ending ending, const char *problem)
+static void end_transfer(struct transfer *transfer, enum completion completion, const char *problem)
 {
     struct http_batch *batch = transfer->batch;
     struct http_reply reply;
 
-    describe(transfer, ending, problem, &reply);
+    describe(transfer, completion, problem, &reply);
     if (try_grpc(transfer, &reply))
         return;
     if (transfer->speaks_grpc)
-        judge_grpc(transfer, ending, &reply);
+        record_grpc_result(transfer, completion, &reply);
     for (size_t i = 0; i < batch->count; i++)
         if (batch->transfers[i] == transfer)
             batch->transfers[i] = NULL;
@@ -387,9 +388,9 @@ static enum http_distrust distrust_of(CURLcode result, const char *problem)
     return HTTP_DISTRUST_UNKNOWN;
 }
 
-static enum ending ending_of(CURLcode result, bool has_enough)
+static enum completion completion_of(CURLcode result, bool has_enough)
 {
-    return result == CURLE_OK || has_enough ? COMPLETE : result == CURLE_COULDNT_RESOLVE_HOST ? NAMELESS : FAILED;
+    return result == CURLE_OK || has_enough ? COMPLETE : result == CURLE_COULDNT_RESOLVE_HOST ? UNRESOLVED : FAILED;
 }
 
 /* After a certificate failure, retries with the other set (current or previous), if the previous set ever worked. */
@@ -398,15 +399,15 @@ static bool try_other_certificates(struct transfer *transfer)
     CURLM *multi = transfer->batch->client->multi;
 
     if (transfer->tls == NULL || transfer->distrust == HTTP_DISTRUST_UNKNOWN || transfer->was_switched ||
-        !transfer->tls->former.has_worked)
+        !transfer->tls->previous.has_worked)
         return false;
     transfer->was_switched = true;
-    transfer->uses_former = !transfer->uses_former;
+    transfer->uses_previous = !transfer->uses_previous;
     memcpy(transfer->first_problem, transfer->problem, sizeof transfer->first_problem);
     transfer->problem[0] = '\0';
     bounded_text_reset(&transfer->reply);
     return curl_multi_remove_handle(multi, transfer->easy) == CURLM_OK &&
-           tls_memory_use(transfer->easy, transfer->tls, transfer->uses_former) &&
+           tls_memory_use(transfer->easy, transfer->tls, transfer->uses_previous) &&
            curl_multi_add_handle(multi, transfer->easy) == CURLM_OK;
 }
 
@@ -427,16 +428,16 @@ static void collect(struct http_client *client)
         if (result == CURLE_GOT_NOTHING)
             transfer->problem[0] = '\0';
         transfer->distrust = distrust_of(result, transfer->problem);
-        if (result == CURLE_SSL_CERTPROBLEM && transfer->tls != NULL && !transfer->uses_former)
-            tls_memory_blame_files(transfer->tls);
+        if (result == CURLE_SSL_CERTPROBLEM && transfer->tls != NULL && !transfer->uses_previous)
+            tls_memory_mark_unusable(transfer->tls);
         if (try_other_certificates(transfer))
             continue;
-        if (transfer->tls != NULL && ending_of(result, transfer->has_enough) == COMPLETE)
-            tls_memory_learn(&transfer->batch->client->tls, transfer->tls, transfer->request.url,
-                             transfer->uses_former);
+        if (transfer->tls != NULL && completion_of(result, transfer->has_enough) == COMPLETE)
+            tls_memory_record_success(&transfer->batch->client->tls, transfer->tls, transfer->request.url,
+                                      transfer->uses_previous);
         else if (transfer->was_switched)
             memcpy(transfer->problem, transfer->first_problem, sizeof transfer->problem);
-        end_transfer(transfer, ending_of(result, transfer->has_enough), problem_of(result));
+        end_transfer(transfer, completion_of(result, transfer->has_enough), problem_of(result));
     }
 }
 
@@ -472,7 +473,7 @@ static void end_batch(struct http_batch *batch, bool was_interrupted)
 {
     for (size_t i = 0; i < batch->count; i++)
         if (batch->transfers[i] != NULL)
-            end_transfer(batch->transfers[i], was_interrupted ? CUT_SHORT : CUT_OFF,
+            end_transfer(batch->transfers[i], was_interrupted ? INTERRUPTED : TIMED_OUT,
                          was_interrupted ? "the request was interrupted before a response arrived"
                                          : "the request timed out");
     free(batch);

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-static struct server_certificate *place_of(struct server_certificates *seen, uint64_t host)
+static struct server_certificate *entry_for(struct server_certificates *seen, uint64_t host)
 {
     for (size_t i = 0; i < seen->count; i++)
         if (seen->of[i].host == host)
@@ -17,7 +17,7 @@ static int verify(X509_STORE_CTX *store, void *self)
     const SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
     const SSL_CTX *context = ssl != NULL ? SSL_get_SSL_CTX(ssl) : NULL;
     uint64_t host = context != NULL ? (uintptr_t)SSL_CTX_get_app_data(context) : 0;
-    struct server_certificate *out = place_of(self, host);
+    struct server_certificate *out = entry_for(self, host);
     int is_good = X509_verify_cert(store), error = X509_STORE_CTX_get_error(store);
 
     *out = (struct server_certificate){.host = host};

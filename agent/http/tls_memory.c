@@ -7,7 +7,7 @@
 #include "usher/util/deadline.h"
 #include "usher/util/text_file.h"
 
-enum { PEM_BYTES = 512 * 1024, EXCHANGE_MS = 10 * 1000 };
+enum { PEM_BYTES = 512 * 1024, ROTATION_MS = 10 * 1000 };
 
 static bool is_set(const char *text) { return text != NULL && text[0] != '\0'; }
 
@@ -26,7 +26,7 @@ static uint64_t stamp_of_set(const struct http_tls *tls)
     return stamp_of(tls->ca_file) ^ stamp_of(tls->cert_file) * 3 ^ stamp_of(tls->key_file) * 7;
 }
 
-static void forget_copy(struct tls_copy *copy)
+static void clear_copy(struct tls_copy *copy)
 {
     if (copy->key.data != NULL)
         OPENSSL_cleanse(copy->key.data, copy->key.length_bytes);
@@ -48,7 +48,7 @@ static void read_copy(struct tls_set *set)
         return;
     if (!read_file(set->files.ca_file, &set->now.ca) || !read_file(set->files.cert_file, &set->now.cert) ||
         !read_file(set->files.key_file, &set->now.key))
-        forget_copy(&set->now);
+        clear_copy(&set->now);
 }
 
 struct tls_set *tls_memory_set(struct tls_memory *memory, const struct http_request *request)
@@ -81,11 +81,11 @@ bool tls_memory_renew(struct tls_memory *memory)
         set->stamp = stamp;
         set->unusable_since_ms = 0;
         if (set->now.has_worked) {
-            forget_copy(&set->former);
-            set->former = set->now;
+            clear_copy(&set->previous);
+            set->previous = set->now;
             set->now = (struct tls_copy){0};
         }
-        forget_copy(&set->now);
+        clear_copy(&set->now);
         read_copy(set);
     }
     if (is_renewed)
@@ -93,12 +93,12 @@ bool tls_memory_renew(struct tls_memory *memory)
     return is_renewed;
 }
 
-bool tls_memory_prefers_former(const struct tls_memory *memory, const struct tls_set *set, const char *url)
+bool tls_memory_prefers_previous(const struct tls_memory *memory, const struct tls_set *set, const char *url)
 {
-    return set->former.has_worked && host_set_has(&memory->hosts, url);
+    return set->previous.has_worked && host_set_has(&memory->hosts, url);
 }
 
-void tls_memory_blame_files(struct tls_set *set)
+void tls_memory_mark_unusable(struct tls_set *set)
 {
     if (set->unusable_since_ms == 0)
         set->unusable_since_ms = monotonic_ms();
@@ -107,14 +107,14 @@ void tls_memory_blame_files(struct tls_set *set)
 bool tls_memory_files_are_unusable(const struct tls_memory *memory)
 {
     for (size_t i = 0; i < memory->set_count; i++)
-        if (memory->sets[i].unusable_since_ms > 0 && monotonic_ms() - memory->sets[i].unusable_since_ms >= EXCHANGE_MS)
+        if (memory->sets[i].unusable_since_ms > 0 && monotonic_ms() - memory->sets[i].unusable_since_ms >= ROTATION_MS)
             return true;
     return false;
 }
 
-void tls_memory_learn(struct tls_memory *memory, struct tls_set *set, const char *url, bool with_former)
+void tls_memory_record_success(struct tls_memory *memory, struct tls_set *set, const char *url, bool with_previous)
 {
-    if (with_former) {
+    if (with_previous) {
         if (set->unusable_since_ms == 0)
             host_set_add(&memory->hosts, url);
         return;
@@ -134,7 +134,7 @@ static bool set_blob(CURL *easy, CURLoption option, const struct bounded_text *t
  * Trusts both CAs: etcd reloads its certificate for each connection, so it presents the new one while it still trusts
  * only the old CA.
  */
-static bool use_former(CURL *easy, const struct tls_set *set)
+static bool use_previous(CURL *easy, const struct tls_set *set)
 {
     struct bounded_text both;
     bool is_done;
@@ -142,22 +142,22 @@ static bool use_former(CURL *easy, const struct tls_set *set)
     bounded_text_init(&both, 2 * PEM_BYTES + 1);
     is_done = bounded_text_add(&both, bounded_text_c(&set->now.ca), set->now.ca.length_bytes) &&
               bounded_text_add_c(&both, "\n") &&
-              bounded_text_add(&both, bounded_text_c(&set->former.ca), set->former.ca.length_bytes) &&
+              bounded_text_add(&both, bounded_text_c(&set->previous.ca), set->previous.ca.length_bytes) &&
               (!is_set(set->files.ca_file) || set_blob(easy, CURLOPT_CAINFO_BLOB, &both)) &&
               curl_easy_setopt(easy, CURLOPT_SSLCERT, (const char *)NULL) == CURLE_OK &&
               curl_easy_setopt(easy, CURLOPT_SSLKEY, (const char *)NULL) == CURLE_OK &&
-              set_blob(easy, CURLOPT_SSLCERT_BLOB, &set->former.cert) &&
-              set_blob(easy, CURLOPT_SSLKEY_BLOB, &set->former.key);
+              set_blob(easy, CURLOPT_SSLCERT_BLOB, &set->previous.cert) &&
+              set_blob(easy, CURLOPT_SSLKEY_BLOB, &set->previous.key);
     bounded_text_done(&both);
     return is_done;
 }
 
-bool tls_memory_use(CURL *easy, const struct tls_set *set, bool former)
+bool tls_memory_use(CURL *easy, const struct tls_set *set, bool previous)
 {
     const struct http_tls *files = &set->files;
 
-    if (former)
-        return use_former(easy, set);
+    if (previous)
+        return use_previous(easy, set);
     if (curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, (struct curl_blob *)NULL) != CURLE_OK ||
         curl_easy_setopt(easy, CURLOPT_SSLCERT_BLOB, (struct curl_blob *)NULL) != CURLE_OK ||
         curl_easy_setopt(easy, CURLOPT_SSLKEY_BLOB, (struct curl_blob *)NULL) != CURLE_OK)
@@ -173,8 +173,8 @@ bool tls_memory_use(CURL *easy, const struct tls_set *set, bool former)
 void tls_memory_done(struct tls_memory *memory)
 {
     for (size_t i = 0; i < memory->set_count; i++) {
-        forget_copy(&memory->sets[i].now);
-        forget_copy(&memory->sets[i].former);
+        clear_copy(&memory->sets[i].now);
+        clear_copy(&memory->sets[i].previous);
     }
     memory->set_count = memory->hosts.count = 0;
 }

@@ -21,7 +21,7 @@ struct tls_copy {
 struct tls_set {
     struct http_tls files;
     uint64_t stamp; /* fingerprint of the files that the pooled connections use */
-    struct tls_copy now, former;
+    struct tls_copy now, previous;
     /* since when the files are unusable, as in mid-rotation or with a mismatched key; 0 = usable */
     int64_t unusable_since_ms;
 };
@@ -36,14 +36,14 @@ struct tls_memory {
 struct tls_set *tls_memory_set(struct tls_memory *memory, const struct http_request *request);
 /* Returns true if any files have changed. A set that has worked then becomes the previous set. */
 bool tls_memory_renew(struct tls_memory *memory);
-bool tls_memory_prefers_former(const struct tls_memory *memory, const struct tls_set *set, const char *url);
+bool tls_memory_prefers_previous(const struct tls_memory *memory, const struct tls_set *set, const char *url);
 /* Marks the current files as unusable, so that a fallback to the previous ones is not attributed to the server. */
-void tls_memory_blame_files(struct tls_set *set);
+void tls_memory_mark_unusable(struct tls_set *set);
 /* Returns true if the files have been unusable for longer than a rotation takes. */
 bool tls_memory_files_are_unusable(const struct tls_memory *memory);
 /* Records a successful handshake. */
-void tls_memory_learn(struct tls_memory *memory, struct tls_set *set, const char *url, bool with_former);
-USHER_MUST_CHECK bool tls_memory_use(CURL *easy, const struct tls_set *set, bool former);
+void tls_memory_record_success(struct tls_memory *memory, struct tls_set *set, const char *url, bool with_previous);
+USHER_MUST_CHECK bool tls_memory_use(CURL *easy, const struct tls_set *set, bool previous);
 void tls_memory_done(struct tls_memory *memory); /* cleanses the keys */
 
 #endif

@@ -7,12 +7,12 @@
 
 enum { GRPC_MARGIN_MS = 50, GRPC_REFUSED = 500 };
 /* libcurl 7.88 reads 32 KB at a time, and delays data that does not fit its receive buffer until the next event. */
-enum { GRPC_PIECE_BYTES = 64 * 1024 };
+enum { GRPC_BUFFER_BYTES = 64 * 1024 };
 /* A restarted pod has a new address, and by default libcurl caches the old one for a minute. */
-enum { NAMES_KEPT_S = 1 };
-enum { KEPT_S = 2 };
-enum { HEADER_BYTES = 8 * 1024 + 64 };      /* a service account token has 1 to 2 KiB */
-enum { QUESTION_BYTES = 16 * 1024 * 1024 }; /* etcd's default request limit is 1.5 MB */
+enum { DNS_CACHE_S = 1 };
+enum { REUSE_MAX_AGE_S = 2 };
+enum { HEADER_BYTES = 8 * 1024 + 64 };          /* a service account token has 1 to 2 KiB */
+enum { GRPC_REQUEST_BYTES = 16 * 1024 * 1024 }; /* etcd's default request limit is 1.5 MB */
 enum { LONG_CALL_MS = 30 * 1000, KEEPALIVE_S = 15 };
 
 static bool copy(const char **text)
@@ -24,7 +24,7 @@ static bool copy(const char **text)
     return is_done;
 }
 
-static void forget(const char *text)
+static void cleanse_and_free(const char *text)
 {
     char *own = (char *)text;
 
@@ -46,7 +46,7 @@ struct transfer *transfer_new(struct http_batch *batch, const struct http_reques
     is_copied &= copy(&transfer->request.body);
     is_copied &= copy(&transfer->request.authorization);
     bounded_text_init(&transfer->reply, request->max_body_bytes);
-    bounded_text_init(&transfer->question, QUESTION_BYTES);
+    bounded_text_init(&transfer->question, GRPC_REQUEST_BYTES);
     grpc_reading_init(&transfer->grpc, request->grpc, request->max_body_bytes);
     transfer->began_ms = monotonic_ms();
     transfer->easy = curl_easy_init();
@@ -70,9 +70,9 @@ void transfer_free(struct transfer *transfer)
         OPENSSL_cleanse(transfer->question.data, transfer->question.length_bytes);
     bounded_text_done(&transfer->question);
     grpc_reading_done(&transfer->grpc);
-    forget(transfer->request.url);
-    forget(transfer->request.body);
-    forget(transfer->request.authorization);
+    cleanse_and_free(transfer->request.url);
+    cleanse_and_free(transfer->request.body);
+    cleanse_and_free(transfer->request.authorization);
     free(transfer);
 }
 
@@ -110,7 +110,7 @@ static bool use_server_name(struct transfer *transfer, const char *url, const ch
 }
 
 /* Called once the TCP connection is established. libcurl 8.x gives no other sign of that while a handshake hangs. */
-static CURLcode note_tls(CURL *easy, void *context, void *self)
+static CURLcode on_ssl_context(CURL *easy, void *context, void *self)
 {
     struct transfer *transfer = self;
 
@@ -126,13 +126,13 @@ static bool set_tls(struct transfer *transfer, const char *url, const struct htt
 
     if (strncmp(url, "https://", 8) != 0)
         return true;
-    if (curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, note_tls) != CURLE_OK ||
+    if (curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_ssl_context) != CURLE_OK ||
         curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, transfer) != CURLE_OK)
         return false;
     if (tls == NULL)
         return true;
     if (!tls_memory_use(easy, transfer->tls != NULL ? transfer->tls : &(struct tls_set){.files = *tls},
-                        transfer->uses_former))
+                        transfer->uses_previous))
         return false;
     if (curl_easy_setopt(easy, CURLOPT_SSLVERSION,
                          (long)CURL_SSLVERSION_TLSv1_2 |
@@ -163,13 +163,13 @@ static bool set_timeout(struct transfer *transfer, int64_t left_ms)
 }
 
 /* Offers only gzip, because some other decoders need megabytes of memory. */
-static bool take_gzip(CURL *easy)
+static bool accept_gzip(CURL *easy)
 {
     return (curl_version_info(CURLVERSION_NOW)->features & CURL_VERSION_LIBZ) == 0 ||
            curl_easy_setopt(easy, CURLOPT_ACCEPT_ENCODING, "gzip") == CURLE_OK;
 }
 
-static size_t give_body(char *to, size_t size, size_t count, void *self)
+static size_t read_body(char *to, size_t size, size_t count, void *self)
 {
     struct transfer *transfer = self;
     const char *rest = transfer->request.body + transfer->sent_bytes;
@@ -188,18 +188,18 @@ static bool set_body(struct transfer *transfer)
     if (!transfer->request.takes_kept)
         return curl_easy_setopt(easy, CURLOPT_POSTFIELDS, transfer->request.body) == CURLE_OK;
     return curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)strlen(transfer->request.body)) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_READFUNCTION, give_body) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_READFUNCTION, read_body) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_READDATA, transfer) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, (long)KEPT_S) == CURLE_OK;
+           curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, (long)REUSE_MAX_AGE_S) == CURLE_OK;
 }
 
-static bool set_question(struct transfer *transfer, int64_t left_ms)
+static bool set_http1(struct transfer *transfer, int64_t left_ms)
 {
     const struct http_request *request = &transfer->request;
     CURL *easy = transfer->easy;
 
     return curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) == CURLE_OK &&
-           (!request->takes_gzip || take_gzip(easy)) &&
+           (!request->takes_gzip || accept_gzip(easy)) &&
            (request->body == NULL ||
             (add_header(transfer, "Content-Type: application/json") && add_header(transfer, "Expect:") &&
              set_timeout(transfer, left_ms) && curl_easy_setopt(easy, CURLOPT_POST, 1L) == CURLE_OK &&
@@ -224,7 +224,7 @@ static bool set_grpc(struct transfer *transfer, int64_t left_ms)
            curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, version) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, (long)GRPC_PIECE_BYTES) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, (long)GRPC_BUFFER_BYTES) == CURLE_OK &&
            add_header(transfer, "Content-Type: application/grpc") && add_header(transfer, "TE: trailers") &&
            add_header(transfer, "Expect:") && set_timeout(transfer, left_ms) &&
            curl_easy_setopt(easy, CURLOPT_POST, 1L) == CURLE_OK &&
@@ -260,7 +260,7 @@ static bool set_url(struct transfer *transfer)
 }
 
 /* Clears the options of an earlier attempt. */
-static void begin_anew(struct transfer *transfer)
+static void reset_transfer(struct transfer *transfer)
 {
     curl_easy_reset(transfer->easy);
     curl_slist_free_all(transfer->headers);
@@ -277,13 +277,13 @@ bool transfer_set(struct transfer *transfer, curl_write_callback take, int64_t l
     CURL *easy = transfer->easy;
     bool is_done;
 
-    begin_anew(transfer);
+    reset_transfer(transfer);
     is_done = set_url(transfer) && curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK &&
               curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK &&
               curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
               /* abandon a hanging resolver at the deadline */
               curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
-              curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, (long)NAMES_KEPT_S) == CURLE_OK &&
+              curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, (long)DNS_CACHE_S) == CURLE_OK &&
               curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT,
                                transfer->request.is_write && !transfer->request.takes_kept ? 1L : 0L) == CURLE_OK &&
               curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, transfer->problem) == CURLE_OK &&
@@ -291,13 +291,13 @@ bool transfer_set(struct transfer *transfer, curl_write_callback take, int64_t l
               curl_easy_setopt(easy, CURLOPT_WRITEDATA, transfer) == CURLE_OK &&
               curl_easy_setopt(easy, CURLOPT_PRIVATE, transfer) == CURLE_OK && keep_alive(easy, left_ms) &&
               curl_easy_setopt(easy, CURLOPT_USERAGENT, "etcd-usher") == CURLE_OK;
-    return is_done && (transfer->speaks_grpc ? set_grpc(transfer, left_ms) : set_question(transfer, left_ms)) &&
+    return is_done && (transfer->speaks_grpc ? set_grpc(transfer, left_ms) : set_http1(transfer, left_ms)) &&
            (!is_set(transfer->request.authorization) || set_authorization(transfer)) &&
            (transfer->headers == NULL || curl_easy_setopt(easy, CURLOPT_HTTPHEADER, transfer->headers) == CURLE_OK);
 }
 
 /* Reads a trailer, or a header if the response has no message. libcurl 7.88 reports both as headers for HTTP/2. */
-static const char *last_word(CURL *easy, const char *name)
+static const char *read_trailer(CURL *easy, const char *name)
 {
     struct curl_header *header = NULL;
 
@@ -307,15 +307,15 @@ static const char *last_word(CURL *easy, const char *name)
 
 bool transfer_end_grpc(struct transfer *transfer, long *status)
 {
-    const char *word = last_word(transfer->easy, "grpc-status");
-    long code = word != NULL ? strtol(word, NULL, 10) : -1;
+    const char *value = read_trailer(transfer->easy, "grpc-status");
+    long code = value != NULL ? strtol(value, NULL, 10) : -1;
 
-    transfer->has_status = word != NULL;
+    transfer->has_status = value != NULL;
     if (code == 0)
         return grpc_is_whole(&transfer->grpc);
-    if (word == NULL)
+    if (value == NULL)
         return *status != 200; /* an error from a proxy */
-    grpc_write_refusal(code, last_word(transfer->easy, "grpc-message"), &transfer->reply);
+    grpc_write_refusal(code, read_trailer(transfer->easy, "grpc-message"), &transfer->reply);
     *status = GRPC_REFUSED;
     return true;
 }

@@ -21,7 +21,7 @@ struct transfer {
     enum http_distrust distrust;
     struct server_certificates *certificates; /* borrowed from the client */
     struct tls_set *tls;                      /* NULL = plain HTTP, or no TLS files */
-    bool uses_former, was_switched;           /* uses the previous certificates; the other set has already failed */
+    bool uses_previous, was_switched;         /* uses the previous certificates; the other set has already failed */
     char first_problem[CURL_ERROR_SIZE];
     bool speaks_grpc;
     bool has_status;              /* grpc-status was received */

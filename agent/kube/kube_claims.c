@@ -51,21 +51,21 @@ bool kube_elder_volumes(struct kube_client *client, const char *own_claim, const
                         const struct stateful_set_facts *set, struct deadline deadline, struct elder_volumes *out,
                         struct usher_error *err)
 {
-    struct elder_volumes elders = {0};
+    struct elder_volumes older = {0};
     int64_t own_ordinal = stateful_set_ordinal(set->name, own_pod);
     char template[NAME_BYTES], name[3 * NAME_BYTES];
     struct claim ours, other;
 
     if (own_claim[0] == '\0' || !template_of(own_claim, own_pod, template)) {
-        *out = elders;
+        *out = older;
         return true;
     }
     read_claim(client, own_claim, deadline, &ours, err);
     if (ours.is_forbidden)
-        *out = elders;
+        *out = older;
     if (ours.answer != API_FOUND)
         return ours.is_forbidden;
-    for (int64_t ordinal = set->start; ordinal < set->start + set->replicas && elders.count < MEMBERS_MAX; ordinal++) {
+    for (int64_t ordinal = set->start; ordinal < set->start + set->replicas && older.count < MEMBERS_MAX; ordinal++) {
         if (ordinal == own_ordinal)
             continue;
         snprintf(name, sizeof name, "%s%s-%lld", template, set->name, (long long)ordinal);
@@ -73,8 +73,8 @@ bool kube_elder_volumes(struct kube_client *client, const char *own_claim, const
         if (other.answer == API_UNKNOWN)
             return false;
         if (other.is_bound && other.created_s < ours.created_s)
-            elders.ordinals[elders.count++] = ordinal;
+            older.ordinals[older.count++] = ordinal;
     }
-    *out = elders;
+    *out = older;
     return true;
 }

@@ -53,24 +53,24 @@ bool kube_path(char out[HTTP_URL_BYTES], const char *group, const char *namespac
     return (length > 0 && length < HTTP_URL_BYTES) || usher_error_set(err, "%.100s...: the name is too long", name);
 }
 
-struct taken {
+struct result {
     struct kube_reply *reply;
     char problem[256];
 };
 
-static void take(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+static void on_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    struct taken *taken = self;
+    struct result *result = self;
 
     (void)batch;
     (void)tag;
     if (reply->outcome != HTTP_ANSWERED) {
-        snprintf(taken->problem, sizeof taken->problem, "%s", reply->problem);
+        snprintf(result->problem, sizeof result->problem, "%s", reply->problem);
         return;
     }
-    taken->reply->status = reply->status;
-    taken->reply->retry_after_ms = reply->retry_after_ms;
-    taken->reply->body = json_loadb(reply->body, reply->body_bytes, JSON_REJECT_DUPLICATES, NULL);
+    result->reply->status = reply->status;
+    result->reply->retry_after_ms = reply->retry_after_ms;
+    result->reply->body = json_loadb(reply->body, reply->body_bytes, JSON_REJECT_DUPLICATES, NULL);
 }
 
 /* Writes "Bearer <token>". Returns false if the token cannot be read. */
@@ -97,7 +97,7 @@ static bool call_once(struct kube_client *client, const char *method, const char
 {
     char authorization[8 * 1024], url[HTTP_URL_BYTES];
     struct http_tls tls = {.ca_file = client->ca_file};
-    struct taken taken = {.reply = reply};
+    struct result result = {.reply = reply};
     struct http_request request = {.url = url,
                                    .method = method,
                                    .body = body,
@@ -113,7 +113,7 @@ static bool call_once(struct kube_client *client, const char *method, const char
         return usher_error_set(err, "%s: the API path is too long", path);
     if (!read_token(client, authorization, sizeof authorization, err))
         return false;
-    if (!http_batch_begin(client->http, deadline, take, &taken, &batch, err)) {
+    if (!http_batch_begin(client->http, deadline, on_reply, &result, &batch, err)) {
         OPENSSL_cleanse(authorization, sizeof authorization);
         return false;
     }
@@ -121,7 +121,7 @@ static bool call_once(struct kube_client *client, const char *method, const char
     http_batch_run(batch, client->gives_way);
     OPENSSL_cleanse(authorization, sizeof authorization);
     return reply->status != 0 ||
-           usher_error_set(err, "the Kubernetes API at %s did not respond: %s", client->base, taken.problem);
+           usher_error_set(err, "the Kubernetes API at %s did not respond: %s", client->base, result.problem);
 }
 
 bool kube_says_missing(const json_t *body, const char *path)
@@ -157,7 +157,7 @@ static bool has_cause(const json_t *status, const char *wanted)
 }
 
 /* Sets err from the message of the server's Status object. */
-static bool refused(const char *method, const char *path, const struct kube_reply *reply, struct usher_error *err)
+static bool set_api_error(const char *method, const char *path, const struct kube_reply *reply, struct usher_error *err)
 {
     const char *message = json_string_value(json_object_get(reply->body, "message"));
 
@@ -184,7 +184,7 @@ bool kube_call(struct kube_client *client, const char *method, const char *path,
     if (is_answered) {
         reply->is_missing = reply->status == 404 && kube_says_missing(reply->body, path);
         reply->namespace_is_terminating = reply->status == 403 && has_cause(reply->body, "NamespaceTerminating");
-        refused(method, path, reply, err);
+        set_api_error(method, path, reply, err);
     }
     json_decref(reply->body);
     reply->body = NULL;

@@ -4,26 +4,26 @@
 
 static const char launcher[] = "etcd-usher-exec";
 
-static const char *word_at(const json_t *words, size_t i)
+static const char *arg_at(const json_t *args, size_t i)
 {
-    const char *word = json_string_value(json_array_get(words, i));
-    return word != NULL ? word : "";
+    const char *arg = json_string_value(json_array_get(args, i));
+    return arg != NULL ? arg : "";
 }
 
 /* Returns true if the launcher runs etcd directly. A wrapper script could add more flags. */
-static bool is_etcd_itself(const json_t *words)
+static bool is_etcd_itself(const json_t *args)
 {
     size_t i = 1;
     const char *name;
 
-    while (i < json_array_size(words) && word_at(words, i)[0] == '-')
+    while (i < json_array_size(args) && arg_at(args, i)[0] == '-')
         i++;
-    name = strrchr(word_at(words, i), '/');
-    return strcmp(name != NULL ? name + 1 : word_at(words, i), "etcd") == 0;
+    name = strrchr(arg_at(args, i), '/');
+    return strcmp(name != NULL ? name + 1 : arg_at(args, i), "etcd") == 0;
 }
 
 /* Returns true if the values of all ETCD_ variables are visible in the pod spec. */
-static bool take_variables(const json_t *container, struct etcd_flags *out)
+static bool parse_variables(const json_t *container, struct etcd_flags *out)
 {
     bool is_whole = json_array_size(json_object_get(container, "envFrom")) == 0;
     char variable[2 * FLAG_VALUE_BYTES];
@@ -44,28 +44,28 @@ static bool take_variables(const json_t *container, struct etcd_flags *out)
     return is_whole;
 }
 
-static void take_words(const json_t *words, struct etcd_flags *out)
+static void parse_args(const json_t *args, struct etcd_flags *out)
 {
-    for (size_t i = 0; i < json_array_size(words); i++)
-        etcd_flags_take(out, word_at(words, i), i + 1 < json_array_size(words) ? word_at(words, i + 1) : NULL);
+    for (size_t i = 0; i < json_array_size(args); i++)
+        etcd_flags_take(out, arg_at(args, i), i + 1 < json_array_size(args) ? arg_at(args, i + 1) : NULL);
 }
 
 void kube_etcd_flags_from_json(const json_t *pod, struct etcd_flags *out)
 {
-    json_t *container, *words;
+    json_t *container, *args;
     size_t i;
 
     json_array_foreach(json_object_get(json_object_get(pod, "spec"), "containers"), i, container)
     {
-        words = json_array();
-        if (json_array_extend(words, json_object_get(container, "command")) == 0 &&
-            strstr(word_at(words, 0), launcher) != NULL) {
-            (void)json_array_extend(words, json_object_get(container, "args"));
+        args = json_array();
+        if (json_array_extend(args, json_object_get(container, "command")) == 0 &&
+            strstr(arg_at(args, 0), launcher) != NULL) {
+            (void)json_array_extend(args, json_object_get(container, "args"));
             out->has_launcher = true;
-            out->is_whole = take_variables(container, out) && is_etcd_itself(words);
-            take_words(words, out);
+            out->is_whole = parse_variables(container, out) && is_etcd_itself(args);
+            parse_args(args, out);
         }
-        json_decref(words);
+        json_decref(args);
     }
 }
 

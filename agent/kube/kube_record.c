@@ -34,7 +34,7 @@ void kube_record_done(struct kube_record *store)
 }
 
 /* Rejects other kinds and malformed data. A ConfigMapList also has a resourceVersion, and would look empty. */
-static bool has_shape(const json_t *config_map, struct usher_error *err)
+static bool is_valid_config_map(const json_t *config_map, struct usher_error *err)
 {
     const char *kind = json_string_value(json_object_get(config_map, "kind"));
     json_t *data = json_object_get(config_map, "data"), *value;
@@ -62,7 +62,7 @@ static json_t *document_of(const json_t *config_map, struct usher_error *err)
     json_t *data = json_object_get(config_map, "data"), *document, *value;
     const char *key;
 
-    if (!has_shape(config_map, err))
+    if (!is_valid_config_map(config_map, err))
         return NULL;
     document = json_object();
     json_object_foreach(data, key, value)
@@ -82,7 +82,7 @@ static json_t *document_of(const json_t *config_map, struct usher_error *err)
 }
 
 /* The annotation preserves the cluster ID if the data is cleared. If the two IDs differ, neither is trusted. */
-static bool heed_annotation(const json_t *config_map, struct set_record *record, struct usher_error *err)
+static bool apply_annotation(const json_t *config_map, struct set_record *record, struct usher_error *err)
 {
     const json_t *annotations = json_object_get(json_object_get(config_map, "metadata"), "annotations");
     const json_t *annotation = json_object_get(annotations, ANNOTATION);
@@ -116,7 +116,7 @@ bool kube_record_from_json(const json_t *config_map, struct set_record *out, str
     else if (version == NULL || version[0] == '\0' || strlen(version) >= sizeof record->version)
         usher_error_set(err, "it has no valid resourceVersion");
     else if (text != NULL)
-        is_read = record_json_read(text, strlen(text), record, err) && heed_annotation(config_map, record, err);
+        is_read = record_json_read(text, strlen(text), record, err) && apply_annotation(config_map, record, err);
     if (is_read) {
         snprintf(record->version, sizeof record->version, "%s", version);
         *out = *record;

@@ -25,7 +25,7 @@ static void fingerprint(const char *bytes, size_t length, char out_version[64])
     snprintf(out_version, 64, "%zu-%016" PRIx64, length, hash);
 }
 
-static bool directory_is_there(const char *path, struct usher_error *err)
+static bool directory_is_readable(const char *path, struct usher_error *err)
 {
     char directory[4096];
     const char *slash = strrchr(path, '/');
@@ -48,7 +48,7 @@ static bool read_bytes(const char *path, struct bounded_text *out_text, char out
                 "the file is empty; delete it only if the members that share it have never bootstrapped a cluster");
         break;
     case TEXT_FILE_ABSENT:
-        if (!directory_is_there(path, err))
+        if (!directory_is_readable(path, err))
             return false;
         bounded_text_reset(out_text);
         break;
@@ -81,7 +81,7 @@ bool record_file_read(const char *path, struct deadline deadline, struct set_rec
 }
 
 /* Returns the lock's descriptor, or -1 if it cannot be acquired by the deadline. */
-static int lock_beside(const char *path, struct deadline deadline, struct usher_error *err)
+static int acquire_lock(const char *path, struct deadline deadline, struct usher_error *err)
 {
     char lock_path[4096];
     struct timespec pause = {.tv_nsec = 5 * 1000 * 1000};
@@ -129,7 +129,7 @@ static bool compare_and_write(const char *path, const struct set_record *record,
 bool record_file_swap(const char *path, const struct set_record *record, struct deadline deadline, bool *out_conflict,
                       struct usher_error *err)
 {
-    int lock = lock_beside(path, deadline, err);
+    int lock = acquire_lock(path, deadline, err);
     bool is_written;
 
     *out_conflict = false;
@@ -151,7 +151,7 @@ static bool write_readers(int lock, const char *ids)
     return ftruncate(lock, 0) == 0 && pwrite(lock, ids, length, 0) == (ssize_t)length;
 }
 
-static bool sign(int lock, const char *ours, char out_ids[READERS_BYTES])
+static bool register_reader(int lock, const char *ours, char out_ids[READERS_BYTES])
 {
     char ids[READERS_BYTES];
     ssize_t count = pread(lock, ids, sizeof ids - READER_BYTES, 0);
@@ -173,13 +173,13 @@ static bool sign(int lock, const char *ours, char out_ids[READERS_BYTES])
 bool record_file_readers(const char *path, const char *ours, struct deadline deadline, char out_ids[READERS_BYTES],
                          struct usher_error *err)
 {
-    int lock = lock_beside(path, deadline, err);
-    bool is_signed;
+    int lock = acquire_lock(path, deadline, err);
+    bool is_registered;
 
     if (lock < 0)
         return false;
-    is_signed =
-        sign(lock, ours, out_ids) || usher_error_errno(err, errno, "cannot write to the lock file %s.lock", path);
+    is_registered = register_reader(lock, ours, out_ids) ||
+                    usher_error_errno(err, errno, "cannot write to the lock file %s.lock", path);
     close(lock);
-    return is_signed;
+    return is_registered;
 }

@@ -100,12 +100,12 @@ bool record_json_mark_slots(const json_t *names, bool is_left, struct set_record
 
     json_array_foreach(names, i, name)
     {
-        bool is_there = false;
+        bool is_listed = false;
         is_read &= json_is_string(name);
         for (size_t k = 0; json_is_string(name) && k < record->slot_count; k++)
             if (strcmp(record->slots[k].name, json_string_value(name)) == 0)
-                is_there = *(is_left ? &record->slots[k].has_left : &record->slots[k].is_empty) = true;
-        if (json_is_string(name) && !is_there && !is_left)
+                is_listed = *(is_left ? &record->slots[k].has_left : &record->slots[k].is_empty) = true;
+        if (json_is_string(name) && !is_listed && !is_left)
             add_empty_slot(record, json_string_value(name));
     }
     return is_read;
@@ -125,7 +125,7 @@ static bool read_marks(const json_t *root, const char *key, struct set_record *o
  * A mark belongs to a member. An older agent that ignores marks may since have assigned the slot to another member, and
  * left the mark in place.
  */
-static void end_mark(struct record_slot *slot, const json_t *members)
+static void clear_stale_mark(struct record_slot *slot, const json_t *members)
 {
     const char *text = json_string_value(json_object_get(members, slot->name));
     struct member_id marked = {0};
@@ -146,7 +146,7 @@ static bool read_marked(const json_t *root, struct set_record *out, struct usher
     }
     for (size_t i = 0; members != NULL && i < out->slot_count; i++) {
         struct record_slot *slot = &out->slots[i];
-        end_mark(slot, members);
+        clear_stale_mark(slot, members);
         if (!member_id_is_known(slot->id) && !slot->is_empty)
             continue; /* nothing is left to record for this slot */
         out->has_moved_away &= slot->has_left;
@@ -171,13 +171,13 @@ static bool read_replaced(const json_t *root, struct set_record *out, struct ush
     return is_read || bad(err, "replaced");
 }
 
-static bool read_truth(const json_t *root, const char *key, bool *out, struct usher_error *err)
+static bool read_bool(const json_t *root, const char *key, bool *out, struct usher_error *err)
 {
-    json_t *truth = part_of(root, key);
-    bool is_read = is_absent(root, key) || json_is_boolean(truth);
+    json_t *flag = part_of(root, key);
+    bool is_read = is_absent(root, key) || json_is_boolean(flag);
 
-    *out = json_is_true(truth);
-    json_decref(truth);
+    *out = json_is_true(flag);
+    json_decref(flag);
     return is_read || bad(err, key);
 }
 
@@ -228,8 +228,8 @@ static bool read_root(json_t *root, struct set_record *out, struct usher_error *
         memset(&out->claim, 0, sizeof out->claim);
     read_snapshot(root, out);
     return read_slots(json_object_get(root, "slots"), out, err) && read_arrays(root, out, err) &&
-           read_truth(root, "moved-away", &out->has_moved_away, err) &&
-           read_truth(root, "others", &out->has_others, err) && read_marks(root, "left", out, true, err) &&
+           read_bool(root, "moved-away", &out->has_moved_away, err) &&
+           read_bool(root, "others", &out->has_others, err) && read_marks(root, "left", out, true, err) &&
            read_marks(root, "empty", out, false, err) && read_marked(root, out, err) && read_replaced(root, out, err) &&
            read_restore(root, out, err);
 }

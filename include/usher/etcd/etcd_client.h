@@ -28,7 +28,7 @@ struct etcd_login {
     bool has_new_token;          /* from the current or most recent login */
     char token[TOKEN_BYTES];     /* the newest; empty = none; a rejected token is kept until it is replaced */
     struct cluster_id cluster;   /* of the local member, which `token` is for; 0 = unknown */
-    char refuser[URL_BYTES];     /* the member that last rejected a token; the next login starts there */
+    char rejected_by[URL_BYTES]; /* the member that last rejected a token; the next login starts there */
     enum reason access;          /* why the agent cannot log in or lacks permissions; UNKNOWN = no problem */
     char problem[PROBLEM_BYTES]; /* etcd's error text */
     int64_t work_ms;             /* estimate of the time that etcd spent on the current or most recent login */
@@ -43,7 +43,7 @@ struct held_token {
 };
 
 /* The fields that a learner's metrics lack, from the last poll that read a member list. */
-struct told_cluster {
+struct cached_cluster {
     struct cluster_id cluster;
     struct member_id leader; /* 0 = not reported */
     size_t learner_count;
@@ -55,11 +55,11 @@ struct etcd_client {
     struct http_client *http;
     struct http_tls tls, remote_tls;
     struct etcd_login login;
-    struct told_cluster told;
+    struct cached_cluster cached;
     size_t voter_count; /* endpoints that served the last poll, and so can handle a login */
     char voters[LOGIN_ADDRESSES_MAX][URL_BYTES];
     /* The local member as of the last poll, if its MemberList is linearizable (ETCD_LISTS_BY_QUORUM); otherwise 0. */
-    struct member_id lister;
+    struct member_id linearizable_member;
     /* a signal interrupts the call, with an unknown outcome; set for calls that may take minutes */
     bool gives_way;
     size_t held_count, held_next; /* when full, the oldest entry is replaced */
@@ -122,11 +122,10 @@ void etcd_client_add(struct etcd_client *client, const char *address, const char
 
 /*
  * Logs in if a user is configured and a token is needed. Tries the known voters, then `addresses`, until one responds.
- * Waits at most `patience_ms`; a slower login continues in the background, and a later call collects it. Returns true
+ * Waits at most `wait_ms`; a slower login continues in the background, and a later call collects it. Returns true
  * if a new token has just arrived, so that a rejected call can be retried.
  */
-bool etcd_client_authenticate(struct etcd_client *client, const char *const *addresses, size_t count,
-                              int64_t patience_ms);
+bool etcd_client_authenticate(struct etcd_client *client, const char *const *addresses, size_t count, int64_t wait_ms);
 /* Returns the token that this member accepted before, or else the newest token. */
 const char *etcd_client_token(const struct etcd_client *client, const char *address);
 /*
