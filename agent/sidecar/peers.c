@@ -166,12 +166,8 @@ static void take_turn(void *own, const struct turn *turn)
                                                                count_voters_without_pod(&memory->voters, turn, &set));
     if (memory->are_not_created && !were_missing)
         turn_say(turn, "serve", REASON_PEERS_NOT_CREATED, "");
-    tell_missing_seats(memory, turn,
-                       /*
-                        * Reporting ready does not help if voters were scaled down: the controller will not create their
-                        * pods.
-                        */
-                       &set);
+    /* Reporting ready does not help if voters were scaled down: the controller will not create their pods. */
+    tell_missing_seats(memory, turn, &set);
 }
 
 static void report(const void *own, struct report *out)

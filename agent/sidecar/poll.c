@@ -27,8 +27,8 @@ static void read_record_once(struct sidecar *sidecar)
     sidecar->look.seeds_again_at_ms = now_ms + SEEDS_RETRY_MS;
     observe_record(usher);
     if (usher->record.state == RECORD_UNREADABLE)
-        sidecar->turn.record_again_at_ms =
-            sidecar->look.seeds_again_at_ms; /* a hanging API then costs 1 s in 5, not 2 s */
+        /* A hanging API then costs 1 s in 5, not 2 s. */
+        sidecar->turn.record_again_at_ms = sidecar->look.seeds_again_at_ms;
 }
 
 static void tell_version(struct sidecar *sidecar, const char *version)
@@ -154,8 +154,8 @@ static void read_identity(struct sidecar *sidecar)
         set_identity(sidecar, wal->cluster, wal->member);
     else if (wal->state == WAL_NONE || wal->state == WAL_REMAINS)
         set_identity(sidecar, usher->notes.join_record.cluster, usher->notes.join_record.member);
-    else if (!cluster_id_is_known(
-                 sidecar->turn.cluster)) /* an unreadable WAL changes nothing; usher.json has its cluster ID */
+    else if (!cluster_id_is_known(sidecar->turn.cluster))
+        /* An unreadable WAL changes nothing; usher.json has its cluster ID. */
         sidecar->turn.cluster = usher->notes.cluster;
     if (!sidecar->turn.own.answered || answers_as_us(sidecar))
         return;
@@ -294,8 +294,8 @@ void sidecar_look(struct sidecar *sidecar)
     read_notes(usher);
     observe_add_address(&request, usher->settings->local_endpoint, true);
     if (somebody_asks || sidecar->look.is_patient)
-        request.others_get_ms =
-            FAR_AWAY_MS; /* the removal and the leadership need another member, which may be in another region */
+        /* The removal and the leadership need another member, which may be in another region. */
+        request.others_get_ms = FAR_AWAY_MS;
     if (somebody_asks || sidecar->look.is_patient || a_duty_looks_wide(sidecar) || !own_is_enough) {
         read_record_once(sidecar);
         observe_add_known_addresses(usher, &request);

@@ -75,8 +75,8 @@ static void nudge(struct memory *memory, const struct turn *turn, int64_t now_ms
     if (turn->membership != MEMBERSHIP_LEARNER || !etcd_runs(turn) || idle_ms < NUDGE_AFTER_MS ||
         now_ms < memory->nudge_at_ms || address == NULL)
         return;
-    memory->nudge_at_ms =
-        now_ms + (idle_ms > NUDGE_EVERY_MS ? idle_ms : NUDGE_EVERY_MS); /* back off: the cause may be different */
+    /* Back off: the cause may be different. */
+    memory->nudge_at_ms = now_ms + (idle_ms > NUDGE_EVERY_MS ? idle_ms : NUDGE_EVERY_MS);
     world->nudge(world->self, address, deadline_in_ms(STATUS_MS), &answer);
     log_debug("this learner is not progressing: listing the alarms at %s to append a Raft entry (%s)", address,
               answer.outcome == CALL_OK ? "done" : answer.message);

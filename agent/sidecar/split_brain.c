@@ -38,9 +38,9 @@ struct memory {
     bool members_are_suspect; /* in the last poll, an address did not answer as our cluster */
     bool scan_is_conclusive;  /* about the address in `found` */
     size_t candidate_count, inspected;
-    struct other_cluster
-        candidates[CANDIDATES_MAX]; /* an ID of 0: the port accepts connections, but etcd did not identify itself */
-    struct other_cluster best;      /* of this check so far */
+    /* An ID of 0: the port accepts connections, but etcd did not identify itself. */
+    struct other_cluster candidates[CANDIDATES_MAX];
+    struct other_cluster best; /* of this check so far */
 
     struct cluster_id ours; /* the cluster that `found` was compared with */
     struct other_cluster found;
