@@ -13,9 +13,9 @@
 
 enum client_state {
     CLIENT_FREE = 0,
-    CLIENT_ASKS,   /* the request line is incomplete */
-    CLIENT_WAITS,  /* for the result of a leave request */
-    CLIENT_LEAVES, /* `done` is queued; close once it is sent */
+    CLIENT_READING, /* the request line is incomplete */
+    CLIENT_WAITING, /* for the result of a leave request */
+    CLIENT_CLOSING, /* `done` is queued; close once it is sent */
 };
 
 struct client {
@@ -24,7 +24,7 @@ struct client {
     struct deadline deadline;
     size_t line_bytes;
     char line[CONTROL_REQUEST_BYTES];
-    uint64_t ticket, said; /* said: number of the last progress line sent */
+    uint64_t ticket, progress_sent; /* said: number of the last progress line sent */
     struct bounded_text out;
     size_t sent_bytes;
 };
@@ -47,7 +47,7 @@ static void client_end(struct client *client)
 static void finish(struct client *client, enum usher_exit exit, const char *reason, const char *text)
 {
     (void)bounded_text_printf(&client->out, CONTROL_DONE "%d %s %s\n", (int)exit, reason, text);
-    client->state = CLIENT_LEAVES;
+    client->state = CLIENT_CLOSING;
     client->deadline = deadline_in_ms(CONTROL_REQUEST_MS);
 }
 
@@ -87,15 +87,15 @@ static void answer_line(struct control *control, struct client *client)
         answer_status(control, client);
         return;
     }
-    bool is_order = strcmp(client->line, CONTROL_LEAVE_ORDER) == 0;
-    if (!is_order && strcmp(client->line, CONTROL_LEAVE_HOOK) != 0) {
+    bool is_admin = strcmp(client->line, CONTROL_LEAVE_ORDER) == 0;
+    if (!is_admin && strcmp(client->line, CONTROL_LEAVE_HOOK) != 0) {
         finish(client, USHER_EXIT_USAGE, "unknown",
                "unknown control request; supported: leave asked, leave evaluate exec-hook, status");
         return;
     }
-    client->state = CLIENT_WAITS;
+    client->state = CLIENT_WAITING;
     client->deadline = deadline_in_ms(control->parts.leave_limit_ms);
-    client->ticket = leave_request_ask(control->parts.leave, is_order ? LEAVE_ASKED_ORDER : LEAVE_ASKED_HOOK);
+    client->ticket = leave_request_ask(control->parts.leave, is_admin ? LEAVE_ASKED_ORDER : LEAVE_ASKED_HOOK);
 }
 
 /* Returns false if the client has disconnected, or its line is too long. */
@@ -115,7 +115,7 @@ static bool take_line(struct control *control, struct client *client)
     return true;
 }
 
-static void tell_waiting(struct control *control, struct client *client)
+static void update_waiting(struct control *control, struct client *client)
 {
     struct leave_verdict verdict;
     if (leave_request_verdict(control->parts.leave, client->ticket, &verdict)) {
@@ -124,8 +124,8 @@ static void tell_waiting(struct control *control, struct client *client)
     }
     char text[LEAVE_TEXT_BYTES];
     uint64_t number = leave_request_progress(control->parts.leave, text, sizeof text);
-    if (number != 0 && number != client->said) {
-        client->said = number;
+    if (number != 0 && number != client->progress_sent) {
+        client->progress_sent = number;
         (void)bounded_text_printf(&client->out, CONTROL_PROGRESS "%s\n", text);
     }
     if (deadline_is_over(client->deadline))
@@ -143,18 +143,18 @@ static bool is_gone(const struct client *client)
 
 static void client_run(struct control *control, struct client *client)
 {
-    bool is_well = true;
-    if (client->state == CLIENT_ASKS)
-        is_well = take_line(control, client) && (client->state != CLIENT_ASKS || !deadline_is_over(client->deadline));
-    if (is_well && client->state == CLIENT_WAITS) {
-        is_well = !is_gone(client);
-        if (is_well)
-            tell_waiting(control, client);
+    bool is_ok = true;
+    if (client->state == CLIENT_READING)
+        is_ok = take_line(control, client) && (client->state != CLIENT_READING || !deadline_is_over(client->deadline));
+    if (is_ok && client->state == CLIENT_WAITING) {
+        is_ok = !is_gone(client);
+        if (is_ok)
+            update_waiting(control, client);
     }
-    is_well = is_well && flush(client);
+    is_ok = is_ok && flush(client);
     bool is_finished =
-        client->state == CLIENT_LEAVES && (client->out.length_bytes == 0 || deadline_is_over(client->deadline));
-    if (!is_well || is_finished)
+        client->state == CLIENT_CLOSING && (client->out.length_bytes == 0 || deadline_is_over(client->deadline));
+    if (!is_ok || is_finished)
         client_end(client);
 }
 
@@ -164,16 +164,16 @@ static void accept_all(struct control *control)
         int fd = accept4(control->listen_fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd < 0)
             return;
-        struct client *place = NULL;
-        for (size_t i = 0; i < CONTROL_CLIENTS_MAX && !place; i++)
+        struct client *entry = NULL;
+        for (size_t i = 0; i < CONTROL_CLIENTS_MAX && !entry; i++)
             if (control->clients[i].state == CLIENT_FREE)
-                place = &control->clients[i];
-        if (!place) {
+                entry = &control->clients[i];
+        if (!entry) {
             close(fd);
             continue;
         }
-        *place = (struct client){.state = CLIENT_ASKS, .fd = fd, .deadline = deadline_in_ms(CONTROL_REQUEST_MS)};
-        bounded_text_init(&place->out, CONTROL_ANSWER_BYTES);
+        *entry = (struct client){.state = CLIENT_READING, .fd = fd, .deadline = deadline_in_ms(CONTROL_REQUEST_MS)};
+        bounded_text_init(&entry->out, CONTROL_ANSWER_BYTES);
     }
 }
 
@@ -194,7 +194,7 @@ size_t control_polls(const struct control *control, struct pollfd out_polls[CONT
         if (client->state == CLIENT_FREE)
             continue;
         short events = client->out.length_bytes > 0 ? POLLOUT : 0;
-        if (client->state == CLIENT_ASKS || client->state == CLIENT_WAITS)
+        if (client->state == CLIENT_READING || client->state == CLIENT_WAITING)
             events |= POLLIN;
         out_polls[count++] = (struct pollfd){.fd = client->fd, .events = events};
     }
@@ -215,7 +215,7 @@ int control_wait_ms(const struct control *control)
 }
 
 /* Detects a running agent. Its socket must not be replaced: leave requests sent there are meant for its member. */
-static bool somebody_listens(const struct sockaddr_un *address)
+static bool has_listener(const struct sockaddr_un *address)
 {
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     bool is_taken = fd >= 0 && (connect(fd, (const struct sockaddr *)address, sizeof *address) == 0 || errno == EAGAIN);
@@ -237,7 +237,7 @@ bool control_new(const struct control_parts *parts, const char *plan_dir, struct
         return false;
     }
     const char *path = control->address.sun_path;
-    if (somebody_listens(&control->address)) {
+    if (has_listener(&control->address)) {
         usher_error_set(
             err, "another etcd-usher is using this --plan-dir and listens on %s: give each member its own directory",
             path);
@@ -269,7 +269,7 @@ void control_free(struct control *control)
         struct client *client = &control->clients[i];
         if (client->state == CLIENT_FREE)
             continue;
-        if (client->state == CLIENT_WAITS)
+        if (client->state == CLIENT_WAITING)
             finish(client, USHER_EXIT_FAILED, "unknown",
                    "the sidecar is exiting before the leave request finished; check the member list to see whether the "
                    "member was removed");

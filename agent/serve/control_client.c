@@ -55,7 +55,7 @@ static bool wait_for(struct asking *asking, short events, struct usher_error *er
     }
 }
 
-static bool explain_silence(const char *path, int reason, struct usher_error *err)
+static bool explain_connect_error(const char *path, int reason, struct usher_error *err)
 {
     if (reason == EACCES || reason == EPERM)
         return usher_error_set(err,
@@ -74,7 +74,7 @@ static bool ask(struct asking *asking, const struct sockaddr_un *address, const 
     if (asking->fd < 0)
         return usher_error_errno(err, errno, "cannot create a socket");
     if (connect(asking->fd, (const struct sockaddr *)address, sizeof *address) != 0)
-        return explain_silence(address->sun_path, errno, err);
+        return explain_connect_error(address->sun_path, errno, err);
     char request[CONTROL_REQUEST_BYTES];
     int length = snprintf(request, sizeof request, "%s\n", line);
     if (length < 0 || (size_t)length >= sizeof request)
@@ -98,8 +98,8 @@ static bool read_done(char *rest, struct control_verdict *out_verdict, struct bo
     if (reason_length == 0 || reason_length >= sizeof verdict.reason)
         return usher_error_set(err, "the sidecar's response has no reason: '%.100s'", rest);
     memcpy(verdict.reason, reason, reason_length);
-    const char *words = reason + reason_length + (reason[reason_length] == ' ');
-    if (text_or_null && !bounded_text_add_c(text_or_null, words))
+    const char *message = reason + reason_length + (reason[reason_length] == ' ');
+    if (text_or_null && !bounded_text_add_c(text_or_null, message))
         return usher_error_set(err, "out of memory while reading the sidecar's response");
     *out_verdict = verdict;
     return true;

@@ -18,7 +18,7 @@ static const char *const content_types[CONTENTS] = {
 
 static void refresh(struct http_server *server)
 {
-    uint64_t version = snapshot_board_version(server->parts.board);
+    uint64_t version = status_board_version(server->parts.board);
     if (version == server->seen_version)
         return;
     server->seen_version = snapshot_board_read(server->parts.board, &server->seen);
@@ -70,8 +70,8 @@ static enum MHD_Result answer_probe(struct http_server *server, struct MHD_Conne
     bool verbose = has_argument(connection, "verbose");
     if (failed == 0 && !verbose)
         return MHD_queue_response(connection, status, server->ok);
-    struct kept_answer *kept = &server->kept[probe][verbose];
-    if (!kept->response || kept->version != server->seen_version || kept->failed != failed) {
+    struct cached_response *cached = &server->cached[probe][verbose];
+    if (!cached->response || cached->version != server->seen_version || cached->failed != failed) {
         struct bounded_text text;
         bounded_text_init(&text, ANSWER_MAX_BYTES);
         probe_text(&server->seen, probe, failed, verbose, &text);
@@ -79,11 +79,11 @@ static enum MHD_Result answer_probe(struct http_server *server, struct MHD_Conne
         bounded_text_done(&text);
         if (!fresh)
             return MHD_NO;
-        if (kept->response)
-            MHD_destroy_response(kept->response);
-        *kept = (struct kept_answer){.response = fresh, .version = server->seen_version, .failed = failed};
+        if (cached->response)
+            MHD_destroy_response(cached->response);
+        *cached = (struct cached_response){.response = fresh, .version = server->seen_version, .failed = failed};
     }
-    return MHD_queue_response(connection, status, kept->response);
+    return MHD_queue_response(connection, status, cached->response);
 }
 
 /* Exposes only the number of connections, not their addresses: this endpoint is unauthenticated. */
@@ -104,7 +104,7 @@ static enum MHD_Result answer_status(struct http_server *server, struct MHD_Conn
     if (!has_argument(connection, "own"))
         snapshot_board_look(server->parts.board);
     if (has_argument(connection, "reread"))
-        snapshot_board_prompt(server->parts.board);
+        status_board_prompt(server->parts.board);
     read_clients(server);
     if (status_json_write(&server->seen, server->parts.version, monotonic_ms(), true, &text, &err))
         result = send_text(connection, MHD_HTTP_OK, &text, CONTENT_JSON);
@@ -185,9 +185,9 @@ static enum MHD_Result answer_index(struct http_server *server, struct MHD_Conne
 enum MHD_Result http_answer_bad_method(struct http_server *server, struct MHD_Connection *connection,
                                        const char *allowed)
 {
-    static const char words[] = "method not allowed: use GET or HEAD (only GET for /prestop)\n";
+    static const char message[] = "method not allowed: use GET or HEAD (only GET for /prestop)\n";
     server->counters.bad_methods++;
-    struct MHD_Response *response = response_of(words, sizeof words - 1, CONTENT_TEXT);
+    struct MHD_Response *response = response_of(message, sizeof message - 1, CONTENT_TEXT);
     if (response)
         (void)MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, allowed);
     return send_once(connection, MHD_HTTP_METHOD_NOT_ALLOWED, response);
@@ -223,20 +223,20 @@ static enum MHD_Result send_no_verdict(struct MHD_Connection *connection, const 
 
 /* Called again by the library after the connection was resumed. */
 static enum MHD_Result answer_prestop(struct http_server *server, struct MHD_Connection *connection,
-                                      struct place *place)
+                                      struct connection_entry *entry)
 {
-    if (!place)
+    if (!entry)
         return send_no_verdict(connection, "the agent has too many open connections");
-    if (place->ticket == 0 && !place->has_answer) {
+    if (entry->ticket == 0 && !entry->has_answer) {
         if (server->waiting >= HTTP_PRESTOPS_MAX)
             return send_no_verdict(connection,
                                    "too many requests to /prestop are already waiting; those are still being handled");
-        place->ticket = leave_request_ask(server->parts.leave, LEAVE_ASKED_HTTP);
-        place->since_ms = monotonic_ms();
-        place->has_answer = true; /* needed because the ticket can be 0 if a result already existed */
+        entry->ticket = leave_request_ask(server->parts.leave, LEAVE_ASKED_HTTP);
+        entry->since_ms = monotonic_ms();
+        entry->has_answer = true; /* needed because the ticket can be 0 if a result already existed */
     }
     struct leave_verdict verdict;
-    if (leave_request_verdict(server->parts.leave, place->ticket, &verdict)) {
+    if (leave_request_verdict(server->parts.leave, entry->ticket, &verdict)) {
         struct bounded_text text;
         bounded_text_init(&text, ANSWER_MAX_BYTES);
         (void)bounded_text_printf(&text, "%s\nreason: %s (%d)\n", verdict.text, reason_name(verdict.reason),
@@ -247,15 +247,15 @@ static enum MHD_Result answer_prestop(struct http_server *server, struct MHD_Con
     }
     if (server->is_ending)
         return send_no_verdict(connection, "the sidecar is exiting");
-    if (monotonic_ms() - place->since_ms >= server->parts.prestop_limit_ms)
+    if (monotonic_ms() - entry->since_ms >= server->parts.prestop_limit_ms)
         return send_no_verdict(connection, "it timed out");
-    place->waits = true;
+    entry->waits = true;
     server->waiting++;
     MHD_suspend_connection(connection);
     return MHD_YES;
 }
 
-struct place *http_place_of(struct MHD_Connection *connection)
+struct connection_entry *http_entry_of(struct MHD_Connection *connection)
 {
     const union MHD_ConnectionInfo *info = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
     return info ? info->socket_context : NULL;
@@ -285,7 +285,7 @@ enum MHD_Result http_answer(struct http_server *server, struct MHD_Connection *c
         return answer_version(server, connection);
     if (strcmp(url, "/prestop") == 0)
         return is_head ? http_answer_bad_method(server, connection, "GET")
-                       : answer_prestop(server, connection, http_place_of(connection));
+                       : answer_prestop(server, connection, http_entry_of(connection));
     if (strcmp(url, "/") == 0 && wants_html(connection))
         return answer_page(server, connection);
     return answer_index(server, connection, strcmp(url, "/") == 0);

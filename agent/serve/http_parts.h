@@ -11,7 +11,7 @@
 #include "usher/serve/probe_verdict.h"
 #include "usher/util/net_clients.h"
 
-struct place { /* one connection */
+struct connection_entry { /* one connection */
     struct MHD_Connection *connection;
     int fd; /* -1 = free */
     int64_t since_ms;
@@ -22,7 +22,7 @@ struct place { /* one connection */
 };
 
 /* A cached response, valid until the status or the probe result changes. */
-struct kept_answer {
+struct cached_response {
     struct MHD_Response *response;
     uint64_t version;
     uint32_t failed;
@@ -33,7 +33,7 @@ struct http_server {
     struct MHD_Daemon *daemon;
     int epoll_fd;
     struct MHD_Response *ok;
-    struct kept_answer kept[PROBES][2]; /* [verbose] */
+    struct cached_response cached[PROBES][2]; /* [verbose] */
     uint64_t seen_version;
     struct snapshot seen;
     struct net_clients_kept connected;
@@ -41,11 +41,11 @@ struct http_server {
     unsigned waiting;
     int64_t swept_at_ms;
     bool is_ending;
-    struct place places[HTTP_CONNECTIONS_MAX];
+    struct connection_entry entries[HTTP_CONNECTIONS_MAX];
 };
 
 /* Returns the connection's entry, or NULL if none was free. */
-struct place *http_place_of(struct MHD_Connection *connection);
+struct connection_entry *http_entry_of(struct MHD_Connection *connection);
 
 enum MHD_Result http_answer(struct http_server *server, struct MHD_Connection *connection, const char *url,
                             bool is_head);

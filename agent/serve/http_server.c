@@ -11,20 +11,20 @@
 
 enum { MEMORY_A_CONNECTION_BYTES = 8 * 1024, SWEEP_MS = 500, LIBRARY_IDLE_SECONDS = 15 };
 
-static void resume(struct http_server *server, struct place *place)
+static void resume(struct http_server *server, struct connection_entry *entry)
 {
-    place->waits = false;
+    entry->waits = false;
     server->waiting--;
-    MHD_resume_connection(place->connection);
+    MHD_resume_connection(entry->connection);
 }
 
-void http_server_leave_news(struct http_server *server)
+void http_server_notify_leave(struct http_server *server)
 {
     struct leave_verdict verdict;
     for (size_t i = 0; server->waiting > 0 && i < HTTP_CONNECTIONS_MAX; i++) {
-        struct place *place = &server->places[i];
-        if (place->waits && (server->is_ending || leave_request_verdict(server->parts.leave, place->ticket, &verdict)))
-            resume(server, place);
+        struct connection_entry *entry = &server->entries[i];
+        if (entry->waits && (server->is_ending || leave_request_verdict(server->parts.leave, entry->ticket, &verdict)))
+            resume(server, entry);
     }
 }
 
@@ -60,34 +60,34 @@ static void on_completed(void *self, struct MHD_Connection *connection, void **r
     (void)request_state;
     if (how == MHD_REQUEST_TERMINATED_COMPLETED_OK)
         server->counters.requests++;
-    struct place *place = http_place_of(connection);
-    if (!place)
+    struct connection_entry *entry = http_entry_of(connection);
+    if (!entry)
         return;
-    if (place->waits) { /* the client disconnected while waiting */
-        place->waits = false;
+    if (entry->waits) { /* the client disconnected while waiting */
+        entry->waits = false;
         server->waiting--;
     }
-    place->ticket = 0;
-    place->has_answer = false;
-    place->since_ms = monotonic_ms();
+    entry->ticket = 0;
+    entry->has_answer = false;
+    entry->since_ms = monotonic_ms();
 }
 
-static void cut(struct http_server *server, struct place *place)
+static void cut(struct http_server *server, struct connection_entry *entry)
 {
     /* The library owns the socket, so shut it down instead of closing it. The library then sees EOF. */
-    place->is_cut = true;
+    entry->is_cut = true;
     server->counters.cut_off++;
-    (void)shutdown(place->fd, SHUT_RDWR);
+    (void)shutdown(entry->fd, SHUT_RDWR);
 }
 
 /* Evicts the connection that has gone longest without a response, so that a new one never has to wait. */
-static void make_room(struct http_server *server)
+static void evict_oldest(struct http_server *server)
 {
-    struct place *oldest = NULL;
+    struct connection_entry *oldest = NULL;
     for (size_t i = 0; i < HTTP_CONNECTIONS_MAX; i++) {
-        struct place *place = &server->places[i];
-        if (place->fd >= 0 && !place->is_cut && !place->waits && (!oldest || place->since_ms < oldest->since_ms))
-            oldest = place;
+        struct connection_entry *entry = &server->entries[i];
+        if (entry->fd >= 0 && !entry->is_cut && !entry->waits && (!oldest || entry->since_ms < oldest->since_ms))
+            oldest = entry;
     }
     if (oldest)
         cut(server, oldest);
@@ -98,22 +98,22 @@ static void on_connection(void *self, struct MHD_Connection *connection, void **
 {
     struct http_server *server = self;
     if (what == MHD_CONNECTION_NOTIFY_CLOSED) {
-        struct place *place = *socket_context;
-        if (place && place->fd >= 0) {
-            *place = (struct place){.fd = -1};
+        struct connection_entry *entry = *socket_context;
+        if (entry && entry->fd >= 0) {
+            *entry = (struct connection_entry){.fd = -1};
             server->counters.connections--;
         }
         return;
     }
     if (server->counters.connections >= HTTP_CROWDED_AT)
-        make_room(server);
+        evict_oldest(server);
     const union MHD_ConnectionInfo *info = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
     for (size_t i = 0; info && i < HTTP_CONNECTIONS_MAX; i++) {
-        if (server->places[i].fd >= 0)
+        if (server->entries[i].fd >= 0)
             continue;
-        server->places[i] =
-            (struct place){.connection = connection, .fd = info->connect_fd, .since_ms = monotonic_ms()};
-        *socket_context = &server->places[i];
+        server->entries[i] =
+            (struct connection_entry){.connection = connection, .fd = info->connect_fd, .since_ms = monotonic_ms()};
+        *socket_context = &server->entries[i];
         server->counters.connections++;
         return;
     }
@@ -124,14 +124,14 @@ static void on_connection(void *self, struct MHD_Connection *connection, void **
 static void sweep(struct http_server *server, int64_t now_ms)
 {
     for (size_t i = 0; i < HTTP_CONNECTIONS_MAX; i++) {
-        struct place *place = &server->places[i];
-        if (place->fd < 0 || place->is_cut)
+        struct connection_entry *entry = &server->entries[i];
+        if (entry->fd < 0 || entry->is_cut)
             continue;
-        if (place->waits) {
-            if (now_ms - place->since_ms >= server->parts.prestop_limit_ms)
-                resume(server, place);
-        } else if (now_ms - place->since_ms >= HTTP_REQUEST_MS) {
-            cut(server, place);
+        if (entry->waits) {
+            if (now_ms - entry->since_ms >= server->parts.prestop_limit_ms)
+                resume(server, entry);
+        } else if (now_ms - entry->since_ms >= HTTP_REQUEST_MS) {
+            cut(server, entry);
         }
     }
 }
@@ -175,8 +175,8 @@ static void server_release(struct http_server *server)
         MHD_destroy_response(server->ok);
     for (size_t probe = 0; probe < PROBES; probe++)
         for (size_t verbose = 0; verbose < 2; verbose++)
-            if (server->kept[probe][verbose].response)
-                MHD_destroy_response(server->kept[probe][verbose].response);
+            if (server->cached[probe][verbose].response)
+                MHD_destroy_response(server->cached[probe][verbose].response);
     free(server);
 }
 
@@ -190,7 +190,7 @@ bool http_server_new(const struct http_server_parts *parts, int listen_socket, s
     }
     server->parts = *parts;
     for (size_t i = 0; i < HTTP_CONNECTIONS_MAX; i++)
-        server->places[i].fd = -1;
+        server->entries[i].fd = -1;
     server->seen_version = snapshot_board_read(parts->board, &server->seen);
     server->ok = http_ok_response();
     unsigned flags =
@@ -217,7 +217,7 @@ void http_server_free(struct http_server *server)
     if (!server)
         return;
     server->is_ending = true;
-    http_server_leave_news(server);
+    http_server_notify_leave(server);
     /* Twice: resumed connections are picked up by the first run and answered by the second at the latest. */
     for (int i = 0; i < 2; i++)
         (void)MHD_run(server->daemon);

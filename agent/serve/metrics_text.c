@@ -52,42 +52,42 @@ static void add_version(struct bounded_text *text, const char *version)
     }
 }
 
-static void write_probes(struct bounded_text *text, const struct snapshot *snapshot, int64_t now_ms)
+static void write_probes(struct bounded_text *text, const struct snapshot *published, int64_t now_ms)
 {
     gauge(text, "live", "1 if /livez passes (the agent's main loop is running), otherwise 0.",
-          probe_judge(snapshot, PROBE_LIVE, now_ms) == 0);
+          probe_judge(published, PROBE_LIVE, now_ms) == 0);
     gauge(text, "ready", "1 if /readyz passes (the local member is ready for clients), otherwise 0.",
-          probe_judge(snapshot, PROBE_READY, now_ms) == 0);
+          probe_judge(published, PROBE_READY, now_ms) == 0);
     gauge(text, "startup_done",
           "1 if /startupz passes (the agent has written a start plan since it started), otherwise 0.",
-          probe_judge(snapshot, PROBE_STARTUP, now_ms) == 0);
+          probe_judge(published, PROBE_STARTUP, now_ms) == 0);
     gauge(text, "etcd_live", "1 if /etcd/livez, the liveness probe of the etcd container, passes, otherwise 0.",
-          probe_judge(snapshot, PROBE_ETCD_LIVE, now_ms) == 0);
+          probe_judge(published, PROBE_ETCD_LIVE, now_ms) == 0);
 
     family(text, "ready_check", "gauge",
            "1 if a check of /readyz passes, otherwise 0. Label check: the name of the check, as in /readyz?verbose.");
-    uint32_t failed = probe_judge(snapshot, PROBE_READY, now_ms);
+    uint32_t failed = probe_judge(published, PROBE_READY, now_ms);
     const char *name, *why;
-    for (unsigned i = 0; probe_part(snapshot, PROBE_READY, i, &name, &why); i++)
+    for (unsigned i = 0; probe_part(published, PROBE_READY, i, &name, &why); i++)
         labelled(text, "ready_check", "check", name, !(failed & UINT32_C(1) << i));
 
     age(text, "loop_turn_age_seconds",
         "Seconds since the last iteration of the agent's main loop. NaN before the first.",
-        snapshot->health.loop_turned_at_ms, now_ms);
+        published->health.loop_turned_at_ms, now_ms);
     age(text, "quorum_read_age_seconds",
         "Seconds since the last successful linearizable read through the local etcd. NaN before the first.",
-        snapshot->health.quorum_read_at_ms, now_ms);
+        published->health.quorum_read_at_ms, now_ms);
     age(text, "etcd_port_accept_age_seconds",
         "Seconds since the client port of the local etcd last accepted a connection from the agent. NaN before the "
         "first.",
-        snapshot->health.port_accepted_at_ms, now_ms);
+        published->health.port_accepted_at_ms, now_ms);
     age(text, "member_list_age_seconds",
         "Seconds since the agent last read the member list from a cluster with quorum. NaN before the first read.",
-        snapshot->list_read_at_ms, now_ms);
-    age(text, "uptime_seconds", "Seconds since the agent started.", snapshot->started_at_ms, now_ms);
+        published->list_read_at_ms, now_ms);
+    age(text, "uptime_seconds", "Seconds since the agent started.", published->started_at_ms, now_ms);
 }
 
-static void write_states(struct bounded_text *text, const struct snapshot *snapshot, int64_t now_ms)
+static void write_states(struct bounded_text *text, const struct snapshot *published, int64_t now_ms)
 {
     static const enum snapshot_membership memberships[] = {SNAPSHOT_MEMBERSHIP_UNKNOWN, SNAPSHOT_NOT_LISTED,
                                                            SNAPSHOT_LEARNER, SNAPSHOT_VOTER};
@@ -96,43 +96,43 @@ static void write_states(struct bounded_text *text, const struct snapshot *snaps
            "not-listed or "
            "unknown.");
     for (size_t i = 0; i < sizeof memberships / sizeof memberships[0]; i++)
-        labelled(text, "membership", "state", snapshot_membership_word(memberships[i]),
-                 snapshot->membership == memberships[i]);
+        labelled(text, "membership", "state", published_membership_name(memberships[i]),
+                 published->membership == memberships[i]);
 
     static const enum plan_state plans[] = {PLAN_UNKNOWN, PLAN_START, PLAN_HOLD, PLAN_REMOVED, PLAN_REFUSED};
     family(text, "plan_state", "gauge",
            "1 for the current state of the start plan, 0 for the others. Label state: start, hold, removed, refused or "
            "unknown.");
     for (size_t i = 0; i < sizeof plans / sizeof plans[0]; i++)
-        labelled(text, "plan_state", "state", plan_state_word(plans[i]), snapshot->plan == plans[i]);
+        labelled(text, "plan_state", "state", plan_state_word(plans[i]), published->plan == plans[i]);
 
-    bool is_refused = snapshot->plan == PLAN_REFUSED;
+    bool is_refused = published->plan == PLAN_REFUSED;
     family(text, "refused", "gauge",
            "1 while the agent refuses to start etcd until an operator intervenes, otherwise 0. Label reason: the name "
            "of the reason, or "
            "none.");
-    labelled(text, "refused", "reason", is_refused ? reason_name(snapshot->last_reason) : "none", is_refused);
+    labelled(text, "refused", "reason", is_refused ? reason_name(published->last_reason) : "none", is_refused);
 
-    gauge(text, "is_leader", "1 if the local member is the Raft leader, otherwise 0.", snapshot->is_leader);
+    gauge(text, "is_leader", "1 if the local member is the Raft leader, otherwise 0.", published->is_leader);
     gauge(text, "leaving",
           "1 while the agent handles a leave request for the local member (for example from the preStop hook), "
           "otherwise 0.",
-          snapshot->is_leaving);
+          published->is_leaving);
     gauge(text, "left",
           "1 if the agent has removed the local member from the cluster, for example in a scale-down, otherwise 0.",
-          snapshot->health.has_left);
+          published->health.has_left);
     gauge(text, "removed",
           "1 if the local member was removed from the cluster by anything other than its own agent, otherwise 0.",
-          snapshot->health.was_removed);
-    gauge(text, "warnings", "Number of warnings that /status currently lists.", (double)snapshot->warning_count);
+          published->health.was_removed);
+    gauge(text, "warnings", "Number of warnings that /status currently lists.", (double)published->warning_count);
 
-    bool is_waiting = snapshot->waiting_for != REASON_UNKNOWN;
+    bool is_waiting = published->waiting_for != REASON_UNKNOWN;
     family(text, "waiting", "gauge",
            "1 while the agent is waiting for a condition, otherwise 0. Label reason: the name of the reason, or none.");
-    labelled(text, "waiting", "reason", is_waiting ? reason_name(snapshot->waiting_for) : "none", is_waiting);
-    bool has_time = is_waiting && snapshot->waiting_since_ms >= 0 && now_ms > snapshot->waiting_since_ms;
+    labelled(text, "waiting", "reason", is_waiting ? reason_name(published->waiting_for) : "none", is_waiting);
+    bool has_time = is_waiting && published->waiting_since_ms >= 0 && now_ms > published->waiting_since_ms;
     gauge(text, "waiting_seconds", "Duration of the current wait in seconds. 0 if the agent is not waiting.",
-          has_time ? (double)(now_ms - snapshot->waiting_since_ms) / 1000.0 : 0.0);
+          has_time ? (double)(now_ms - published->waiting_since_ms) / 1000.0 : 0.0);
 }
 
 /* Writes NaN if the value is unknown, and 0 if the member is not a learner. */
@@ -146,54 +146,54 @@ static void to_go(struct bounded_text *text, const char *name, const char *help,
         (void)bounded_text_printf(text, "etcd_usher_%s %.15g\n", name, is_learner ? value : 0.0);
 }
 
-static void write_learners(struct bounded_text *text, const struct snapshot *snapshot, int64_t now_ms)
+static void write_learners(struct bounded_text *text, const struct snapshot *published, int64_t now_ms)
 {
-    bool is_learner = snapshot->learner.is_known, is_measured = snapshot->learner.is_measured;
+    bool is_learner = published->learner.is_known, is_measured = published->learner.is_measured;
 
     gauge(text, "learner_progress_ratio",
           "Catch-up progress of the local learner, from 0 to 1: its applied index divided by the leader's commit "
           "index, or the received "
           "fraction of the initial snapshot. 1 for a voter.",
-          is_learner ? snapshot->learner.fraction : (double)(snapshot->membership == SNAPSHOT_VOTER));
+          is_learner ? published->learner.fraction : (double)(published->membership == SNAPSHOT_VOTER));
     to_go(text, "learner_entries_to_go",
           "Number of committed Raft entries that the local learner has yet to apply. 0 if it is not a learner, NaN if "
           "unknown.",
-          is_learner, is_measured, (double)snapshot->learner.entries_to_go);
+          is_learner, is_measured, (double)published->learner.entries_to_go);
     to_go(text, "learner_bytes_to_go",
           "Bytes by which the local learner's database is smaller than the leader's while it catches up. 0 if it is "
           "not a learner, NaN if "
           "unknown.",
-          is_learner, is_measured, (double)snapshot->learner.bytes_to_go);
+          is_learner, is_measured, (double)published->learner.bytes_to_go);
     to_go(text, "learner_seconds_to_go",
           "Estimated seconds until the local learner has caught up, at its average rate so far. 0 if it is not a "
           "learner, NaN if unknown.",
-          is_learner, snapshot->learner.left_ms >= 0, (double)snapshot->learner.left_ms / 1000.0);
+          is_learner, published->learner.left_ms >= 0, (double)published->learner.left_ms / 1000.0);
     to_go(text, "learner_idle_seconds", "Seconds since the local learner last made progress. 0 if it is not a learner.",
-          is_learner, true, (double)snapshot->learner.idle_ms / 1000.0);
+          is_learner, true, (double)published->learner.idle_ms / 1000.0);
     gauge(text, "learner_stalled",
           "1 if the local member is a learner that has made no progress for 30 seconds, otherwise 0.",
-          is_learner && snapshot->learner.is_stalled);
+          is_learner && published->learner.is_stalled);
 
     family(text, "other_learner_seconds", "gauge",
            "Seconds since this agent first saw another member as a learner, which can block further joins. Absent if "
            "there is none. "
            "Labels: member (its ID in hex), started (true once its etcd has started, otherwise false).");
-    if (snapshot->other_learner.id.value == 0)
+    if (published->other_learner.id.value == 0)
         return;
     char hex[ID_TEXT_BYTES];
-    id_to_hex(snapshot->other_learner.id.value, hex);
+    id_to_hex(published->other_learner.id.value, hex);
     (void)bounded_text_printf(text, "etcd_usher_other_learner_seconds{member=\"%s\",started=\"%s\"} %.3f\n", hex,
-                              snapshot->other_learner.is_started ? "true" : "false",
-                              (double)(now_ms - snapshot->other_learner.since_ms) / 1000.0);
+                              published->other_learner.is_started ? "true" : "false",
+                              (double)(now_ms - published->other_learner.since_ms) / 1000.0);
 }
 
 /* Writes NaN if the value depends on voters that were not queried, because 0 triggers an alert. */
-static void write_tolerance(struct bounded_text *text, const struct snapshot *snapshot, size_t healthy, size_t quorum)
+static void write_tolerance(struct bounded_text *text, const struct snapshot *published, size_t healthy, size_t quorum)
 {
     bool is_known = true;
 
-    for (size_t i = 0; i < snapshot->member_count; i++)
-        is_known &= snapshot->members[i].is_learner || snapshot->members[i].is_healthy != TRI_UNKNOWN;
+    for (size_t i = 0; i < published->member_count; i++)
+        is_known &= published->members[i].is_learner || published->members[i].is_healthy != TRI_UNKNOWN;
     family(text, "fault_tolerance_voters", "gauge",
            "Number of healthy voters that can fail without a loss of quorum. NaN if it depends on voters whose health "
            "is unknown.");
@@ -205,27 +205,27 @@ static void write_tolerance(struct bounded_text *text, const struct snapshot *sn
 }
 
 /* Uses the last member list regardless of health: the metric is about the effect of losing a site. */
-static void write_sides(struct bounded_text *text, const struct snapshot *snapshot)
+static void write_sites(struct bounded_text *text, const struct snapshot *published)
 {
-    struct side_member members[MEMBERS_MAX];
-    struct sides sides;
+    struct site_member members[MEMBERS_MAX];
+    struct sites sites;
 
-    for (size_t i = 0; i < snapshot->member_count; i++) {
-        const struct snapshot_member *member = &snapshot->members[i];
-        members[i] = (struct side_member){member->name, member->slot, member->peer_url, !member->is_learner};
+    for (size_t i = 0; i < published->member_count; i++) {
+        const struct snapshot_member *member = &published->members[i];
+        members[i] = (struct site_member){member->name, member->slot, member->peer_url, !member->is_learner};
     }
-    sides_find(members, snapshot->member_count, &sides);
+    sites_find(members, published->member_count, &sites);
     gauge(text, "side_has_quorum",
           "1 if the voters span several sites (Kubernetes clusters or StatefulSets) and one site holds a majority, so "
           "that losing it loses "
           "quorum, otherwise 0.",
-          sides_who_has_quorum(&sides) < sides.count);
+          sites_find_majority(&sites) < sites.count);
 }
 
-static void write_cluster(struct bounded_text *text, const struct snapshot *snapshot)
+static void write_cluster(struct bounded_text *text, const struct snapshot *published)
 {
     size_t voters, learners, healthy;
-    snapshot_count_members(snapshot, &voters, &learners, &healthy);
+    published_status_count_members(published, &voters, &learners, &healthy);
     size_t quorum = quorum_size(voters);
     gauge(text, "voters", "Number of voting members in the last member list.", (double)voters);
     gauge(text, "learners", "Number of learners in the last member list.", (double)learners);
@@ -233,16 +233,16 @@ static void write_cluster(struct bounded_text *text, const struct snapshot *snap
           (double)healthy);
     gauge(text, "quorum_voters", "Number of voters needed for quorum. 0 until the member list has been read.",
           voters ? (double)quorum : 0.0);
-    write_tolerance(text, snapshot, healthy, quorum);
-    write_sides(text, snapshot);
+    write_tolerance(text, published, healthy, quorum);
+    write_sites(text, published);
 
     family(text, "etcd_version_info", "gauge",
            "Always 1, with one series for each etcd version seen in the cluster. Label version: the etcd version.");
-    for (size_t i = 0; i < snapshot->member_count; i++) {
-        const char *version = snapshot->members[i].version;
+    for (size_t i = 0; i < published->member_count; i++) {
+        const char *version = published->members[i].version;
         bool is_known = !version[0];
         for (size_t k = 0; k < i && !is_known; k++)
-            is_known = strcmp(snapshot->members[k].version, version) == 0;
+            is_known = strcmp(published->members[k].version, version) == 0;
         if (is_known)
             continue;
         (void)bounded_text_add_c(text, "etcd_usher_etcd_version_info{version=\"");
@@ -345,27 +345,27 @@ static void write_counters(struct bounded_text *text, const struct snapshot_coun
     labelled(text, "leave_evaluations_total", "result", "failed", counters->leaves_failed);
 }
 
-bool metrics_text_write(const struct snapshot *snapshot, const struct http_counters *http, const char *version,
+bool metrics_text_write(const struct snapshot *published, const struct http_counters *http, const char *version,
                         int64_t now_ms, struct bounded_text *out_text)
 {
     family(out_text, "build_info", "gauge", "Always 1. Label version: the version of etcd-usher.");
     (void)bounded_text_printf(out_text, "etcd_usher_build_info{version=\"%s\"} 1\n", version);
-    write_probes(out_text, snapshot, now_ms);
-    write_states(out_text, snapshot, now_ms);
-    write_learners(out_text, snapshot, now_ms);
-    write_cluster(out_text, snapshot);
-    write_clients(out_text, &snapshot->clients);
-    write_certificates(out_text, snapshot->certificate_until_s);
-    write_schedule(out_text, &snapshot->schedule);
+    write_probes(out_text, published, now_ms);
+    write_states(out_text, published, now_ms);
+    write_learners(out_text, published, now_ms);
+    write_cluster(out_text, published);
+    write_clients(out_text, &published->clients);
+    write_certificates(out_text, published->certificate_until_s);
+    write_schedule(out_text, &published->schedule);
     gauge(out_text, "split_brain",
           "1 while both this cluster and another one have quorum although a restore replaced one with the other, "
           "otherwise 0.",
-          snapshot->other_cluster.has_quorum);
+          published->other_cluster.has_quorum);
     gauge(out_text, "auth_disabled", "1 if --user is set but etcd has authentication disabled, otherwise 0.",
-          snapshot->auth_is_enabled == TRI_NO);
-    write_alarms(out_text, &snapshot->alarms);
-    write_archives(out_text, &snapshot->archives);
-    write_counters(out_text, &snapshot->counters);
+          published->auth_is_enabled == TRI_NO);
+    write_alarms(out_text, &published->alarms);
+    write_archives(out_text, &published->archives);
+    write_counters(out_text, &published->counters);
     counter(out_text, "http_requests_total", "Total number of HTTP requests that the agent has answered.",
             http->requests);
     counter(out_text, "http_not_found_total", "Total number of HTTP requests to the agent for an unknown path.",

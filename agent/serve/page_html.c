@@ -43,8 +43,8 @@ static const char script[] =
     "if(now.innerHTML!==old.innerHTML)old.replaceWith(now);document.title=page.title;document.body.className=''}"
     "catch{document.body.className='lost'}},2000)";
 
-static const char *const classes[] = {[TONE_PLAIN] = "",    [TONE_GOOD] = "good",     [TONE_BAD] = "bad",
-                                      [TONE_CARE] = "care", [TONE_STRONG] = "strong", [TONE_FAINT] = "faint"};
+static const char *const classes[] = {[TONE_PLAIN] = "",       [TONE_GOOD] = "good",     [TONE_BAD] = "bad",
+                                      [TONE_WARNING] = "care", [TONE_STRONG] = "strong", [TONE_FAINT] = "faint"};
 
 static void add(struct bounded_text *text, const char *plain) { (void)bounded_text_add_c(text, plain); }
 
@@ -101,12 +101,12 @@ static void add_member(struct bounded_text *text, const struct picture_row *row)
 static void add_members(struct bounded_text *text, const struct picture *picture)
 {
     for (size_t i = 0; i < picture->count; i++) {
-        bool is_first = i == 0 || picture->rows[i].side != picture->rows[i - 1].side;
+        bool is_first = i == 0 || picture->rows[i].site != picture->rows[i - 1].site;
         if (is_first && i > 0)
             add(text, "</ul>\n");
-        if (is_first && picture->side_count > 1) {
+        if (is_first && picture->site_count > 1) {
             add(text, "<h2>");
-            add_escaped(text, picture->sides[picture->rows[i].side]);
+            add_escaped(text, picture->sites[picture->rows[i].site]);
             add(text, "</h2>\n");
         }
         if (is_first)
@@ -117,12 +117,12 @@ static void add_members(struct bounded_text *text, const struct picture *picture
         add(text, "</ul>\n");
 }
 
-static void on_words(void *self, const char *label, enum tone tone, const char *words)
+static void on_summary(void *self, const char *label, enum tone tone, const char *message)
 {
     struct bounded_text *text = self;
 
     (void)bounded_text_printf(text, "<dt class=\"%s\">%s</dt><dd>", classes[tone], label);
-    add_escaped(text, words);
+    add_escaped(text, message);
     add(text, "</dd>\n");
 }
 
@@ -137,7 +137,7 @@ static void add_page(struct bounded_text *text, const json_t *status, const stru
     add(text, "</style></head>\n<body><main>\n<h1>etcd cluster <code>");
     add_escaped(text, value_text(status, "cluster_id"));
     add(text, "</code></h1>\n<dl>\n");
-    picture_say(picture, status, &(struct listener){text, on_words});
+    picture_summarize(picture, status, &(struct listener){text, on_summary});
     add(text, "</dl>\n");
     add_members(text, picture);
     add(text, "<footer><a href=\"status\">status</a> <a href=\"metrics\">metrics</a> <a "

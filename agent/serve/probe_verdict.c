@@ -4,16 +4,16 @@
 
 enum part {
     PART_UNKNOWN = 0,
-    PART_LOOP,    /* the main loop is running */
-    PART_SEAT,    /* the member has neither left nor been removed */
-    PART_VOTER,   /* a voter, not a learner */
-    PART_RECORD,  /* the cluster that we bootstrapped is in the set record */
-    PART_QUORUM,  /* a linearizable read succeeded recently */
-    PART_DATA,    /* no CORRUPT alarm */
-    PART_HELD,    /* no task has found a reason to withhold readiness */
-    PART_REACHED, /* the others reach us at our peer URL */
-    PART_PLAN,    /* the start plan was written since the agent started */
-    PART_PORT,    /* our etcd's port accepts connections, or is not expected to */
+    PART_LOOP,       /* the main loop is running */
+    PART_MEMBERSHIP, /* the member has neither left nor been removed */
+    PART_VOTER,      /* a voter, not a learner */
+    PART_RECORD,     /* the cluster that we bootstrapped is in the set record */
+    PART_QUORUM,     /* a linearizable read succeeded recently */
+    PART_DATA,       /* no CORRUPT alarm */
+    PART_HELD,       /* no task has found a reason to withhold readiness */
+    PART_REACHED,    /* the others reach us at our peer URL */
+    PART_PLAN,       /* the start plan was written since the agent started */
+    PART_PORT,       /* our etcd's port accepts connections, or is not expected to */
 };
 
 enum { PARTS_MAX = 8 };
@@ -21,7 +21,8 @@ enum { PARTS_MAX = 8 };
 /* The checks of each probe. */
 static const enum part probe_parts[PROBES][PARTS_MAX] = {
     [PROBE_LIVE] = {PART_LOOP},
-    [PROBE_READY] = {PART_LOOP, PART_SEAT, PART_VOTER, PART_RECORD, PART_QUORUM, PART_DATA, PART_HELD, PART_REACHED},
+    [PROBE_READY] = {PART_LOOP, PART_MEMBERSHIP, PART_VOTER, PART_RECORD, PART_QUORUM, PART_DATA, PART_HELD,
+                     PART_REACHED},
     [PROBE_STARTUP] = {PART_PLAN},
     [PROBE_ETCD_LIVE] = {PART_PORT},
 };
@@ -31,7 +32,7 @@ static const char *part_name(enum part part)
     switch (part) {
     case PART_LOOP:
         return "loop";
-    case PART_SEAT:
+    case PART_MEMBERSHIP:
         return "seat";
     case PART_VOTER:
         return "voter";
@@ -55,7 +56,7 @@ static const char *part_name(enum part part)
     return "unknown";
 }
 
-static const char *word_of(enum probe probe)
+static const char *probe_name(enum probe probe)
 {
     switch (probe) {
     case PROBE_LIVE:
@@ -73,7 +74,7 @@ static const char *word_of(enum probe probe)
     return "unknown";
 }
 
-static struct health_facts all_well(int64_t now_ms)
+static struct health_facts all_healthy(int64_t now_ms)
 {
     return (struct health_facts){
         .now_ms = now_ms,
@@ -91,12 +92,12 @@ static struct health_facts all_well(int64_t now_ms)
 /* Evaluates one check in isolation, by setting all other facts to healthy. */
 static struct health_verdict judge_part(const struct health_facts *seen, enum part part, int64_t now_ms)
 {
-    struct health_facts facts = all_well(now_ms);
+    struct health_facts facts = all_healthy(now_ms);
     switch (part) {
     case PART_LOOP:
         facts.loop_turned_at_ms = seen->loop_turned_at_ms;
         break;
-    case PART_SEAT:
+    case PART_MEMBERSHIP:
         facts.has_left = seen->has_left;
         facts.was_removed = seen->was_removed;
         break;
@@ -168,14 +169,14 @@ static bool passes(const struct health_facts *seen, enum probe probe, int64_t no
     return false;
 }
 
-uint32_t probe_judge(const struct snapshot *snapshot, enum probe probe, int64_t now_ms)
+uint32_t probe_judge(const struct snapshot *published, enum probe probe, int64_t now_ms)
 {
     assert(probe > PROBE_UNKNOWN && probe < PROBES);
-    if (passes(&snapshot->health, probe, now_ms))
+    if (passes(&published->health, probe, now_ms))
         return 0;
     uint32_t failed = 0;
     for (unsigned i = 0; i < PARTS_MAX && probe_parts[probe][i] != PART_UNKNOWN; i++) {
-        struct health_verdict verdict = judge_part(&snapshot->health, probe_parts[probe][i], now_ms);
+        struct health_verdict verdict = judge_part(&published->health, probe_parts[probe][i], now_ms);
         if (!is_passed(&verdict, probe_parts[probe][i]))
             failed |= UINT32_C(1) << i;
     }
@@ -183,16 +184,16 @@ uint32_t probe_judge(const struct snapshot *snapshot, enum probe probe, int64_t 
     return failed ? failed : UINT32_C(1) << PARTS_MAX;
 }
 
-static const char *why_failed(const struct snapshot *snapshot, enum part part)
+static const char *why_failed(const struct snapshot *published, enum part part)
 {
     if (part == PART_PLAN)
         return "the agent has not written the start plan yet";
-    if (part == PART_PORT && snapshot->health.runs_though_held)
+    if (part == PART_PORT && published->health.runs_though_held)
         return "etcd is running although its start plan is on hold; after a restart it will wait for the plan";
     if (part == PART_PORT)
         return "etcd should be running, but its client port has not accepted a connection for 60 s";
     /* Evaluate at time 0 with the timestamp set to "never": only the kind of failure matters, not its age. */
-    struct health_facts facts = snapshot->health;
+    struct health_facts facts = published->health;
     if (part == PART_LOOP)
         facts.loop_turned_at_ms = -1;
     if (part == PART_QUORUM)
@@ -201,18 +202,18 @@ static const char *why_failed(const struct snapshot *snapshot, enum part part)
     return reason_sentence(verdict.ready_reason);
 }
 
-bool probe_part(const struct snapshot *snapshot, enum probe probe, unsigned part, const char **out_name,
+bool probe_part(const struct snapshot *published, enum probe probe, unsigned part, const char **out_name,
                 const char **out_why_failed)
 {
     assert(probe > PROBE_UNKNOWN && probe < PROBES);
     if (part >= PARTS_MAX || probe_parts[probe][part] == PART_UNKNOWN)
         return false;
     *out_name = part_name(probe_parts[probe][part]);
-    *out_why_failed = why_failed(snapshot, probe_parts[probe][part]);
+    *out_why_failed = why_failed(published, probe_parts[probe][part]);
     return true;
 }
 
-void probe_text(const struct snapshot *snapshot, enum probe probe, uint32_t failed_parts, bool is_verbose,
+void probe_text(const struct snapshot *published, enum probe probe, uint32_t failed_parts, bool is_verbose,
                 struct bounded_text *out_text)
 {
     if (failed_parts == 0 && !is_verbose) {
@@ -220,11 +221,11 @@ void probe_text(const struct snapshot *snapshot, enum probe probe, uint32_t fail
         return;
     }
     const char *name, *why;
-    for (unsigned i = 0; probe_part(snapshot, probe, i, &name, &why); i++) {
+    for (unsigned i = 0; probe_part(published, probe, i, &name, &why); i++) {
         if (failed_parts & UINT32_C(1) << i)
             (void)bounded_text_printf(out_text, "[-]%s failed: %s\n", name, why);
         else
             (void)bounded_text_printf(out_text, "[+]%s ok\n", name);
     }
-    (void)bounded_text_printf(out_text, "%s check %s\n", word_of(probe), failed_parts == 0 ? "passed" : "failed");
+    (void)bounded_text_printf(out_text, "%s check %s\n", probe_name(probe), failed_parts == 0 ? "passed" : "failed");
 }

@@ -18,42 +18,42 @@ struct snapshot_board {
     _Atomic uint64_t version;
     _Atomic int64_t next_round_at_ms;
     atomic_bool is_prompted;
-    int look_fd;
+    int round_fd;
     struct snapshot value, round; /* protected by the lock */
 };
 
-void snapshot_init(struct snapshot *snapshot)
+void snapshot_init(struct snapshot *published)
 {
-    memset(snapshot, 0, sizeof *snapshot);
-    snapshot->published_at_ms = -1;
-    snapshot->started_at_ms = -1;
-    snapshot->health.loop_turned_at_ms = -1;
-    snapshot->health.quorum_read_at_ms = -1;
-    snapshot->health.port_accepted_at_ms = -1;
-    snapshot->health.etcd_expected_since_ms = -1;
-    snapshot->waiting_since_ms = -1;
-    snapshot->list_read_at_ms = -1;
-    snapshot->asked_at_ms = -1;
-    snapshot->learner.left_ms = -1;
-    snapshot->learner.learner_since_ms = -1;
+    memset(published, 0, sizeof *published);
+    published->published_at_ms = -1;
+    published->started_at_ms = -1;
+    published->health.loop_turned_at_ms = -1;
+    published->health.quorum_read_at_ms = -1;
+    published->health.port_accepted_at_ms = -1;
+    published->health.etcd_expected_since_ms = -1;
+    published->waiting_since_ms = -1;
+    published->list_read_at_ms = -1;
+    published->asked_at_ms = -1;
+    published->learner.left_ms = -1;
+    published->learner.learner_since_ms = -1;
 }
 
-void snapshot_add_warning(struct snapshot *snapshot, const char *format, ...)
+void snapshot_add_warning(struct snapshot *published, const char *format, ...)
 {
-    if (snapshot->warning_count >= SNAPSHOT_WARNINGS_MAX)
+    if (published->warning_count >= PUBLISHED_WARNINGS_MAX)
         return;
     va_list values;
     va_start(values, format);
-    (void)vsnprintf(snapshot->warnings[snapshot->warning_count++], SNAPSHOT_TEXT_BYTES, format, values);
+    (void)vsnprintf(published->warnings[published->warning_count++], PUBLISHED_TEXT_BYTES, format, values);
     va_end(values);
 }
 
-void snapshot_count_members(const struct snapshot *snapshot, size_t *out_voters, size_t *out_learners,
-                            size_t *out_healthy_voters)
+void published_status_count_members(const struct snapshot *published, size_t *out_voters, size_t *out_learners,
+                                    size_t *out_healthy_voters)
 {
     size_t voters = 0, learners = 0, healthy_voters = 0;
-    for (size_t i = 0; i < snapshot->member_count; i++) {
-        const struct snapshot_member *member = &snapshot->members[i];
+    for (size_t i = 0; i < published->member_count; i++) {
+        const struct snapshot_member *member = &published->members[i];
         learners += member->is_learner;
         voters += !member->is_learner;
         healthy_voters += !member->is_learner && member->is_healthy == TRI_YES;
@@ -63,7 +63,7 @@ void snapshot_count_members(const struct snapshot *snapshot, size_t *out_voters,
     *out_healthy_voters = healthy_voters;
 }
 
-const char *snapshot_membership_word(enum snapshot_membership membership)
+const char *published_membership_name(enum snapshot_membership membership)
 {
     switch (membership) {
     case SNAPSHOT_NOT_LISTED:
@@ -88,8 +88,8 @@ bool snapshot_board_new(struct snapshot_board **out_board, struct usher_error *e
         free(board);
         return usher_error_errno(err, number, "cannot create the mutex for the agent's status");
     }
-    board->look_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-    if (board->look_fd < 0) {
+    board->round_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+    if (board->round_fd < 0) {
         number = errno;
         snapshot_board_free(board);
         return usher_error_errno(err, number, "cannot create an eventfd");
@@ -105,16 +105,16 @@ void snapshot_board_free(struct snapshot_board *board)
     if (!board)
         return;
     (void)pthread_mutex_destroy(&board->lock);
-    if (board->look_fd >= 0)
-        close(board->look_fd);
+    if (board->round_fd >= 0)
+        close(board->round_fd);
     free(board);
 }
 
-void snapshot_board_publish(struct snapshot_board *board, const struct snapshot *snapshot)
+void snapshot_board_publish(struct snapshot_board *board, const struct snapshot *published)
 {
     int64_t now_ms = monotonic_ms();
     (void)pthread_mutex_lock(&board->lock);
-    board->value = *snapshot;
+    board->value = *published;
     board->value.published_at_ms = now_ms;
     if (board->value.health.loop_turned_at_ms < 0)
         board->value.health.loop_turned_at_ms = now_ms;
@@ -122,38 +122,38 @@ void snapshot_board_publish(struct snapshot_board *board, const struct snapshot 
     (void)pthread_mutex_unlock(&board->lock);
 }
 
-uint64_t snapshot_board_version(const struct snapshot_board *board)
+uint64_t status_board_version(const struct snapshot_board *board)
 {
     return atomic_load_explicit(&board->version, memory_order_acquire);
 }
 
-static size_t index_of(const struct snapshot *snapshot, struct member_id id)
+static size_t index_of(const struct snapshot *published, struct member_id id)
 {
     size_t i = 0;
-    while (i < snapshot->member_count && !member_id_equals(snapshot->members[i].id, id))
+    while (i < published->member_count && !member_id_equals(published->members[i].id, id))
         i++;
     return i;
 }
 
 /* Merges a member's data from a round. The loop's own data wins if it is newer. */
-static void take_told(const struct snapshot_member *told, struct snapshot_member *row)
+static void merge_member(const struct snapshot_member *polled, struct snapshot_member *row)
 {
-    if (told->heard_at_ms > row->heard_at_ms) {
-        row->is_healthy = told->is_healthy;
-        row->has_no_quorum = told->has_no_quorum;
-        memcpy(row->version, told->version, sizeof row->version);
-        row->db_size_bytes = told->db_size_bytes;
-        row->db_in_use_bytes = told->db_in_use_bytes;
-        row->raft_index = told->raft_index;
-        row->raft_applied_index = told->raft_applied_index;
-        row->heard_at_ms = told->heard_at_ms;
+    if (polled->heard_at_ms > row->heard_at_ms) {
+        row->is_healthy = polled->is_healthy;
+        row->has_no_quorum = polled->has_no_quorum;
+        memcpy(row->version, polled->version, sizeof row->version);
+        row->db_size_bytes = polled->db_size_bytes;
+        row->db_in_use_bytes = polled->db_in_use_bytes;
+        row->raft_index = polled->raft_index;
+        row->raft_applied_index = polled->raft_applied_index;
+        row->heard_at_ms = polled->heard_at_ms;
     }
-    row->has_lag = told->has_lag;
-    row->lag = told->lag;
-    row->has_connections = told->has_connections;
-    row->connections = told->connections;
-    row->learner = told->learner;
-    row->snapshot_failed = told->snapshot_failed;
+    row->has_lag = polled->has_lag;
+    row->lag = polled->lag;
+    row->has_connections = polled->has_connections;
+    row->connections = polled->connections;
+    row->learner = polled->learner;
+    row->snapshot_failed = polled->snapshot_failed;
 }
 
 /* Matches members by ID, because the list may have changed since the round. */
@@ -166,7 +166,7 @@ static void add_round(const struct snapshot *round, struct snapshot *out, int64_
         size_t at = index_of(out, round->members[i].id);
         if (at == out->member_count)
             continue;
-        take_told(&round->members[i], &out->members[at]);
+        merge_member(&round->members[i], &out->members[at]);
         for (size_t k = 0; k < round->member_count; k++) {
             size_t other = index_of(out, round->members[k].id);
             if (other < out->member_count)
@@ -195,19 +195,19 @@ static void warn_of_version(struct snapshot *out, size_t first)
         snapshot_add_warning(out, "etcd %s (%s): %s", version, names, fault);
 }
 
-uint64_t snapshot_board_read(struct snapshot_board *board, struct snapshot *out_snapshot)
+uint64_t snapshot_board_read(struct snapshot_board *board, struct snapshot *out_published)
 {
     (void)pthread_mutex_lock(&board->lock);
-    *out_snapshot = board->value;
-    add_round(&board->round, out_snapshot, monotonic_ms());
-    for (size_t i = 0; i < out_snapshot->member_count; i++) /* all versions are known only after the merge */
-        warn_of_version(out_snapshot, i);
+    *out_published = board->value;
+    add_round(&board->round, out_published, monotonic_ms());
+    for (size_t i = 0; i < out_published->member_count; i++) /* all versions are known only after the merge */
+        warn_of_version(out_published, i);
     uint64_t version = atomic_load_explicit(&board->version, memory_order_relaxed);
     (void)pthread_mutex_unlock(&board->lock);
     return version;
 }
 
-void snapshot_board_prompt(struct snapshot_board *board) { atomic_store(&board->is_prompted, true); }
+void status_board_prompt(struct snapshot_board *board) { atomic_store(&board->is_prompted, true); }
 
 bool snapshot_board_take_prompt(struct snapshot_board *board) { return atomic_exchange(&board->is_prompted, false); }
 
@@ -218,11 +218,11 @@ void snapshot_board_look(struct snapshot_board *board)
     if (now_ms < due_ms || !atomic_compare_exchange_strong(&board->next_round_at_ms, &due_ms, now_ms + ROUND_EVERY_MS))
         return;
     /* The counter fills up only if there is no reader, in which case there are no rounds. */
-    if (write(board->look_fd, &one, sizeof one) != (ssize_t)sizeof one)
+    if (write(board->round_fd, &one, sizeof one) != (ssize_t)sizeof one)
         return;
 }
 
-int snapshot_board_look_fd(const struct snapshot_board *board) { return board->look_fd; }
+int snapshot_board_look_fd(const struct snapshot_board *board) { return board->round_fd; }
 
 void snapshot_board_take_round(struct snapshot_board *board, const struct snapshot *round)
 {

@@ -51,14 +51,14 @@ static void *serve_thread(void *self)
         int ready = poll(polls, count, wait_ms);
         if (polls[0].revents != 0)
             return NULL;
-        bool has_news = ready > 0 && polls[1].revents != 0;
-        bool is_for_control = has_news || ready == 0;
+        bool has_notice = ready > 0 && polls[1].revents != 0;
+        bool is_for_control = has_notice || ready == 0;
         for (size_t i = first_control; ready > 0 && i < count; i++)
             is_for_control = is_for_control || polls[i].revents != 0;
-        if (has_news)
+        if (has_notice)
             leave_request_clear_notice(serve->leave);
-        if (has_news && serve->http)
-            http_server_leave_news(serve->http);
+        if (has_notice && serve->http)
+            http_server_notify_leave(serve->http);
         if (serve->http)
             http_server_run(serve->http);
         if (serve->control && (is_for_control || control_wait_ms(serve->control) == 0))
@@ -66,7 +66,7 @@ static void *serve_thread(void *self)
     }
 }
 
-static void be_frugal(void)
+static void limit_malloc(void)
 {
 #ifdef __GLIBC__
     (void)mallopt(M_ARENA_MAX, 1);
@@ -129,7 +129,7 @@ static void serve_release(struct serve *serve)
 
 bool serve_start(const struct serve_parts *parts, struct serve **out_serve, struct usher_error *err)
 {
-    be_frugal();
+    limit_malloc();
     struct serve *serve = calloc(1, sizeof *serve);
     if (!serve)
         return usher_error_errno(err, ENOMEM, "cannot allocate the HTTP server thread");

@@ -45,7 +45,7 @@ static void put_state(struct cell *cell, const json_t *member)
         cell->tone = TONE_GOOD;
     } else if (json_is_false(is_healthy) && value_is_true(member, "has_no_quorum")) {
         state = "no quorum"; /* it is running, so it needs no restart */
-        cell->tone = TONE_CARE;
+        cell->tone = TONE_WARNING;
     } else if (json_is_false(is_healthy)) {
         state = "no answer";
         cell->tone = TONE_BAD;
@@ -53,10 +53,10 @@ static void put_state(struct cell *cell, const json_t *member)
     if (json_is_object(json_object_get(member, "learner")) &&
         !json_is_true(is_healthy)) { /* its etcd is starting, or receiving the snapshot */
         state = "joining";
-        cell->tone = TONE_CARE;
+        cell->tone = TONE_WARNING;
     } else if (!value_is_true(member, "is_started")) {
         state = "not started";
-        cell->tone = TONE_CARE;
+        cell->tone = TONE_WARNING;
     }
     if (alarm != NULL) {
         state = alarm;
@@ -78,7 +78,7 @@ static void put_member(struct cell cells[COLUMNS], const json_t *member, const c
     put_text(&cells[COLUMN_SLOT], value_text(member, "slot"));
     put_text(&cells[COLUMN_ROLE], value_is_true(member, "is_leader") ? "leader" : role);
     cells[COLUMN_ROLE].tone = value_is_true(member, "is_leader") ? TONE_STRONG
-                              : strcmp(role, "learner") == 0     ? TONE_CARE
+                              : strcmp(role, "learner") == 0     ? TONE_WARNING
                                                                  : TONE_PLAIN;
     if (value_text(member, "version")[0] != '\0')
         snprintf(cells[COLUMN_VERSION].text, CELL_BYTES, "%.16s", value_text(member, "version"));
@@ -95,7 +95,7 @@ static void put_member(struct cell cells[COLUMNS], const json_t *member, const c
 static int compare(const void *a, const void *b)
 {
     const struct picture_row *left = a, *right = b;
-    int order = left->side < right->side ? -1 : left->side > right->side ? 1 : 0;
+    int order = left->site < right->site ? -1 : left->site > right->site ? 1 : 0;
 
     if (order == 0)
         order = strverscmp(name_of(left->member), name_of(right->member));
@@ -115,11 +115,11 @@ struct picture *picture_new(const json_t *status)
         if (picture->count < MEMBERS_MAX)
             picture->rows[picture->count++].member = member;
     }
-    picture_find_sides(picture);
+    picture_find_sites(picture);
     qsort(picture->rows, picture->count, sizeof picture->rows[0], compare);
     for (i = 0; i < picture->count; i++) {
         put_member(picture->rows[i].cells, picture->rows[i].member, value_text(status, "member_id"));
-        put_text(&picture->rows[i].cells[COLUMN_SIDE], picture->sides[picture->rows[i].side]);
+        put_text(&picture->rows[i].cells[COLUMN_SITE], picture->sites[picture->rows[i].site]);
     }
     return picture;
 }
@@ -131,8 +131,8 @@ void picture_name(const struct picture *picture, size_t row, char out[CELL_BYTES
 
     for (size_t i = 0; i < picture->count; i++)
         alike += strcmp(picture->rows[i].cells[COLUMN_NAME].text, name) == 0 ? 1 : 0;
-    if (alike > 1 && picture->side_count > 1)
-        snprintf(out, CELL_BYTES, "%.100s (%s)", name, picture->sides[picture->rows[row].side]);
+    if (alike > 1 && picture->site_count > 1)
+        snprintf(out, CELL_BYTES, "%.100s (%s)", name, picture->sites[picture->rows[row].site]);
     else
         snprintf(out, CELL_BYTES, "%.100s", name);
 }

@@ -24,16 +24,16 @@ static void add_names(const struct picture *picture, members set, struct bounded
     }
 }
 
-static void say(const struct picture *picture, members who, const char *verb, members whom,
-                const struct listener *listener)
+static void print_line(const struct picture *picture, members sources, const char *verb, members targets,
+                       const struct listener *listener)
 {
     struct bounded_text text;
 
     bounded_text_init(&text, TEXT_BYTES);
-    add_names(picture, who, &text);
+    add_names(picture, sources, &text);
     (void)bounded_text_add_c(&text, verb);
-    add_names(picture, whom, &text);
-    listener->hear(listener->self, "network", TONE_BAD, bounded_text_c(&text));
+    add_names(picture, targets, &text);
+    listener->on_line(listener->self, "network", TONE_BAD, bounded_text_c(&text));
     bounded_text_done(&text);
 }
 
@@ -50,15 +50,15 @@ static bool names_may_be_stale(const struct picture *picture, const members deni
 {
     for (size_t from = 0; from < picture->count; from++)
         for (size_t to = 0; to < picture->count; to++)
-            if ((denied[from] >> to & 1) != 0 && picture->rows[from].side != picture->rows[to].side &&
+            if ((denied[from] >> to & 1) != 0 && picture->rows[from].site != picture->rows[to].site &&
                 has_cluster_local_name(picture->rows[to].member))
                 return true;
     return false;
 }
 
-void picture_say_network(const struct picture *picture, const struct listener *listener)
+void picture_summarize_network(const struct picture *picture, const struct listener *listener)
 {
-    members denied[MEMBERS_MAX] = {0}, lonely = 0, said = 0;
+    members denied[MEMBERS_MAX] = {0}, isolated = 0, reported = 0;
 
     for (size_t to = 0; to < picture->count; to++) {
         const char *id = value_text(picture->rows[to].member, "id");
@@ -69,23 +69,24 @@ void picture_say_network(const struct picture *picture, const struct listener *l
             no += json_is_false(reaches) ? 1 : 0;
             denied[from] |= json_is_false(reaches) ? (members)1 << to : 0;
         }
-        lonely |= asked > 1 && no == asked ? (members)1 << to : 0;
+        isolated |= asked > 1 && no == asked ? (members)1 << to : 0;
     }
-    if (lonely != 0)
-        say(picture, 0, "no member can reach ", lonely, listener);
+    if (isolated != 0)
+        print_line(picture, 0, "no member can reach ", isolated, listener);
     for (size_t i = 0; i < picture->count; i++) {
-        members alike = 0, whom = denied[i] & ~lonely;
+        members alike = 0, targets = denied[i] & ~isolated;
         for (size_t k = i; k < picture->count; k++)
-            alike |= (denied[k] & ~lonely) == whom ? (members)1 << k : 0;
-        alike &= ~lonely & ~said; /* members that no other can reach were reported above */
-        if (whom == 0 || alike == 0)
+            alike |= (denied[k] & ~isolated) == targets ? (members)1 << k : 0;
+        alike &= ~isolated & ~reported; /* members that no other can reach were reported above */
+        if (targets == 0 || alike == 0)
             continue;
-        say(picture, alike, (alike & (alike - 1)) == 0 ? " cannot reach " : " cannot reach ", whom, listener);
-        said |= alike;
+        print_line(picture, alike, (alike & (alike - 1)) == 0 ? " cannot reach " : " cannot reach ", targets, listener);
+        reported |= alike;
     }
     if (names_may_be_stale(picture, denied))
-        listener->hear(listener->self, "next", TONE_STRONG,
-                       "if pods restarted during a paused migration, their DNS names in the other Kubernetes cluster "
-                       "are stale: run "
-                       "`kubectl usher names` with the --from and --to of the migration");
+        listener->on_line(
+            listener->self, "next", TONE_STRONG,
+            "if pods restarted during a paused migration, their DNS names in the other Kubernetes cluster "
+            "are stale: run "
+            "`kubectl usher names` with the --from and --to of the migration");
 }

@@ -10,13 +10,13 @@
 
 #include "sites.h"
 
-enum tone { TONE_PLAIN = 0, TONE_GOOD, TONE_BAD, TONE_CARE, TONE_STRONG, TONE_FAINT };
+enum tone { TONE_PLAIN = 0, TONE_GOOD, TONE_BAD, TONE_WARNING, TONE_STRONG, TONE_FAINT };
 
 /* -- the members -- */
 enum column {
     COLUMN_HERE = 0, /* marks the pod that was queried */
     COLUMN_NAME,
-    COLUMN_SIDE,
+    COLUMN_SITE,
     COLUMN_ID,
     COLUMN_SLOT,
     COLUMN_ROLE,
@@ -38,22 +38,22 @@ struct cell {
 
 struct picture_row {
     const json_t *member; /* borrowed from the document */
-    size_t side;
+    size_t site;
     struct cell cells[COLUMNS];
 };
 
 struct picture {
     size_t count;
-    struct picture_row rows[MEMBERS_MAX]; /* by site, then by name in natural order: etcd-2 before etcd-10 */
-    size_t side_count;                    /* 1, except in a migration or across several Kubernetes clusters */
-    char sides[SIDES_MAX][SIDE_BYTES];    /* their names; "" if there is only one */
-    size_t side_with_quorum;              /* side_count = no single site holds a quorum */
+    struct picture_row rows[MEMBERS_MAX];   /* by site, then by name in natural order: etcd-2 before etcd-10 */
+    size_t site_count;                      /* 1, except in a migration or across several Kubernetes clusters */
+    char sites[SITES_MAX][SITE_NAME_BYTES]; /* their names; "" if there is only one */
+    size_t site_with_quorum;                /* site_count = no single site holds a quorum */
 };
 
 /* Builds the display, which borrows from `status`. Release it with free(). Returns NULL if out of memory. */
 struct picture *picture_new(const json_t *status);
 /* status_sites.c, for picture_new(): sets each row's site, and the names of the sites. */
-void picture_find_sides(struct picture *picture);
+void picture_find_sites(struct picture *picture);
 /* Writes a member's display name, which includes its site if another member has the same name. */
 void picture_name(const struct picture *picture, size_t row, char out[CELL_BYTES]);
 
@@ -63,12 +63,12 @@ void picture_write_size(json_int_t bytes, char out[CELL_BYTES]);
 /* -- the summary: fault tolerance, this pod's state, what it waits for, and the next step -- */
 struct listener {
     void *self;
-    void (*hear)(void *self, const char *label, enum tone tone, const char *text);
+    void (*on_line)(void *self, const char *label, enum tone tone, const char *text);
 };
 
-void picture_say(const struct picture *picture, const json_t *status, const struct listener *listener);
-/* Parts of picture_say(): the sites (status_sites.c), and unreachable members (status_network.c). */
-void picture_say_sides(const struct picture *picture, const json_t *status, const struct listener *listener);
-void picture_say_network(const struct picture *picture, const struct listener *listener);
+void picture_summarize(const struct picture *picture, const json_t *status, const struct listener *listener);
+/* Parts of picture_summarize(): the sites (status_sites.c), and unreachable members (status_network.c). */
+void picture_summarize_sites(const struct picture *picture, const json_t *status, const struct listener *listener);
+void picture_summarize_network(const struct picture *picture, const struct listener *listener);
 
 #endif

@@ -10,28 +10,28 @@
 
 enum { TEXT_BYTES = 4096, CLIENTS_SHOWN = 8, LIST_OLD_SECONDS = 10, NOT_STARTED_SECONDS = 30 };
 
-static void say(const struct listener *listener, const char *label, enum tone tone, const char *text)
+static void print_line(const struct listener *listener, const char *label, enum tone tone, const char *text)
 {
-    listener->hear(listener->self, label, tone, text);
+    listener->on_line(listener->self, label, tone, text);
 }
 
-static void say_part(const struct listener *listener, const char *label, enum tone tone, struct text_part part)
+static void print_part(const struct listener *listener, const char *label, enum tone tone, struct text_part part)
 {
     char text[TEXT_BYTES];
 
     snprintf(text, sizeof text, "%.*s", (int)part.bytes, part.at);
     if (part.bytes > 0)
-        say(listener, label, tone, text);
+        print_line(listener, label, tone, text);
 }
 
 /* Prints a message in the same three parts as the log: headline, evidence and remedy. */
-static void say_message(const struct listener *listener, const char *label, enum tone tone, const char *text)
+static void print_message(const struct listener *listener, const char *label, enum tone tone, const char *text)
 {
     struct text_parts parts = text_parts_read(text);
 
-    say_part(listener, label, tone, parts.headline);
-    say_part(listener, "seen", TONE_FAINT, parts.seen);
-    say_part(listener, "next", TONE_STRONG, parts.next);
+    print_part(listener, label, tone, parts.headline);
+    print_part(listener, "seen", TONE_FAINT, parts.seen);
+    print_part(listener, "next", TONE_STRONG, parts.next);
 }
 
 static bool check_passes(const json_t *status, const char *name)
@@ -62,7 +62,7 @@ static json_int_t voters_not_asked(const json_t *members)
     return count;
 }
 
-static void say_quorum(const json_t *status, const struct listener *listener)
+static void print_quorum(const json_t *status, const struct listener *listener)
 {
     const json_t *cluster = json_object_get(status, "cluster");
     json_int_t voters = value_count(cluster, "voters"), healthy = value_count(cluster, "healthy_voters"),
@@ -75,14 +75,14 @@ static void say_quorum(const json_t *status, const struct listener *listener)
         snprintf(left, sizeof left, ", %lld not checked", (long long)unknown);
     if (voters <= 0 || quorum <= 0) {
         snprintf(text, sizeof text, "the member list has not been read yet");
-        tone = TONE_CARE;
+        tone = TONE_WARNING;
     } else if (healthy >= quorum && healthy > quorum) {
         snprintf(text, sizeof text, "%lld voter%s, %lld healthy%s: %lld may fail", (long long)voters,
                  voters == 1 ? "" : "s", (long long)healthy, left, (long long)(healthy - quorum));
     } else if (healthy == quorum) {
         snprintf(text, sizeof text, "%lld voter%s, %lld healthy%s: %s", (long long)voters, voters == 1 ? "" : "s",
                  (long long)healthy, left, unknown > 0 ? "failure tolerance is unknown" : "none may fail");
-        tone = TONE_CARE;
+        tone = TONE_WARNING;
     } else if (check_passes(status, "quorum-read")) {
         snprintf(text, sizeof text, "%lld voters, quorum is available%s: failure tolerance is unknown",
                  (long long)voters, left);
@@ -91,10 +91,10 @@ static void say_quorum(const json_t *status, const struct listener *listener)
                  (long long)voters, left, (long long)quorum);
         tone = TONE_BAD;
     }
-    say(listener, "quorum", tone, text);
+    print_line(listener, "quorum", tone, text);
     if (voters > 0 && list_age > (double)LIST_OLD_SECONDS) {
         snprintf(text, sizeof text, "the member list was last read %.0f s ago", list_age);
-        say(listener, "stale", TONE_CARE, text);
+        print_line(listener, "stale", TONE_WARNING, text);
     }
 }
 
@@ -102,7 +102,7 @@ static void say_quorum(const json_t *status, const struct listener *listener)
  * Without a quorum, prints which voters are down, and how many of them must return. Returns false if that cannot be
  * determined.
  */
-static bool say_who_is_missing(const struct picture *picture, const json_t *status, const struct listener *listener)
+static bool print_missing_voters(const struct picture *picture, const json_t *status, const struct listener *listener)
 {
     json_int_t needed = value_count(json_object_get(status, "cluster"), "quorum"), down = 0;
     char names[TEXT_BYTES / 2] = "", text[TEXT_BYTES];
@@ -126,12 +126,12 @@ static bool say_who_is_missing(const struct picture *picture, const json_t *stat
         snprintf(text, sizeof text, "bring back %s", names);
     else
         snprintf(text, sizeof text, "bring back %lld of %s", (long long)needed, names);
-    say(listener, "next", TONE_STRONG, text);
+    print_line(listener, "next", TONE_STRONG, text);
     return true;
 }
 
 /* `name` is empty for our own learner. */
-static void say_learner(const json_t *learner, const char *name, const struct listener *listener)
+static void print_learner(const json_t *learner, const char *name, const struct listener *listener)
 {
     double percent = value_seconds(learner, "percent"), to_go = value_seconds(learner, "seconds_to_go"),
            idle = value_seconds(learner, "seconds_without_progress");
@@ -147,17 +147,18 @@ static void say_learner(const json_t *learner, const char *name, const struct li
     else
         snprintf(text, sizeof text, "%.100s%s%.0f %% of the leader's log applied, %lld %s to go%s", name,
                  name[0] != '\0' ? ": " : "", percent, (long long)entries, entries == 1 ? "entry" : "entries", when);
-    say(listener, "learner", TONE_CARE, text);
+    print_line(listener, "learner", TONE_WARNING, text);
     if (value_is_true(learner, "is_stalled")) {
         snprintf(text, sizeof text, "no progress for %.0f s: check the etcd logs of the learner and of the leader",
                  idle);
-        say(listener, "stalled", TONE_BAD, text);
+        print_line(listener, "stalled", TONE_BAD, text);
     } else {
-        say(listener, "next", TONE_STRONG, "the learner is promoted to voter automatically once it has caught up");
+        print_line(listener, "next", TONE_STRONG,
+                   "the learner is promoted to voter automatically once it has caught up");
     }
 }
 
-static void say_wait(const json_t *status, const json_t *waiting, const struct listener *listener)
+static void print_wait(const json_t *status, const json_t *waiting, const struct listener *listener)
 {
     const json_t *last = json_object_get(status, "last_decision");
     const char *reason = value_text(waiting, "reason"), *text = value_text(waiting, "text");
@@ -166,10 +167,10 @@ static void say_wait(const json_t *status, const json_t *waiting, const struct l
     if (strcmp(reason, value_text(last, "reason")) == 0 &&
         value_text(last, "text")[0] != '\0') /* the same text, but not truncated */
         text = value_text(last, "text");
-    say_message(listener, "waiting", TONE_CARE, text[0] != '\0' ? text : value_text(waiting, "sentence"));
+    print_message(listener, "waiting", TONE_WARNING, text[0] != '\0' ? text : value_text(waiting, "sentence"));
     snprintf(label, sizeof label, "%.0f s", value_seconds(waiting, "seconds"));
     if (value_seconds(waiting, "seconds") >= 0)
-        say(listener, "since", TONE_PLAIN, label);
+        print_line(listener, "since", TONE_PLAIN, label);
 }
 
 static bool is_held(const json_t *status)
@@ -190,8 +191,8 @@ static void own_name(const struct picture *picture, const json_t *status, char o
             picture_name(picture, i, out);
 }
 
-static void say_pod(const struct picture *picture, const json_t *status, bool next_is_said,
-                    const struct listener *listener)
+static void print_pod(const struct picture *picture, const json_t *status, bool next_is_printed,
+                      const struct listener *listener)
 {
     const json_t *waiting = json_object_get(status, "waiting"), *last = json_object_get(status, "last_decision"),
                  *leave = json_object_get(status, "leave");
@@ -201,23 +202,23 @@ static void say_pod(const struct picture *picture, const json_t *status, bool ne
     own_name(picture, status, name);
     snprintf(text, sizeof text, "%s%s%s", name,
              is_ready ? " is ready" : " is not ready: ", is_ready ? "" : value_text(status, "ready_sentence"));
-    say(listener, "this pod", is_ready ? TONE_GOOD : TONE_BAD, text);
+    print_line(listener, "this pod", is_ready ? TONE_GOOD : TONE_BAD, text);
     if (json_is_object(waiting))
-        say_wait(status, waiting, listener);
+        print_wait(status, waiting, listener);
     else if (is_held(status) && value_text(last, "text")[0] != '\0')
-        say_message(listener, "on hold", TONE_BAD, value_text(last, "text"));
+        print_message(listener, "on hold", TONE_BAD, value_text(last, "text"));
     else if (!is_ready && strcmp(value_text(last, "action"), "refuse") == 0) /* etcd fails to start */
-        say_message(listener, "error", TONE_BAD, value_text(last, "text"));
+        print_message(listener, "error", TONE_BAD, value_text(last, "text"));
     else if (value_is_true(leave, "is_leaving"))
-        say_message(listener, "leaving", TONE_CARE, value_text(leave, "text"));
+        print_message(listener, "leaving", TONE_WARNING, value_text(leave, "text"));
     else if (json_is_object(json_object_get(status, "learner")))
-        say_learner(json_object_get(status, "learner"), "", listener);
-    else if (!is_ready && !next_is_said && value_text(status, "ready_remedy")[0] != '\0' &&
+        print_learner(json_object_get(status, "learner"), "", listener);
+    else if (!is_ready && !next_is_printed && value_text(status, "ready_remedy")[0] != '\0' &&
              strcmp(value_text(status, "ready_remedy"), "nothing") != 0)
-        say(listener, "next", TONE_STRONG, value_text(status, "ready_remedy"));
+        print_line(listener, "next", TONE_STRONG, value_text(status, "ready_remedy"));
 }
 
-static void say_clients(const json_t *status, const struct listener *listener)
+static void print_clients(const json_t *status, const struct listener *listener)
 {
     const json_t *clients = json_object_get(status, "clients"), *addresses = json_object_get(clients, "addresses"),
                  *client;
@@ -235,7 +236,7 @@ static void say_clients(const json_t *status, const struct listener *listener)
     if (json_array_size(addresses) > CLIENTS_SHOWN)
         snprintf(text + used, sizeof text - used, " and %zu more addresses",
                  json_array_size(addresses) - CLIENTS_SHOWN);
-    say(listener, "clients", TONE_PLAIN, text);
+    print_line(listener, "clients", TONE_PLAIN, text);
 }
 
 /* Formats an age as "40 s", "12 min", "3 h" or "5 days". -1 means unknown. */
@@ -258,7 +259,8 @@ static void write_age(json_int_t seconds, char out[32])
 }
 
 /* Skips our own member, whose failure is among the warnings. */
-static void say_who_failed(const struct picture *picture, const json_t *status, const struct listener *listener)
+static void print_snapshot_failures(const struct picture *picture, const json_t *status,
+                                    const struct listener *listener)
 {
     for (size_t i = 0; i < picture->count; i++) {
         const json_t *member = picture->rows[i].member;
@@ -271,11 +273,11 @@ static void say_who_failed(const struct picture *picture, const json_t *status, 
                  "%s failed to take the last scheduled snapshot" TEXT_NEXT
                  "run `etcd-usher status` on that member to see the error",
                  name);
-        say_message(listener, "warning", TONE_CARE, text);
+        print_message(listener, "warning", TONE_WARNING, text);
     }
 }
 
-static void say_snapshots(const struct picture *picture, const json_t *status, const struct listener *listener)
+static void print_snapshots(const struct picture *picture, const json_t *status, const struct listener *listener)
 {
     const json_t *snapshots = json_object_get(status, "snapshots"), *last = json_object_get(snapshots, "last");
     char text[TEXT_BYTES], age[32], size[CELL_BYTES];
@@ -291,12 +293,12 @@ static void say_snapshots(const struct picture *picture, const json_t *status, c
         snprintf(text, sizeof text, "none yet%s",
                  value_is_true(snapshots, "is_taking") ? "; the first snapshot is in progress" : "");
     }
-    say(listener, "snapshot", value_is_true(snapshots, "is_late") ? TONE_BAD : TONE_PLAIN, text);
-    say_who_failed(picture, status, listener);
+    print_line(listener, "snapshot", value_is_true(snapshots, "is_late") ? TONE_BAD : TONE_PLAIN, text);
+    print_snapshot_failures(picture, status, listener);
 }
 
 /* Other archives are deleted automatically, so they need no attention. */
-static void say_archives(const json_t *status, const struct listener *listener)
+static void print_archives(const json_t *status, const struct listener *listener)
 {
     const json_t *archives = json_object_get(status, "archives");
     json_int_t count = value_count(archives, "replaced_count");
@@ -308,56 +310,57 @@ static void say_archives(const json_t *status, const struct listener *listener)
     snprintf(text, sizeof text,
              "%s on this volume, from before %lld restore%s; `etcd-usher archives --delete-replaced` deletes it", size,
              (long long)count, count == 1 ? "" : "s");
-    say(listener, "old data", TONE_PLAIN, text);
+    print_line(listener, "old data", TONE_PLAIN, text);
 }
 
 /* Prints the learners of other pods, as their own sidecars report them, or else as ours sees them. */
-static void say_other_learners(const struct picture *picture, const json_t *status, const struct listener *listener)
+static void print_other_learners(const struct picture *picture, const json_t *status, const struct listener *listener)
 {
     const json_t *other = json_object_get(status, "other_learner");
-    bool is_told = false;
+    bool is_printed = false;
 
     for (size_t i = 0; i < picture->count; i++) {
         const json_t *member = picture->rows[i].member, *learner = json_object_get(member, "learner");
         char name[CELL_BYTES];
         if (!json_is_object(learner) || strcmp(value_text(member, "id"), value_text(status, "member_id")) == 0)
             continue;
-        is_told = true;
+        is_printed = true;
         picture_name(picture, i, name);
-        say_learner(learner, name, listener);
+        print_learner(learner, name, listener);
     }
-    if (!json_is_object(other) || is_told)
+    if (!json_is_object(other) || is_printed)
         return;
-    say(listener, "joining", TONE_CARE, value_text(other, "text"));
+    print_line(listener, "joining", TONE_WARNING, value_text(other, "text"));
     if (!value_is_true(other, "is_started") && value_seconds(other, "seconds") >= (double)NOT_STARTED_SECONDS) {
         char next[128];
         snprintf(next, sizeof next,
                  "start the learner, or remove it with `etcd-usher remove-member %.20s`; it blocks other joins",
                  value_text(other, "id"));
-        say(listener, "next", TONE_STRONG, next);
+        print_line(listener, "next", TONE_STRONG, next);
     }
 }
 
-void picture_say(const struct picture *picture, const json_t *status, const struct listener *listener)
+void picture_summarize(const struct picture *picture, const json_t *status, const struct listener *listener)
 {
     const json_t *warning;
-    bool next_is_said;
+    bool next_is_printed;
     size_t i;
 
     if (value_is_true(status, "split_brain"))
-        say(listener, "cluster", TONE_BAD, "SPLIT BRAIN: a second cluster accepts writes (see the warning below)");
-    say_quorum(status, listener);
-    next_is_said = say_who_is_missing(picture, status, listener);
-    picture_say_sides(picture, status, listener);
-    picture_say_network(picture, listener);
-    say_other_learners(picture, status, listener);
-    say_pod(picture, status, next_is_said, listener);
-    say_clients(status, listener);
-    say_snapshots(picture, status, listener);
-    say_archives(status, listener);
+        print_line(listener, "cluster", TONE_BAD,
+                   "SPLIT BRAIN: a second cluster accepts writes (see the warning below)");
+    print_quorum(status, listener);
+    next_is_printed = print_missing_voters(picture, status, listener);
+    picture_summarize_sites(picture, status, listener);
+    picture_summarize_network(picture, listener);
+    print_other_learners(picture, status, listener);
+    print_pod(picture, status, next_is_printed, listener);
+    print_clients(status, listener);
+    print_snapshots(picture, status, listener);
+    print_archives(status, listener);
     json_array_foreach(json_object_get(status, "warnings"), i, warning)
     {
         if (json_is_string(warning))
-            say_message(listener, "warning", TONE_CARE, json_string_value(warning));
+            print_message(listener, "warning", TONE_WARNING, json_string_value(warning));
     }
 }

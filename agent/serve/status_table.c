@@ -19,8 +19,8 @@ static const struct {
 static const enum column spared[] = {COLUMN_SLOT,    COLUMN_VERSION, COLUMN_IN_USE,
                                      COLUMN_CLIENTS, COLUMN_SIZE,    COLUMN_LAG};
 
-static const char *const colours[] = {[TONE_PLAIN] = NULL, [TONE_GOOD] = "32",  [TONE_BAD] = "31",
-                                      [TONE_CARE] = "33",  [TONE_STRONG] = "1", [TONE_FAINT] = "2"};
+static const char *const colours[] = {[TONE_PLAIN] = NULL,   [TONE_GOOD] = "32",  [TONE_BAD] = "31",
+                                      [TONE_WARNING] = "33", [TONE_STRONG] = "1", [TONE_FAINT] = "2"};
 
 struct grid {
     const struct terminal *terminal;
@@ -41,7 +41,7 @@ static void add_coloured(const struct terminal *terminal, enum tone tone, const 
 }
 
 /* The pod name usually equals the member name, and its column is then redundant. */
-static bool slots_tell_more(const struct grid *grid)
+static bool needs_pod_column(const struct grid *grid)
 {
     for (size_t row = 1; row < grid->rows; row++) {
         const char *slot = grid->cells[row][COLUMN_SLOT].text;
@@ -52,12 +52,12 @@ static bool slots_tell_more(const struct grid *grid)
 }
 
 /* The site column is needed only if members of different sites have the same name. */
-static bool sides_tell_more(const struct grid *grid)
+static bool needs_site_column(const struct grid *grid)
 {
     for (size_t row = 1; row < grid->rows; row++)
         for (size_t other = 1; other < row; other++)
             if (strcmp(grid->cells[row][COLUMN_NAME].text, grid->cells[other][COLUMN_NAME].text) == 0)
-                return strcmp(grid->cells[row][COLUMN_SIDE].text, "-") != 0;
+                return strcmp(grid->cells[row][COLUMN_SITE].text, "-") != 0;
     return false;
 }
 
@@ -94,16 +94,16 @@ static void narrow(struct grid *grid, enum column column, size_t least)
 
 static void fit(struct grid *grid)
 {
-    if (!slots_tell_more(grid))
+    if (!needs_pod_column(grid))
         grid->widths[COLUMN_SLOT] = 0;
-    if (!sides_tell_more(grid))
-        grid->widths[COLUMN_SIDE] = 0;
-    narrow(grid, COLUMN_SIDE, NAME_GOOD);
+    if (!needs_site_column(grid))
+        grid->widths[COLUMN_SITE] = 0;
+    narrow(grid, COLUMN_SITE, NAME_GOOD);
     narrow(grid, COLUMN_SLOT, NAME_GOOD);
     narrow(grid, COLUMN_NAME, NAME_GOOD);
     for (size_t i = 0; i < sizeof spared / sizeof spared[0] && width_of(grid) > grid->terminal->columns; i++) {
         narrow(grid, COLUMN_NAME, NAME_LEAST);
-        narrow(grid, COLUMN_SIDE, NAME_LEAST);
+        narrow(grid, COLUMN_SITE, NAME_LEAST);
         if (width_of(grid) > grid->terminal->columns)
             grid->widths[spared[i]] = 0;
     }
@@ -153,7 +153,7 @@ struct below {
     struct bounded_text *out;
 };
 
-static void on_words(void *self, const char *label, enum tone tone, const char *text)
+static void on_summary(void *self, const char *label, enum tone tone, const char *text)
 {
     const struct below *below = self;
     char padded[INDENT + 1], clean[TEXT_BYTES];
@@ -174,7 +174,7 @@ bool status_table_write(const json_t *status, const struct terminal *terminal, s
         grid->terminal = terminal;
         if (picture->count > 0)
             write_rows(picture, grid, out);
-        picture_say(picture, status, &(struct listener){&below, on_words});
+        picture_summarize(picture, status, &(struct listener){&below, on_summary});
     }
     out->overflowed |= picture == NULL || grid == NULL;
     free(grid);

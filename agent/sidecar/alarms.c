@@ -26,12 +26,12 @@ struct memory {
 /* NULL also while no member list is known. */
 static const struct member *find_member(const struct turn *turn, struct member_id id)
 {
-    return turn_is_listed(turn) ? member_list_find(&turn->usher->view.list, id) : NULL;
+    return iteration_is_listed(turn) ? member_list_find(&turn->usher->view.list, id) : NULL;
 }
 
 static bool has_left(const struct turn *turn, struct member_id id)
 {
-    return turn_is_listed(turn) && member_id_is_known(id) && find_member(turn, id) == NULL;
+    return iteration_is_listed(turn) && member_id_is_known(id) && find_member(turn, id) == NULL;
 }
 
 /* Lists the members that the alarms of this type name. Returns true if all of them have left. */
@@ -83,7 +83,7 @@ static bool are_below_quota(const struct turn *turn, const struct alarm_list *li
     struct etcd_status statuses[ASKED_MAX];
     struct started_how *how = calloc(ASKED_MAX, sizeof *how);
     bool known[ASKED_MAX] = {false},
-         is_below = how != NULL && count > 0 && world->ask_flags != NULL && turn_is_listed(turn);
+         is_below = how != NULL && count > 0 && world->ask_flags != NULL && iteration_is_listed(turn);
 
     if (is_below) {
         world->statuses(world->self, addresses, count, deadline_in_ms(CALL_MS), statuses, known);

@@ -46,4 +46,4 @@ static void report(const void *own, struct report *out)
     out->archives = memory->usage;
 }
 
-const struct duty duty_archives = {take_turn, report, sizeof(struct memory)};
+const struct duty task_archives = {take_turn, report, sizeof(struct memory)};

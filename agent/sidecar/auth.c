@@ -44,7 +44,7 @@ static enum tri decide_and_act(const struct turn *turn, const struct auth_facts 
 {
     enum auth_action action = auth_decide(facts);
 
-    if (action == AUTH_POSTPONE && turn->usher->record_store.read != NULL && turn_read_record(turn))
+    if (action == AUTH_POSTPONE && turn->usher->record_store.read != NULL && iteration_read_record(turn))
         action = auth_decide(facts);
     if (action == AUTH_POSTPONE)
         usher_error_set(problem, "not all voters are known to belong to this StatefulSet");
@@ -104,4 +104,4 @@ static void report(const void *own, struct report *out)
     out->auth_warning = memory->warning;
 }
 
-const struct duty duty_auth = {take_turn, report, sizeof(struct memory)};
+const struct duty task_auth = {take_turn, report, sizeof(struct memory)};

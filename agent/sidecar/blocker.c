@@ -10,7 +10,7 @@
 #include "usher/util/text_parts.h"
 
 struct memory {
-    struct member_id said; /* the learner that was reported */
+    struct member_id reported; /* the learner that was reported */
 };
 
 static void take_turn(void *own, const struct turn *turn)
@@ -21,13 +21,13 @@ static void take_turn(void *own, const struct turn *turn)
     char text[LEARNER_TEXT_BYTES], line[LEARNER_TEXT_BYTES + 256], hex[ID_TEXT_BYTES];
 
     if (!member_id_is_known(watch->id) || watch->is_started) {
-        memory->said = (struct member_id){0};
+        memory->reported = (struct member_id){0};
         return;
     }
-    if (member_id_equals(memory->said, watch->id) || turn->membership != MEMBERSHIP_VOTER ||
+    if (member_id_equals(memory->reported, watch->id) || turn->membership != MEMBERSHIP_VOTER ||
         usher->world->now_ms(usher->world->self) - watch->since_ms < PROMOTE_STALLED_AFTER_MS)
         return;
-    memory->said = watch->id;
+    memory->reported = watch->id;
     usher_describe_learner(usher, text, sizeof text);
     id_to_hex(watch->id.value, hex);
     snprintf(line, sizeof line,

@@ -12,24 +12,25 @@
 #include "usher/util/text_parts.h"
 
 enum {
-    LOOK_EVERY_MS = 6 * 3600 * 1000 /* etcd logs every check if it rejects our certificate */,
+    CHECK_EVERY_MS = 6 * 3600 * 1000 /* etcd logs every check if it rejects our certificate */,
     ASK_MS = 1000,
-    SHOWN = 2,
+    SERVED = 2,
     FILES = 2,
     TEXT_BYTES = 704
 };
 
 struct memory {
     int64_t again_at_ms;
-    int64_t until_s; /* the earliest expiry; 0 = unknown */
-    int64_t said_s;  /* the expiry that was last reported */
+    int64_t until_s;    /* the earliest expiry; 0 = unknown */
+    int64_t reported_s; /* the expiry that was last reported */
     char text[TEXT_BYTES];
 };
 
 #define NEXT TEXT_NEXT "renew it: members and clients cannot connect with an invalid certificate (docs/security.md)"
 
 /* Keeps the certificate that expires first. */
-static void take(struct memory *memory, const struct certificate_times *times, const char *whose, const char *where)
+static void keep_earliest(struct memory *memory, const struct certificate_times *times, const char *label,
+                          const char *where)
 {
     int64_t now_s = (int64_t)time(NULL);
     char name[URL_BYTES + 64], dates[CERTIFICATE_DATES_BYTES], until[32];
@@ -40,7 +41,7 @@ static void take(struct memory *memory, const struct certificate_times *times, c
     memory->text[0] = '\0';
     if (now_s < certificate_warn_from_s(times) && now_s >= times->from_s)
         return;
-    snprintf(name, sizeof name, "%s (%.250s)", whose, where);
+    snprintf(name, sizeof name, "%s (%.250s)", label, where);
     certificate_write_time(times->until_s, until);
     if (certificate_is_in_time(times, "it", dates))
         snprintf(memory->text, sizeof memory->text, "%s expires on %s" NEXT, name, until);
@@ -48,28 +49,28 @@ static void take(struct memory *memory, const struct certificate_times *times, c
         snprintf(memory->text, sizeof memory->text, "%s is not valid: %s" NEXT, name, dates);
 }
 
-static void look(struct memory *memory, const struct turn *turn)
+static void check_certificates(struct memory *memory, const struct turn *turn)
 {
     const struct settings *settings = turn->usher->settings;
     const struct world *world = turn->usher->world;
-    const char *urls[SHOWN] = {settings->local_endpoint, settings->join.peer_urls.url[0]};
-    static const char *const whose[SHOWN] = {"etcd's server certificate", "etcd's peer certificate"};
+    const char *urls[SERVED] = {settings->local_endpoint, settings->join.peer_urls.url[0]};
+    static const char *const label[SERVED] = {"etcd's server certificate", "etcd's peer certificate"};
     const char *const files[FILES] = {settings->tls.cert, settings->tls.cacert};
-    struct certificate_times shown[SHOWN] = {{0, 0}};
+    struct certificate_times served[SERVED] = {{0, 0}};
 
     memory->until_s = 0;
     memory->text[0] = '\0';
     if (world->certificates != NULL)
-        world->certificates(world->self, urls, settings->join.peer_urls.count > 0 ? SHOWN : 1, deadline_in_ms(ASK_MS),
-                            shown);
-    for (size_t i = 0; i < SHOWN; i++)
-        take(memory, &shown[i], whose[i], urls[i]);
+        world->certificates(world->self, urls, settings->join.peer_urls.count > 0 ? SERVED : 1, deadline_in_ms(ASK_MS),
+                            served);
+    for (size_t i = 0; i < SERVED; i++)
+        keep_earliest(memory, &served[i], label[i], urls[i]);
     for (size_t i = 0; i < FILES; i++) {
         struct certificate_facts facts = {.state = CERTIFICATE_NOT_TOLD};
         if (files[i][0] != '\0')
             certificate_read(files[i], "", &facts);
         if (facts.state == CERTIFICATE_READ)
-            take(memory, &facts.times, "a certificate that the agent uses", files[i]);
+            keep_earliest(memory, &facts.times, "a certificate that the agent uses", files[i]);
     }
 }
 
@@ -81,11 +82,11 @@ static void take_turn(void *own, const struct turn *turn)
 
     if (!turn->own.answered || now_ms < memory->again_at_ms)
         return;
-    memory->again_at_ms = now_ms + LOOK_EVERY_MS;
-    look(memory, turn);
-    if (memory->text[0] == '\0' || memory->said_s == memory->until_s)
+    memory->again_at_ms = now_ms + CHECK_EVERY_MS;
+    check_certificates(memory, turn);
+    if (memory->text[0] == '\0' || memory->reported_s == memory->until_s)
         return;
-    memory->said_s = memory->until_s;
+    memory->reported_s = memory->until_s;
     log_warn("%s", memory->text);
     usher_event(turn->usher, true, "CertificateEnds", memory->text);
 }

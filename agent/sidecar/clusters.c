@@ -16,27 +16,27 @@ struct memory {
 static bool may_found_again(const struct turn *turn)
 {
     const struct join_settings *join = &turn->usher->settings->join;
-    const char *founder = join->bootstrap_once_name;
+    const char *bootstrap_name = join->bootstrap_once_name;
 
     return join->bootstrap == BOOTSTRAP_ONCE &&
-           (strcmp(founder, join->slot_name) == 0 || strcmp(founder, join->name) == 0) &&
+           (strcmp(bootstrap_name, join->slot_name) == 0 || strcmp(bootstrap_name, join->name) == 0) &&
            member_list_voter_count(&turn->usher->view.list) > 1;
 }
 
-static void warn_founder(struct memory *memory, const struct turn *turn)
+static void warn_bootstrap_member(struct memory *memory, const struct turn *turn)
 {
-    bool was_told = memory->may_found_again;
+    bool was_reported = memory->may_found_again;
 
     memory->may_found_again = may_found_again(turn);
-    if (memory->may_found_again && !was_told)
+    if (memory->may_found_again && !was_reported)
         log_line(LOG_LEVEL_WARN, reason_name(REASON_MAY_FOUND_AGAIN), "%s" TEXT_NEXT "%s",
                  reason_sentence(REASON_MAY_FOUND_AGAIN), reason_remedy(REASON_MAY_FOUND_AGAIN));
 }
 
 static void take_turn(void *own, const struct turn *turn)
 {
-    if (turn->usher->record_store.read == NULL && turn_is_listed(turn))
-        warn_founder(own, turn);
+    if (turn->usher->record_store.read == NULL && iteration_is_listed(turn))
+        warn_bootstrap_member(own, turn);
 }
 
 static void report(const void *own, struct report *out)

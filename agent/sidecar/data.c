@@ -20,16 +20,16 @@ struct memory {
     int64_t again_at_ms;
     enum data_health health; /* as read during this outage */
     bool was_read;
-    struct usher_error what;
-    enum reason said;
-    char words[LAST_WORDS_BYTES]; /* reported with `said`: etcd may exit for another cause next time */
+    struct usher_error damage;
+    enum reason reported;
+    char log_tail[LAST_WORDS_BYTES]; /* reported with `reported`: etcd may exit for another cause next time */
 };
 
 /*
  * An etcd that replays a long WAL holds its lock, so it does not count as down. The kubelet's first restarts take only
  * seconds.
  */
-enum { DOWN_MS = 20 * 1000, LOOK_AGAIN_MS = 5 * 1000, READ_MS = 10 * 1000, LITTLE_ROOM_BYTES = 64 * 1000 * 1000 };
+enum { DOWN_MS = 20 * 1000, POLL_AGAIN_MS = 5 * 1000, READ_MS = 10 * 1000, LOW_SPACE_BYTES = 64 * 1000 * 1000 };
 
 static bool is_down(struct memory *memory, const struct turn *turn)
 {
@@ -43,7 +43,7 @@ static bool is_down(struct memory *memory, const struct turn *turn)
     }
     if (!should_run || turn->own.answered) {
         memory->is_down = memory->was_read = false;
-        memory->said = REASON_UNKNOWN;
+        memory->reported = REASON_UNKNOWN;
         return false;
     }
     if (!memory->is_down) {
@@ -58,27 +58,27 @@ static bool is_down(struct memory *memory, const struct turn *turn)
  */
 static void describe(const struct memory *memory, const struct usher *usher, char *out, size_t out_bytes)
 {
-    char room[64] = "";
+    char free_space[64] = "";
 
-    if (usher->facts.free_bytes >= 0 && usher->facts.free_bytes < LITTLE_ROOM_BYTES)
-        snprintf(room, sizeof room, "only %lld KB are free on the volume; ",
+    if (usher->facts.free_bytes >= 0 && usher->facts.free_bytes < LOW_SPACE_BYTES)
+        snprintf(free_space, sizeof free_space, "only %lld KB are free on the volume; ",
                  (long long)(usher->facts.free_bytes / 1000));
     if (memory->health == DATA_DAMAGED)
-        snprintf(out, out_bytes, TEXT_SEEN "%.400s", memory->what.text);
-    else if (memory->words[0] != '\0')
-        snprintf(out, out_bytes, TEXT_SEEN "%setcd's last log output: %s", room, memory->words);
+        snprintf(out, out_bytes, TEXT_SEEN "%.400s", memory->damage.text);
+    else if (memory->log_tail[0] != '\0')
+        snprintf(out, out_bytes, TEXT_SEEN "%setcd's last log output: %s", free_space, memory->log_tail);
     else
-        snprintf(out, out_bytes, TEXT_SEEN "%sno output was captured; see etcd's log", room);
+        snprintf(out, out_bytes, TEXT_SEEN "%sno output was captured; see etcd's log", free_space);
 }
 
-static void say(struct memory *memory, const struct turn *turn, const struct join_decision *decision,
-                const char words[LAST_WORDS_BYTES])
+static void report_decision(struct memory *memory, const struct turn *turn, const struct join_decision *decision,
+                            const char log_tail[LAST_WORDS_BYTES])
 {
-    bool is_repeated = memory->said == decision->reason && strcmp(memory->words, words) == 0;
+    bool is_repeated = memory->reported == decision->reason && strcmp(memory->log_tail, log_tail) == 0;
     char text[2000], seen[1000], hex[ID_TEXT_BYTES];
 
-    memory->said = decision->reason;
-    memcpy(memory->words, words, LAST_WORDS_BYTES);
+    memory->reported = decision->reason;
+    memcpy(memory->log_tail, log_tail, LAST_WORDS_BYTES);
     describe(memory, turn->usher, seen, sizeof seen);
     id_to_hex(decision->target.value, hex);
     snprintf(text, sizeof text, "%s%s" TEXT_NEXT "%s. The member ID is %s", reason_sentence(decision->reason), seen,
@@ -86,12 +86,12 @@ static void say(struct memory *memory, const struct turn *turn, const struct joi
     question_publish(turn->usher, decision, text);
     if (is_repeated)
         return;
-    turn_note(turn, join_action_name(decision->action), decision->reason, text);
+    iteration_note(turn, join_action_name(decision->action), decision->reason, text);
     log_line(LOG_LEVEL_ERROR, reason_name(decision->reason), "%s", text);
     usher_event(turn->usher, true, "EtcdDoesNotComeUp", text);
 }
 
-static void carry_out(struct memory *memory, const struct turn *turn, const struct join_decision *decision)
+static void apply_decision(struct memory *memory, const struct turn *turn, const struct join_decision *decision)
 {
     struct usher_error err = {0};
     int64_t again_in_ms = 0;
@@ -101,7 +101,7 @@ static void carry_out(struct memory *memory, const struct turn *turn, const stru
         return;
     }
     memory->is_down = false;
-    turn_again_in(turn, 1); /* the join decision now treats it as a lost volume */
+    iteration_again_in(turn, 1); /* the join decision now treats it as a lost volume */
 }
 
 static void take_turn(void *own, const struct turn *turn)
@@ -109,11 +109,11 @@ static void take_turn(void *own, const struct turn *turn)
     struct memory *memory = own;
     struct usher *usher = turn->usher;
     struct join_decision decision;
-    char words[LAST_WORDS_BYTES];
+    char log_tail[LAST_WORDS_BYTES];
 
     if (usher->world->read_data == NULL || !is_down(memory, turn))
         return;
-    memory->again_at_ms = usher->world->now_ms(usher->world->self) + LOOK_AGAIN_MS;
+    memory->again_at_ms = usher->world->now_ms(usher->world->self) + POLL_AGAIN_MS;
     observe_disk(usher); /* etcd's last start may have changed the data */
     observe_log(usher);
     if (usher->facts.etcd_lives_here != TRI_NO) {
@@ -121,24 +121,24 @@ static void take_turn(void *own, const struct turn *turn)
         return;
     }
     if (!memory->was_read) {
-        memory->what = (struct usher_error){0};
+        memory->damage = (struct usher_error){0};
         memory->health = usher->world->read_data(usher->settings->data_dir, usher->settings->wal_dir,
-                                                 deadline_in_ms(READ_MS), &memory->what);
+                                                 deadline_in_ms(READ_MS), &memory->damage);
         memory->was_read = memory->health != DATA_HEALTH_UNKNOWN;
     }
-    last_words_of_etcd(usher->settings, words);
+    last_words_of_etcd(usher->settings, log_tail);
     decision = damage_decide(&usher->facts, memory->health);
     if (decision.action == JOIN_UNKNOWN && memory->health == DATA_SOUND &&
-        words[0] != '\0') /* no action, but the log is worth reporting */
+        log_tail[0] != '\0') /* no action, but the log is worth reporting */
         decision =
             (struct join_decision){.action = JOIN_WAIT, .reason = REASON_ETCD_ENDS, .target = usher->facts.wal.member};
     if (decision.action == JOIN_UNKNOWN) {
         question_withdraw(usher);
         return;
     }
-    say(memory, turn, &decision, words);
+    report_decision(memory, turn, &decision, log_tail);
     if (decision.action == JOIN_ARCHIVE || decision.action == JOIN_DROP)
-        carry_out(memory, turn, &decision);
+        apply_decision(memory, turn, &decision);
 }
 
 const struct duty duty_data = {take_turn, NULL, sizeof(struct memory)};

@@ -15,7 +15,7 @@ enum {
     ROUNDS_IN_AFTER = 10,
     ROUND_LEAST_MS = 5000,
     ROUND_MOST_MS = 30 * 1000,
-    GAUGES_MS = 10 * 1000
+    PEER_METRICS_MS = 10 * 1000
 };
 
 bool dead_find_down(const struct turn *turn, bool only_ours, bool out_is_down[MEMBERS_MAX])
@@ -40,33 +40,33 @@ bool dead_find_down(const struct turn *turn, bool only_ours, bool out_is_down[ME
     return some_down;
 }
 
-static void say(struct dead_care *care, const struct dead_kind *kind, const struct turn *turn,
-                const struct dead_decision *decision)
+static void log_decision(struct dead_removal *removal, const struct dead_kind *kind, const struct turn *turn,
+                         const struct dead_decision *decision)
 {
     char name[NAME_BYTES];
 
-    if (care->said == decision->reason)
+    if (removal->reported == decision->reason)
         return;
-    care->said = decision->reason;
+    removal->reported = decision->reason;
     if (decision->reason == REASON_UNKNOWN)
         return;
-    kind->name(kind->memory, turn, care->watch.target, name);
+    kind->name(kind->memory, turn, removal->watch.target, name);
     log_line(LOG_LEVEL_INFO, reason_name(decision->reason), "%s: %s", name, reason_sentence(decision->reason));
 }
 
-static void tell_removed(struct dead_care *care, const struct dead_kind *kind, const struct turn *turn,
-                         struct member_id id, const char *name)
+static void report_removed(struct dead_removal *removal, const struct dead_kind *kind, const struct turn *turn,
+                           struct member_id id, const char *name)
 {
     char hex[ID_TEXT_BYTES], text[NAME_BYTES + 256];
 
-    care->asked = (struct member_id){0};
+    removal->asked = (struct member_id){0};
     turn->usher->counters.removals++;
     id_to_hex(id.value, hex);
     snprintf(text, sizeof text, "member %s (%.200s) was removed: %s", hex, name, kind->why);
     usher_warn(turn->usher, kind->remove, kind->event, text);
 }
 
-static void remove_dead(struct dead_care *care, const struct dead_kind *kind, const struct turn *turn,
+static void remove_dead(struct dead_removal *removal, const struct dead_kind *kind, const struct turn *turn,
                         struct member_id target)
 {
     struct usher *usher = turn->usher;
@@ -80,48 +80,49 @@ static void remove_dead(struct dead_care *care, const struct dead_kind *kind, co
     if (answer.outcome != CALL_OK) {
         log_line(LOG_LEVEL_INFO, reason_name(kind->remove), "removing member %s failed: %s", hex, answer.message);
         if (answer.outcome == CALL_UNKNOWN) {
-            care->asked = target;
-            memcpy(care->asked_name, name, sizeof name);
+            removal->asked = target;
+            memcpy(removal->asked_name, name, sizeof name);
         }
         return;
     }
-    care->watch = (struct dead_watch){0}; /* one removal at a time: the next member's timer starts now */
-    tell_removed(care, kind, turn, target, name);
+    removal->watch = (struct dead_watch){0}; /* one removal at a time: the next member's timer starts now */
+    report_removed(removal, kind, turn, target, name);
 }
 
-static void set_due(struct dead_care *care, const struct turn *turn, bool is_due)
+static void set_due(struct dead_removal *removal, const struct turn *turn, bool is_due)
 {
-    care->is_due = is_due;
-    turn_look_wide(turn, is_due);
+    removal->is_due = is_due;
+    iteration_set_wide_poll(turn, is_due);
 }
 
 /*
  * Runs when a removal is due. Reads the peer metrics twice, polling all members meanwhile, and then checks everything
  * again right before the removal.
  */
-static void read_gauges(struct dead_care *care, const struct dead_kind *kind, const struct turn *turn, int64_t now_ms)
+static void read_peer_metrics(struct dead_removal *removal, const struct dead_kind *kind, const struct turn *turn,
+                              int64_t now_ms)
 {
     struct usher *usher = turn->usher;
-    struct member_id asked = care->watch.target, target = asked; /* the metrics are only about `asked` */
-    bool is_second = gauge_is_second(&care->gauge, asked, now_ms);
+    struct member_id asked = removal->watch.target, target = asked; /* the metrics are only about `asked` */
+    bool is_second = gauge_is_second(&removal->gauge, asked, now_ms);
     enum gauge_verdict gauge =
-        gauge_watch_read(&care->gauge, usher->world, &usher->view, asked, deadline_in_ms(GAUGE_READ_MS));
+        gauge_watch_read(&removal->gauge, usher->world, &usher->view, asked, deadline_in_ms(GAUGE_READ_MS));
     struct dead_decision decision;
 
-    if (gauge == GAUGE_CONNECTED && !is_second && kind->silence_outweighs)
+    if (gauge == GAUGE_CONNECTED && !is_second && kind->trusts_traffic_counter)
         gauge = GAUGE_UNKNOWN;
-    set_due(care, turn, gauge == GAUGE_UNKNOWN && now_ms - care->watch.seen_ms < GAUGES_MS);
+    set_due(removal, turn, gauge == GAUGE_UNKNOWN && now_ms - removal->watch.seen_ms < PEER_METRICS_MS);
     if (gauge == GAUGE_CONNECTED)
-        care->watch = (struct dead_watch){0};
+        removal->watch = (struct dead_watch){0};
     if (gauge != GAUGE_DOWN)
         return;
-    turn_look_again(turn); /* the quorum rule needs a fresh member list */
-    if (!kind->read_again(turn) || !kind->may_care(turn))
+    iteration_poll_again(turn); /* the quorum rule needs a fresh member list */
+    if (!kind->read_again(turn) || !kind->is_applicable(turn))
         return;
-    decision = kind->look(kind->memory, turn, gauge, &target);
-    say(care, kind, turn, &decision);
+    decision = kind->check(kind->memory, turn, gauge, &target);
+    log_decision(removal, kind, turn, &decision);
     if (decision.action == DEAD_REMOVE && member_id_equals(target, asked))
-        remove_dead(care, kind, turn, target);
+        remove_dead(removal, kind, turn, target);
 }
 
 static int64_t round_ms(int64_t after_ms)
@@ -131,29 +132,29 @@ static int64_t round_ms(int64_t after_ms)
     return part_ms < ROUND_LEAST_MS ? ROUND_LEAST_MS : part_ms > ROUND_MOST_MS ? ROUND_MOST_MS : part_ms;
 }
 
-void dead_take_turn(struct dead_care *care, const struct dead_kind *kind, const struct turn *turn)
+void dead_run(struct dead_removal *removal, const struct dead_kind *kind, const struct turn *turn)
 {
     const struct world *world = turn->usher->world;
     int64_t now_ms = world->now_ms(world->self);
     struct dead_decision decision;
     struct member_id target;
 
-    if (!kind->may_care(turn)) {
-        set_due(care, turn, false);
+    if (!kind->is_applicable(turn)) {
+        set_due(removal, turn, false);
         return;
     }
-    if (member_id_is_known(care->asked) && member_list_find(&turn->usher->view.list, care->asked) == NULL)
-        tell_removed(care, kind, turn, care->asked, care->asked_name);
-    if (kind->is_urgent && care->again_at_ms > now_ms + ROUND_LEAST_MS)
-        care->again_at_ms = now_ms + ROUND_LEAST_MS;
-    if (care->is_due) {
-        read_gauges(care, kind, turn, now_ms);
+    if (member_id_is_known(removal->asked) && member_list_find(&turn->usher->view.list, removal->asked) == NULL)
+        report_removed(removal, kind, turn, removal->asked, removal->asked_name);
+    if (kind->is_urgent && removal->again_at_ms > now_ms + ROUND_LEAST_MS)
+        removal->again_at_ms = now_ms + ROUND_LEAST_MS;
+    if (removal->is_due) {
+        read_peer_metrics(removal, kind, turn, now_ms);
         return;
     }
-    if (care->again_at_ms > now_ms)
+    if (removal->again_at_ms > now_ms)
         return;
-    care->again_at_ms = now_ms + round_ms(kind->is_urgent ? 0 : kind->after_ms);
-    decision = kind->look(kind->memory, turn, GAUGE_UNKNOWN, &target);
-    say(care, kind, turn, &decision);
-    set_due(care, turn, decision.action == DEAD_READ_GAUGES);
+    removal->again_at_ms = now_ms + round_ms(kind->is_urgent ? 0 : kind->after_ms);
+    decision = kind->check(kind->memory, turn, GAUGE_UNKNOWN, &target);
+    log_decision(removal, kind, turn, &decision);
+    set_due(removal, turn, decision.action == DEAD_READ_GAUGES);
 }

@@ -9,12 +9,12 @@
 #include "usher/core/sidecar/dead_member.h"
 #include "usher/sidecar/iteration.h"
 
-struct dead_care { /* part of the task's state */
+struct dead_removal { /* part of the task's state */
     struct dead_watch watch;
     struct gauge_watch gauge;
     bool is_due; /* the peer metrics are being read, and polls query all members */
     int64_t again_at_ms;
-    enum reason said;
+    enum reason reported;
     struct member_id asked; /* a removal with an unknown outcome; it succeeded if the member leaves the list */
     char asked_name[NAME_BYTES];
 };
@@ -22,15 +22,15 @@ struct dead_care { /* part of the task's state */
 struct dead_kind {
     void *memory; /* the task's state, passed to the callbacks */
     /* Returns whether the task applies now. Uses only known facts, and makes no request. */
-    bool (*may_care)(const struct turn *turn);
+    bool (*is_applicable)(const struct turn *turn);
     /* Refreshes what only this kind needs right before a removal. Returning false postpones the removal. */
     bool (*read_again)(const struct turn *turn);
     /*
      * Runs one check, and sets *out_target to the member concerned (0 = none). With GAUGE_DOWN it also checks the
      * health of all members.
      */
-    struct dead_decision (*look)(void *memory, const struct turn *turn, enum gauge_verdict gauge,
-                                 struct member_id *out_target);
+    struct dead_decision (*check)(void *memory, const struct turn *turn, enum gauge_verdict gauge,
+                                  struct member_id *out_target);
     /* Writes the member's name for messages, such as "etcd-2". */
     void (*name)(const void *memory, const struct turn *turn, struct member_id target, char out_name[NAME_BYTES]);
     const char *why, *event; /* `why` follows "member X was removed: " */
@@ -42,11 +42,11 @@ struct dead_kind {
      * the gauge when the leader has received no traffic from the member. Leave it unset if only the link between the
      * two may be broken.
      */
-    bool silence_outweighs;
+    bool trusts_traffic_counter;
 };
 
 /* Runs one iteration of the task. */
-void dead_take_turn(struct dead_care *care, const struct dead_kind *kind, const struct turn *turn);
+void dead_run(struct dead_removal *removal, const struct dead_kind *kind, const struct turn *turn);
 
 /*
  * Marks the other members that do not respond now, indexed like the member list. `only_ours` limits the check to those

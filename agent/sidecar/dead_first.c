@@ -12,13 +12,13 @@
 #include "usher/sidecar/task.h"
 #include "usher/util/log.h"
 
-enum { API_MS = 1000, POD_AGAIN_MS = 1000, OURS_WAITS_MS = 10 * 1000 };
+enum { API_MS = 1000, POD_AGAIN_MS = 1000, OPTIONAL_WAIT_MS = 10 * 1000 };
 
 /*
  * Reads the peer metrics once per call, two seconds apart. The gauge can leak, so only the second read may report
  * "connected".
  */
-static enum gauge_verdict read_gauge(struct leaving *leaving, const struct turn *turn, struct member_id dead)
+static enum gauge_verdict read_connectivity(struct leaving *leaving, const struct turn *turn, struct member_id dead)
 {
     const struct usher *usher = turn->usher;
     struct gauge_watch *watch = &leaving->gauge;
@@ -38,7 +38,7 @@ static void remove_dead(const struct turn *turn, struct member_id dead, const ch
 
     if (address == NULL)
         return;
-    turn_say(turn, "remove", REASON_LEAVE_DEAD_FIRST, "");
+    iteration_report(turn, "remove", REASON_LEAVE_DEAD_FIRST, "");
     id_to_hex(dead.value, hex);
     usher->world->remove(usher->world->self, address, dead, deadline_in_ms(WRITE_CALL_MS), &answer);
     if (answer.outcome != CALL_OK) {
@@ -56,7 +56,7 @@ static void remove_dead(const struct turn *turn, struct member_id dead, const ch
 static bool has_time(const struct leaving *leaving, const struct turn *turn)
 {
     const struct world *world = turn->usher->world;
-    return leaving->last.action == LEAVE_WAIT || world->now_ms(world->self) - turn->leaving_since_ms < OURS_WAITS_MS;
+    return leaving->last.action == LEAVE_WAIT || world->now_ms(world->self) - turn->leaving_since_ms < OPTIONAL_WAIT_MS;
 }
 
 /*
@@ -81,7 +81,7 @@ static const struct pod_facts *read_pod_of(struct leaving *leaving, const struct
     return &known->pod;
 }
 
-void leaving_take_dead_first(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts)
+void leaving_remove_dead_first(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts)
 {
     const struct world *world = turn->usher->world;
     int64_t ordinal;
@@ -96,7 +96,7 @@ void leaving_take_dead_first(struct leaving *leaving, const struct turn *turn, c
     pod = read_pod_of(leaving, turn, dead, pod_name);
     decision = leave_take_dead(facts, dead, pod, GAUGE_UNKNOWN);
     if (decision.action == LEAVE_WAIT)
-        decision = leave_take_dead(facts, dead, pod, read_gauge(leaving, turn, dead));
+        decision = leave_take_dead(facts, dead, pod, read_connectivity(leaving, turn, dead));
     if (decision.action == LEAVE_ACTION_UNKNOWN)
         return;
     leaving->last = decision;

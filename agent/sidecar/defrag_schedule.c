@@ -13,13 +13,13 @@
 #include "usher/util/log.h"
 #include "usher/util/text_parts.h"
 
-enum { LOOK_AGAIN_MS = 60 * 1000, LIMIT_MS = 2 * 60 * 60 * 1000, ASK_MS = 1000 };
+enum { POLL_AGAIN_MS = 60 * 1000, LIMIT_MS = 2 * 60 * 60 * 1000, ASK_MS = 1000 };
 
 struct memory {
     int64_t leads_since_ms; /* 0 = our member is not the leader */
     int64_t began_at_ms;    /* start of the last defragmentation; 0 = none */
     int64_t again_at_ms;
-    bool is_shrinking;
+    bool is_defragmenting;
     struct no_space_memory no_space;
 };
 
@@ -31,7 +31,7 @@ static int minute_of_day(void)
     return gmtime_r(&now, &utc) == NULL ? -1 : utc.tm_hour * 60 + utc.tm_min;
 }
 
-static void follow(struct memory *memory, const struct turn *turn)
+static void check_result(struct memory *memory, const struct turn *turn)
 {
     const struct world *world = turn->usher->world;
     struct usher_error err = {0};
@@ -40,7 +40,7 @@ static void follow(struct memory *memory, const struct turn *turn)
 
     if (is_done == TRI_UNKNOWN)
         return;
-    memory->is_shrinking = false;
+    memory->is_defragmenting = false;
     if (is_done == TRI_YES) {
         log_info("defragmentation finished");
         return;
@@ -56,8 +56,8 @@ static void begin(struct memory *memory, const struct turn *turn, int64_t now_ms
     struct usher_error err = {0};
 
     memory->began_at_ms = now_ms;
-    memory->is_shrinking = world->begin_shrink(world->self, deadline_in_ms(LIMIT_MS), &err);
-    if (memory->is_shrinking)
+    memory->is_defragmenting = world->begin_shrink(world->self, deadline_in_ms(LIMIT_MS), &err);
+    if (memory->is_defragmenting)
         log_info("defragmenting all members, one at a time");
     else
         log_warn("defragmentation failed to start: %s", err.text);
@@ -74,43 +74,43 @@ static int64_t read_quota(const struct usher *usher)
 }
 
 /* Polls all members now. */
-static struct leave_facts look(const struct turn *turn)
+static struct leave_facts poll_cluster(const struct turn *turn)
 {
     struct usher *usher = turn->usher;
     struct leave_facts cluster = {
         .view = &usher->view, .record = &usher->record, .ours = turn->id, .cluster = turn->cluster};
 
-    turn_look_at_all(turn);
+    iteration_poll_all(turn);
     cluster.leader = turn->own.leader;
     quorum_health_from_view(&usher->view, &cluster.health);
     return cluster;
 }
 
-static bool wants_at_its_hour(struct memory *memory, const struct turn *turn, const struct room_facts *known,
-                              int64_t now_ms)
+static bool is_due_by_schedule(struct memory *memory, const struct turn *turn, const struct room_facts *known,
+                               int64_t now_ms)
 {
     struct room_facts facts = *known;
     struct leave_facts cluster;
 
     if (now_ms < memory->again_at_ms || !room_is_hour(known))
         return false;
-    memory->again_at_ms = now_ms + LOOK_AGAIN_MS;
-    cluster = look(turn);
+    memory->again_at_ms = now_ms + POLL_AGAIN_MS;
+    cluster = poll_cluster(turn);
     facts.cluster = &cluster;
-    facts.snapshot_is_read = a_snapshot_is_read(turn->usher);
+    facts.snapshot_is_read = snapshot_is_in_progress(turn->usher);
     facts.quota_bytes = read_quota(turn->usher);
     return room_wants_shrink(&facts);
 }
 
-static bool wants_at_once(struct memory *memory, const struct turn *turn, const struct room_facts *facts,
-                          int64_t now_ms)
+static bool is_due_by_alarm(struct memory *memory, const struct turn *turn, const struct room_facts *facts,
+                            int64_t now_ms)
 {
     struct leave_facts cluster;
 
     if (!no_space_is_due(&memory->no_space, turn, facts->led_ms >= 0, now_ms))
         return false;
-    cluster = look(turn);
-    return no_space_care(&memory->no_space, turn, &cluster, facts->led_ms, facts->since_last_ms);
+    cluster = poll_cluster(turn);
+    return no_space_handle(&memory->no_space, turn, &cluster, facts->led_ms, facts->since_last_ms);
 }
 
 static void take_turn(void *own, const struct turn *turn)
@@ -119,18 +119,18 @@ static void take_turn(void *own, const struct turn *turn)
     const struct usher *usher = turn->usher;
     const struct settings *settings = usher->settings;
     int64_t now_ms = usher->world->now_ms(usher->world->self);
-    bool leads = turn->own.has_quorum && turn_is_listed(turn) && member_id_equals(turn->own.leader, turn->id);
+    bool leads = turn->own.has_quorum && iteration_is_listed(turn) && member_id_equals(turn->own.leader, turn->id);
     struct room_facts facts = {.span = settings->shrink_at, .minute = minute_of_day()};
 
     if (settings->shrink_at.from == settings->shrink_at.until || usher->world->begin_shrink == NULL)
         return;
-    if (memory->is_shrinking)
-        follow(memory, turn);
+    if (memory->is_defragmenting)
+        check_result(memory, turn);
     memory->leads_since_ms = !leads ? 0 : memory->leads_since_ms == 0 ? now_ms : memory->leads_since_ms;
     facts.led_ms = leads ? now_ms - memory->leads_since_ms : -1;
     facts.since_last_ms = memory->began_at_ms == 0 ? -1 : now_ms - memory->began_at_ms;
-    if (!memory->is_shrinking &&
-        (wants_at_once(memory, turn, &facts, now_ms) || wants_at_its_hour(memory, turn, &facts, now_ms)))
+    if (!memory->is_defragmenting &&
+        (is_due_by_alarm(memory, turn, &facts, now_ms) || is_due_by_schedule(memory, turn, &facts, now_ms)))
         begin(memory, turn, now_ms);
 }
 

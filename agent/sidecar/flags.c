@@ -18,14 +18,14 @@ struct memory {
     int64_t again_at_ms;
 };
 
-static void add_difference(struct bounded_text *text, const char *whose, const char *flag, const char *theirs,
+static void add_difference(struct bounded_text *text, const char *member_name, const char *flag, const char *theirs,
                            const char *ours)
 {
-    bounded_text_printf(text, "%s%s has --%s=%s, but this member has %s", text->length_bytes > 0 ? "; " : "", whose,
-                        flag, theirs, ours);
+    bounded_text_printf(text, "%s%s has --%s=%s, but this member has %s", text->length_bytes > 0 ? "; " : "",
+                        member_name, flag, theirs, ours);
 }
 
-static void compare(const struct started_how *ours, const struct started_how *theirs, const char *whose,
+static void compare(const struct started_how *ours, const struct started_how *theirs, const char *member_name,
                     struct bounded_text *text)
 {
     char quota[2][24];
@@ -33,18 +33,18 @@ static void compare(const struct started_how *ours, const struct started_how *th
     for (int i = 0; i < FLAGS_SHARED; i++) {
         enum etcd_flag flag = (enum etcd_flag)i;
         if (etcd_flags_differ(&ours->flags, &theirs->flags, flag))
-            add_difference(text, whose, etcd_flag_name(flag), etcd_flags_value(&theirs->flags, flag),
+            add_difference(text, member_name, etcd_flag_name(flag), etcd_flags_value(&theirs->flags, flag),
                            etcd_flags_value(&ours->flags, flag));
     }
     if (ours->quota_bytes <= 0 || theirs->quota_bytes <= 0 || ours->quota_bytes == theirs->quota_bytes)
         return;
     snprintf(quota[0], sizeof quota[0], "%lld", (long long)theirs->quota_bytes);
     snprintf(quota[1], sizeof quota[1], "%lld", (long long)ours->quota_bytes);
-    add_difference(text, whose, etcd_flag_name(FLAG_QUOTA), quota[0], quota[1]);
+    add_difference(text, member_name, etcd_flag_name(FLAG_QUOTA), quota[0], quota[1]);
 }
 
 /* Reports only one member that differs: the others of its site have the same flags. */
-static void tell(const struct turn *turn, const struct bounded_text *differences)
+static void warn_differences(const struct turn *turn, const struct bounded_text *differences)
 {
     struct bounded_text text;
 
@@ -82,7 +82,7 @@ static bool ask_and_compare(const struct turn *turn, struct started_how *how)
     for (size_t i = 1; i < count && differences.length_bytes == 0; i++)
         compare(&how[0], &how[i], names[i], &differences);
     if (differences.length_bytes > 0)
-        tell(turn, &differences);
+        warn_differences(turn, &differences);
     bounded_text_done(&differences);
     return true;
 }
@@ -95,7 +95,7 @@ static void take_turn(void *own, const struct turn *turn)
 
     memory->has_joined |= turn->membership == MEMBERSHIP_LEARNER;
     if (!memory->has_joined || turn->membership != MEMBERSHIP_VOTER || memory->tries >= TRIES ||
-        world->ask_flags == NULL || !turn_is_listed(turn) || world->now_ms(world->self) < memory->again_at_ms)
+        world->ask_flags == NULL || !iteration_is_listed(turn) || world->now_ms(world->self) < memory->again_at_ms)
         return;
     memory->again_at_ms = world->now_ms(world->self) + AGAIN_MS;
     memory->tries++;

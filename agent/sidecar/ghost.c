@@ -14,13 +14,13 @@
 enum { API_MS = 1000 };
 
 struct memory {
-    struct dead_care care;
-    char slot[NAME_BYTES]; /* the ghost's pod name */
-    bool is_suspect;       /* there is no proof that it belongs to our set */
-    struct member_id said; /* the suspect that was already reported */
+    struct dead_removal removal;
+    char slot[NAME_BYTES];     /* the ghost's pod name */
+    bool is_suspect;           /* there is no proof that it belongs to our set */
+    struct member_id reported; /* the suspect that was already reported */
 };
 
-static bool may_care(const struct turn *turn)
+static bool is_applicable(const struct turn *turn)
 {
     const struct usher *usher = turn->usher;
 
@@ -44,7 +44,7 @@ static struct member_id ask_api(struct memory *memory, const struct turn *turn, 
         world->read_set(world->self, facts->own_pod.set_name, deadline_in_ms(API_MS), &facts->set, &err);
     if (facts->own_pod.answer == API_UNKNOWN || facts->set.answer == API_UNKNOWN) {
         log_debug("cannot check for scaled-down members in the Kubernetes API: %s", err.text);
-        return memory->care.watch.target; /* unknown: the timer keeps running for a while, without action */
+        return memory->removal.watch.target; /* unknown: the timer keeps running for a while, without action */
     }
     target = ghost_choose(facts, &ordinal);
     memory->is_suspect = !member_id_is_known(target);
@@ -61,7 +61,7 @@ static struct member_id ask_api(struct memory *memory, const struct turn *turn, 
 /*
  * Warns once. This happens, for example, if the Kubernetes API was unavailable for the whole life of the member's pod.
  */
-static struct dead_decision tell_suspect(struct memory *memory, const struct turn *turn, struct member_id target)
+static struct dead_decision warn_suspect(struct memory *memory, const struct turn *turn, struct member_id target)
 {
     char hex[ID_TEXT_BYTES], text[NAME_BYTES + 512];
 
@@ -75,12 +75,12 @@ static struct dead_decision tell_suspect(struct memory *memory, const struct tur
         hex, memory->slot, hex);
     log_warn("%s", text);
     usher_event(turn->usher, true, "GhostUnproven", text);
-    memory->said = target;
-    return dead_forget(&memory->care.watch);
+    memory->reported = target;
+    return dead_forget(&memory->removal.watch);
 }
 
-static struct dead_decision look(void *own, const struct turn *turn, enum gauge_verdict gauge,
-                                 struct member_id *out_target)
+static struct dead_decision check(void *own, const struct turn *turn, enum gauge_verdict gauge,
+                                  struct member_id *out_target)
 {
     struct memory *memory = own;
     struct usher *usher = turn->usher;
@@ -94,16 +94,16 @@ static struct dead_decision look(void *own, const struct turn *turn, enum gauge_
 
     *out_target = dead_find_down(turn, true, facts.is_down) ? ask_api(memory, turn, &facts) : (struct member_id){0};
     if (!member_id_is_known(*out_target))
-        memory->said = (struct member_id){0};
-    if (memory->is_suspect && member_id_equals(memory->said, *out_target))
-        return dead_forget(&memory->care.watch);
+        memory->reported = (struct member_id){0};
+    if (memory->is_suspect && member_id_equals(memory->reported, *out_target))
+        return dead_forget(&memory->removal.watch);
     if (gauge == GAUGE_DOWN)
         observe_health(usher, &facts.dead.health);
-    decision = ghost_decide(&memory->care.watch, *out_target, &facts, usher->settings->ghost_after_ms);
+    decision = ghost_decide(&memory->removal.watch, *out_target, &facts, usher->settings->ghost_after_ms);
     if (!memory->is_suspect)
         return decision;
     if (decision.action == DEAD_REMOVE)
-        return tell_suspect(memory, turn, *out_target);
+        return warn_suspect(memory, turn, *out_target);
     decision.reason = REASON_UNKNOWN; /* the reason would announce a removal */
     return decision;
 }
@@ -122,19 +122,19 @@ static void take_turn(void *own, const struct turn *turn)
     struct memory *memory = own;
     const struct dead_kind kind = {
         .memory = memory,
-        .may_care = may_care,
-        .read_again = turn_read_record,
-        .look = look,
+        .is_applicable = is_applicable,
+        .read_again = iteration_read_record,
+        .check = check,
         .name = name_slot,
         .why = "it was scaled down, and its pod no longer exists",
         .event = "GhostRemoved",
         .remove = REASON_GHOST_REMOVE,
         .after_ms = turn->usher->settings->ghost_after_ms,
         .is_urgent = member_id_is_known(turn->usher->other_learner.id) && !turn->usher->other_learner.is_started,
-        .silence_outweighs = true, /* its pod is gone */
+        .trusts_traffic_counter = true, /* its pod is gone */
     };
 
-    dead_take_turn(&memory->care, &kind, turn);
+    dead_run(&memory->removal, &kind, turn);
 }
 
 const struct duty duty_ghost = {take_turn, NULL, sizeof(struct memory)};

@@ -5,19 +5,19 @@
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
 
-enum { STOP_RESERVE_MS = 3000, LAST_WORD_MS = 2000 };
+enum { STOP_RESERVE_MS = 3000, FINAL_EVALUATION_MS = 2000 };
 /* Our etcd stops between the end of the preStop hook and the sidecar's own stop signal. */
 enum { ETCD_STOPS_MS = 10 * 1000 };
 enum { ASK_MS = 1000, AGAIN_MS = 60 * 1000 };
 
 int64_t grace_for_leaving_ms(int64_t grace_ms)
 {
-    return grace_ms - STOP_RESERVE_MS > LAST_WORD_MS ? grace_ms - STOP_RESERVE_MS : LAST_WORD_MS;
+    return grace_ms - STOP_RESERVE_MS > FINAL_EVALUATION_MS ? grace_ms - STOP_RESERVE_MS : FINAL_EVALUATION_MS;
 }
 
-static int64_t last_word_ms(const struct turn *turn)
+static int64_t final_evaluation_ms(const struct turn *turn)
 {
-    return turn->leave_limit_ms < LAST_WORD_MS ? turn->leave_limit_ms : LAST_WORD_MS;
+    return turn->leave_limit_ms < FINAL_EVALUATION_MS ? turn->leave_limit_ms : FINAL_EVALUATION_MS;
 }
 
 void grace_begin_stop(struct turn *turn, int64_t now_ms)
@@ -29,7 +29,7 @@ void grace_begin_stop(struct turn *turn, int64_t now_ms)
 
 void grace_begin_request(struct turn *turn, enum leave_asked how, int64_t now_ms)
 {
-    int64_t last_ms = turn->stopping_since_ms + last_word_ms(turn) - turn->leave_limit_ms;
+    int64_t last_ms = turn->stopping_since_ms + final_evaluation_ms(turn) - turn->leave_limit_ms;
 
     if (how == LEAVE_ASKED_ORDER) { /* an admin command, not a termination */
         turn->leaving_since_ms = now_ms;
@@ -42,10 +42,10 @@ void grace_begin_request(struct turn *turn, enum leave_asked how, int64_t now_ms
 
 int64_t grace_limit_ms(const struct turn *turn)
 {
-    int64_t ordered_ms = turn->usher->settings->leave_timeout_ms;
-    bool is_order = turn->asked == LEAVE_ASKED_ORDER && !turn->standing.pod_ends;
+    int64_t admin_ms = turn->usher->settings->leave_timeout_ms;
+    bool is_admin = turn->asked == LEAVE_ASKED_ORDER && !turn->standing.pod_ends;
 
-    return is_order && ordered_ms < turn->leave_limit_ms ? ordered_ms : turn->leave_limit_ms;
+    return is_admin && admin_ms < turn->leave_limit_ms ? admin_ms : turn->leave_limit_ms;
 }
 
 bool grace_is_over(const struct turn *turn, int64_t now_ms)
@@ -53,9 +53,9 @@ bool grace_is_over(const struct turn *turn, int64_t now_ms)
     return turn->end_since_ms >= 0 && now_ms - turn->end_since_ms >= turn->leave_limit_ms;
 }
 
-bool grace_ends_stop(const struct turn *turn, int64_t now_ms)
+bool grace_stop_is_over(const struct turn *turn, int64_t now_ms)
 {
-    return grace_is_over(turn, now_ms) && now_ms - turn->stopping_since_ms >= last_word_ms(turn);
+    return grace_is_over(turn, now_ms) && now_ms - turn->stopping_since_ms >= final_evaluation_ms(turn);
 }
 
 /* --- the task that reads the pod's grace period --- */
@@ -75,8 +75,8 @@ static void take_turn(void *own, const struct turn *turn)
     const struct world *world = usher->world;
     struct pod_facts pod = {0};
 
-    if (memory->is_known || !usher->settings->leaves_by_grace || world->read_pod == NULL || !turn_is_listed(turn) ||
-        world->now_ms(world->self) < memory->again_at_ms)
+    if (memory->is_known || !usher->settings->leaves_by_grace || world->read_pod == NULL ||
+        !iteration_is_listed(turn) || world->now_ms(world->self) < memory->again_at_ms)
         return;
     memory->again_at_ms = world->now_ms(world->self) + AGAIN_MS;
     world->read_pod(world->self, NULL, deadline_in_ms(ASK_MS), &pod, NULL);
@@ -84,7 +84,7 @@ static void take_turn(void *own, const struct turn *turn)
         return;
     memory->is_known = true;
     if (!turn->standing.pod_ends)
-        turn_limit_leave(turn, grace_for_leaving_ms(pod.grace_ms));
+        iteration_limit_leave(turn, grace_for_leaving_ms(pod.grace_ms));
 }
 
 const struct duty duty_grace = {take_turn, NULL, sizeof(struct memory)};

@@ -18,7 +18,7 @@ int64_t grace_limit_ms(const struct turn *turn);
 bool grace_is_over(const struct turn *turn, int64_t now_ms);
 
 /* Like grace_is_over(), but allows a short extra time after the stop signal for a last evaluation. */
-bool grace_ends_stop(const struct turn *turn, int64_t now_ms);
+bool grace_stop_is_over(const struct turn *turn, int64_t now_ms);
 
 /* Returns the part of the kubelet's grace period that a leave may use. etcd needs the rest to stop. */
 int64_t grace_for_leaving_ms(int64_t grace_ms);

@@ -118,7 +118,7 @@ static void disarm_all(struct memory *memory, const struct turn *turn, const str
                  reason_sentence(REASON_ALARM_CLEARED), alarm_type_name(list->alarms[i].type), hex);
         usher_warn(usher, REASON_ALARM_CLEARED, "AlarmCleared", text);
     }
-    turn_again_in(turn, CONFIRM_MS);
+    iteration_again_in(turn, CONFIRM_MS);
 }
 
 static void take_turn(void *own, const struct turn *turn)

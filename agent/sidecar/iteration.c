@@ -6,7 +6,7 @@
 #include "usher/sidecar/sidecar.h"
 #include "usher/util/log.h"
 
-bool turn_is_listed(const struct turn *turn)
+bool iteration_is_listed(const struct turn *turn)
 {
     const struct cluster_view *view = &turn->usher->view;
 
@@ -15,26 +15,26 @@ bool turn_is_listed(const struct turn *turn)
            (turn->membership == MEMBERSHIP_LEARNER || turn->membership == MEMBERSHIP_VOTER);
 }
 
-void turn_note(const struct turn *turn, const char *action, enum reason reason, const char *text)
+void iteration_note(const struct turn *turn, const char *action, enum reason reason, const char *text)
 {
-    struct decision_told *last = &turn->sidecar->last;
+    struct reported_decision *last = &turn->sidecar->last;
 
     last->reason = reason;
     snprintf(last->action, sizeof last->action, "%s", action);
     snprintf(last->text, sizeof last->text, "%s", text[0] != '\0' ? text : reason_sentence(reason));
 }
 
-void turn_say(const struct turn *turn, const char *action, enum reason reason, const char *text)
+void iteration_report(const struct turn *turn, const char *action, enum reason reason, const char *text)
 {
-    const struct decision_told *last = &turn->sidecar->last;
+    const struct reported_decision *last = &turn->sidecar->last;
     bool is_new = last->reason != reason || strcmp(last->action, action) != 0;
 
-    turn_note(turn, action, reason, text);
+    iteration_note(turn, action, reason, text);
     if (is_new)
         log_line(LOG_LEVEL_INFO, reason_name(reason), "%s: %s", action, last->text);
 }
 
-void turn_again_in(const struct turn *turn, int64_t again_in_ms)
+void iteration_again_in(const struct turn *turn, int64_t again_in_ms)
 {
     int64_t *soonest_ms = &turn->sidecar->again_in_ms;
 
@@ -42,34 +42,34 @@ void turn_again_in(const struct turn *turn, int64_t again_in_ms)
         *soonest_ms = again_in_ms;
 }
 
-void turn_go_on_alone(const struct turn *turn, int64_t at_ms)
+void iteration_rerun_task_at(const struct turn *turn, int64_t at_ms)
 {
-    turn->sidecar->alone = turn->sidecar->at_duty;
-    turn->sidecar->alone_at_ms = at_ms;
+    turn->sidecar->alone = turn->sidecar->task_index;
+    turn->sidecar->rerun_at_ms = at_ms;
 }
 
-void turn_look_wide(const struct turn *turn, bool looks_wide)
+void iteration_set_wide_poll(const struct turn *turn, bool looks_wide)
 {
-    turn->sidecar->looks_wide[turn->sidecar->at_duty] = looks_wide;
+    turn->sidecar->looks_wide[turn->sidecar->task_index] = looks_wide;
 }
 
-void turn_ask_ourselves(const struct turn *turn) { turn->sidecar->look.own_is_enough = true; }
+void iteration_poll_local_next(const struct turn *turn) { turn->sidecar->look.local_is_enough = true; }
 
-void turn_look_again(const struct turn *turn) { sidecar_look(turn->sidecar); }
+void iteration_poll_again(const struct turn *turn) { sidecar_look(turn->sidecar); }
 
-void turn_look_at_all(const struct turn *turn)
+void iteration_poll_all(const struct turn *turn)
 {
     turn->sidecar->look.is_patient = true;
     sidecar_look(turn->sidecar);
     turn->sidecar->look.is_patient = false;
 }
 
-void turn_change(const struct turn *turn, enum standing_change change)
+void iteration_change_state(const struct turn *turn, enum standing_change change)
 {
     standing_change(&turn->sidecar->turn.standing, change);
 }
 
-bool turn_read_record(const struct turn *turn)
+bool iteration_read_record(const struct turn *turn)
 {
     struct usher *usher = turn->usher;
 
@@ -81,17 +81,24 @@ bool turn_read_record(const struct turn *turn)
     return false;
 }
 
-void turn_keep_record_at(const struct turn *turn, int64_t at_ms) { turn->sidecar->turn.record_again_at_ms = at_ms; }
+void iteration_update_record_at(const struct turn *turn, int64_t at_ms)
+{
+    turn->sidecar->turn.record_again_at_ms = at_ms;
+}
 
-void turn_rest_record_until(const struct turn *turn, int64_t at_ms) { turn->sidecar->look.seeds_again_at_ms = at_ms; }
+void iteration_defer_record_read(const struct turn *turn, int64_t at_ms)
+{
+    turn->sidecar->look.seeds_again_at_ms = at_ms;
+}
 
-void turn_tell_asker(const struct turn *turn, const char *text)
+void iteration_send_progress(const struct turn *turn, const char *text)
 {
     const struct leave_door *door = &turn->sidecar->door;
     door->say(door->self, text);
 }
 
-void turn_answer(const struct turn *turn, enum usher_exit exit, enum reason reason, const char *text, bool is_final)
+void iteration_answer_leave(const struct turn *turn, enum usher_exit exit, enum reason reason, const char *text,
+                            bool is_final)
 {
     const struct leave_door *door = &turn->sidecar->door;
 
@@ -99,4 +106,4 @@ void turn_answer(const struct turn *turn, enum usher_exit exit, enum reason reas
     turn->sidecar->turn.leaving_since_ms = -1;
 }
 
-void turn_limit_leave(const struct turn *turn, int64_t limit_ms) { turn->sidecar->turn.leave_limit_ms = limit_ms; }
+void iteration_limit_leave(const struct turn *turn, int64_t limit_ms) { turn->sidecar->turn.leave_limit_ms = limit_ms; }

@@ -10,11 +10,11 @@
 #include "usher/sidecar/task.h"
 
 struct memory {
-    struct dead_care care;
+    struct dead_removal removal;
     struct ear ear; /* peer traffic counters from the last check */
 };
 
-static bool may_care(const struct turn *turn)
+static bool is_applicable(const struct turn *turn)
 {
     const struct usher *usher = turn->usher;
 
@@ -24,7 +24,7 @@ static bool may_care(const struct turn *turn)
 }
 
 /* An unresponsive member counts as down only if our etcd has also received no traffic from it since the last check. */
-static void listen(struct memory *memory, const struct turn *turn, bool is_down[MEMBERS_MAX])
+static void check_peer_traffic(struct memory *memory, const struct turn *turn, bool is_down[MEMBERS_MAX])
 {
     const struct world *world = turn->usher->world;
     const char *own = turn->usher->settings->local_endpoint;
@@ -43,8 +43,8 @@ static void listen(struct memory *memory, const struct turn *turn, bool is_down[
     }
 }
 
-static struct dead_decision look(void *own, const struct turn *turn, enum gauge_verdict gauge,
-                                 struct member_id *out_target)
+static struct dead_decision check(void *own, const struct turn *turn, enum gauge_verdict gauge,
+                                  struct member_id *out_target)
 {
     struct memory *memory = own;
     struct usher *usher = turn->usher;
@@ -55,11 +55,11 @@ static struct dead_decision look(void *own, const struct turn *turn, enum gauge_
         .min_voters = usher->settings->min_voters};
 
     dead_find_down(turn, false, facts.is_down);
-    listen(memory, turn, facts.is_down);
-    *out_target = janitor_choose(&memory->care.watch, &facts);
+    check_peer_traffic(memory, turn, facts.is_down);
+    *out_target = janitor_choose(&memory->removal.watch, &facts);
     if (gauge == GAUGE_DOWN)
         observe_health(usher, &facts.dead.health);
-    return janitor_decide(&memory->care.watch, *out_target, &facts, usher->settings->janitor_after_ms);
+    return janitor_decide(&memory->removal.watch, *out_target, &facts, usher->settings->janitor_after_ms);
 }
 
 static void name_member(const void *own, const struct turn *turn, struct member_id target, char out_name[NAME_BYTES])
@@ -70,7 +70,7 @@ static void name_member(const void *own, const struct turn *turn, struct member_
     snprintf(out_name, NAME_BYTES, "%s", member == NULL || member->name[0] == '\0' ? "no name" : member->name);
 }
 
-static bool nothing_more(const struct turn *turn)
+static bool read_nothing(const struct turn *turn)
 {
     (void)turn;
     return true;
@@ -81,9 +81,9 @@ static void take_turn(void *own, const struct turn *turn)
     struct memory *memory = own;
     const struct dead_kind kind = {
         .memory = memory,
-        .may_care = may_care,
-        .read_again = nothing_more,
-        .look = look,
+        .is_applicable = is_applicable,
+        .read_again = read_nothing,
+        .check = check,
         .name = name_member,
         .why = "it was unreachable for longer than --janitor-after",
         .event = "DeadMemberRemoved",
@@ -91,7 +91,7 @@ static void take_turn(void *own, const struct turn *turn)
         .after_ms = turn->usher->settings->janitor_after_ms,
     };
 
-    dead_take_turn(&memory->care, &kind, turn);
+    dead_run(&memory->removal, &kind, turn);
 }
 
 const struct duty duty_janitor = {take_turn, NULL, sizeof(struct memory)};

@@ -12,7 +12,7 @@ enum { AGAIN_MS = 500 };
  */
 static bool comes_back_by_itself(const struct turn *turn)
 {
-    return turn->usher->facts.wal.state == WAL_IDS && turn->plan == PLAN_START && !turn->plan_founds &&
+    return turn->usher->facts.wal.state == WAL_IDS && turn->plan == PLAN_START && !turn->plan_bootstraps &&
            !turn->standing.was_removed;
 }
 
@@ -31,13 +31,14 @@ static int64_t join(const struct turn *turn)
     struct usher_error err = {0};
 
     if (!join_turn(usher, &joined, &err)) {
-        turn_say(turn, "failed", joined.decision.reason, err.text);
+        iteration_report(turn, "failed", joined.decision.reason, err.text);
         return AGAIN_MS;
     }
-    turn_note(turn, join_action_name(joined.decision.action), joined.decision.reason, usher->message);
+    iteration_note(turn, join_action_name(joined.decision.action), joined.decision.reason, usher->message);
     if (joined.is_finished && joined.decision.action != JOIN_HOLD_REMOVED && joined.decision.action != JOIN_KEEP)
-        turn_change(turn, joined.decision.action == JOIN_FOUND && usher->record_store.read != NULL ? STANDING_FOUNDS
-                                                                                                   : STANDING_JOINS);
+        iteration_change_state(turn, joined.decision.action == JOIN_FOUND && usher->record_store.read != NULL
+                                         ? STANDING_FOUNDS
+                                         : STANDING_JOINS);
     /*
      * While a bootstrap waits for etcd's container, the loop probes etcd's port. Avoid calling the API server twice a
      * second.
@@ -55,8 +56,8 @@ static void take_turn(void *memory, const struct turn *turn)
     if (turn->own.port_accepts != TRI_NO || turn->usher->facts.etcd_lives_here == TRI_YES ||
         turn->asked != LEAVE_NOT_ASKED)
         return;
-    turn_change(turn, STANDING_START_OPEN);
-    turn_again_in(turn, may_join(turn) && !comes_back_by_itself(turn) ? join(turn) : AGAIN_MS);
+    iteration_change_state(turn, STANDING_START_OPEN);
+    iteration_again_in(turn, may_join(turn) && !comes_back_by_itself(turn) ? join(turn) : AGAIN_MS);
 }
 
 const struct duty duty_join = {take_turn, NULL, 0};

@@ -12,7 +12,7 @@ enum { READ_EVERY_MS = 5000, READ_PAGES_MS = 10 * 1000 };
 
 struct memory {
     int64_t read_at_ms; /* 0 = not yet read during this outage */
-    bool is_whole;      /* the database's pages were found intact during this outage */
+    bool is_intact;     /* the database's pages were found intact during this outage */
     struct voters voters;
     struct database_facts database;
     struct last_data data;
@@ -52,13 +52,13 @@ static void take_members(const struct memory *memory, struct last_data *out)
  * A database that cannot be copied must not be chosen, nor count as a surviving volume. All pages are read on each call
  * until they pass once.
  */
-static bool has_whole_database(struct memory *memory, const char *data_dir)
+static bool has_intact_database(struct memory *memory, const char *data_dir)
 {
     struct usher_error err = {0};
 
-    if (!memory->is_whole)
-        memory->is_whole = data_pages_read(data_dir, deadline_in_ms(READ_PAGES_MS), &err) != DATA_DAMAGED;
-    return memory->is_whole;
+    if (!memory->is_intact)
+        memory->is_intact = data_pages_read(data_dir, deadline_in_ms(READ_PAGES_MS), &err) != DATA_DAMAGED;
+    return memory->is_intact;
 }
 
 static void take_turn(void *own, const struct turn *turn)
@@ -69,7 +69,7 @@ static void take_turn(void *own, const struct turn *turn)
 
     if (!has_lost_its_quorum(turn, now_ms)) {
         memory->read_at_ms = 0;
-        memory->is_whole = false;
+        memory->is_intact = false;
         memory->data = (struct last_data){0};
         return;
     }
@@ -77,7 +77,7 @@ static void take_turn(void *own, const struct turn *turn)
         return;
     memory->read_at_ms = now_ms;
     memory->data = (struct last_data){0};
-    if (!has_whole_database(memory, usher->settings->data_dir))
+    if (!has_intact_database(memory, usher->settings->data_dir))
         return;
     voters_read(turn, &memory->voters);
     data_read_past(usher->settings->data_dir, &memory->database);
@@ -95,4 +95,4 @@ static void report(const void *own, struct report *out)
     out->last_data = &memory->data;
 }
 
-const struct duty duty_last_data = {take_turn, report, sizeof(struct memory)};
+const struct duty task_last_data = {take_turn, report, sizeof(struct memory)};

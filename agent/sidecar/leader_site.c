@@ -8,7 +8,7 @@
 #include "usher/util/log.h"
 #include "usher/util/text_parts.h"
 
-enum { ASK_MS = 1000, MOVE_MS = 3000, ASK_AGAIN_MS = 15 * 1000, REST_MS = 10 * 60 * 1000 };
+enum { ASK_MS = 1000, TRANSFER_MS = 3000, ASK_AGAIN_MS = 15 * 1000, COOLDOWN_MS = 10 * 60 * 1000 };
 
 struct memory {
     struct member_id leader; /* as last seen */
@@ -22,8 +22,8 @@ struct memory {
 static bool can_lead(const struct turn *turn)
 {
     return turn->usher->settings->wants_to_lead && turn->usher->world->told_ends != NULL &&
-           turn->membership == MEMBERSHIP_VOTER && turn->own.has_quorum && turn_is_listed(turn) && !turn->is_stopping &&
-           !turn->standing.pod_ends;
+           turn->membership == MEMBERSHIP_VOTER && turn->own.has_quorum && iteration_is_listed(turn) &&
+           !turn->is_stopping && !turn->standing.pod_ends;
 }
 
 static void watch(struct memory *memory, const struct turn *turn, int64_t now_ms)
@@ -43,7 +43,7 @@ static enum lead_verdict judge(const struct memory *memory, const struct turn *t
     struct told_end told[MEMBERS_MAX] = {{.was_heard = false}};
     struct lead_facts facts = {.seen = &seen, .told = told, .led_for_ms = now_ms - memory->since_ms};
 
-    turn_look_at_all(turn);
+    iteration_poll_all(turn);
     seen.leader = turn->own.leader;
     observe_health(usher, &seen.health);
     usher->world->told_ends(usher->world->self, &usher->view.list, deadline_in_ms(ASK_MS), told);
@@ -51,7 +51,7 @@ static enum lead_verdict judge(const struct memory *memory, const struct turn *t
 }
 
 /* Only the leader can transfer the leadership. */
-static void fetch(const struct turn *turn, struct member_id leader)
+static void transfer_to_us(const struct turn *turn, struct member_id leader)
 {
     struct usher *usher = turn->usher;
     const char *address = usher_address_of(usher, leader);
@@ -59,8 +59,8 @@ static void fetch(const struct turn *turn, struct member_id leader)
 
     if (address == NULL)
         return;
-    turn_say(turn, "move-leader", REASON_LEAD_COMES_BACK, "");
-    usher->world->move_leader(usher->world->self, address, turn->id, deadline_in_ms(MOVE_MS), &answer);
+    iteration_report(turn, "move-leader", REASON_LEAD_COMES_BACK, "");
+    usher->world->move_leader(usher->world->self, address, turn->id, deadline_in_ms(TRANSFER_MS), &answer);
     if (answer.outcome == CALL_OK)
         usher->counters.leader_moves++;
     else
@@ -93,11 +93,11 @@ static void take_turn(void *own, const struct turn *turn)
         return;
     verdict = judge(memory, turn, now_ms);
     memory->is_settled = verdict == LEAD_STAYS;
-    memory->again_at_ms = now_ms + (verdict == LEAD_COMES ? REST_MS : ASK_AGAIN_MS);
+    memory->again_at_ms = now_ms + (verdict == LEAD_COMES ? COOLDOWN_MS : ASK_AGAIN_MS);
     if (verdict == LEAD_UNTOLD)
         warn(memory);
     if (verdict == LEAD_COMES && member_id_equals(memory->leader, turn->own.leader))
-        fetch(turn, memory->leader);
+        transfer_to_us(turn, memory->leader);
 }
 
 const struct duty duty_lead = {take_turn, NULL, sizeof(struct memory)};

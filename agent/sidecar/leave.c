@@ -25,20 +25,20 @@ enum {
 static const char *answer_for(enum reason reason, bool is_asked_for, char out[ANSWER_BYTES])
 {
     const char *remedy = reason_remedy(reason);
-    bool is_worth_it = is_asked_for || strncmp(remedy, "nothing", strlen("nothing")) != 0;
+    bool has_remedy = is_asked_for || strncmp(remedy, "nothing", strlen("nothing")) != 0;
 
-    snprintf(out, ANSWER_BYTES, "%s%s%s", reason_sentence(reason), is_worth_it ? TEXT_NEXT : "",
-             is_worth_it ? remedy : "");
+    snprintf(out, ANSWER_BYTES, "%s%s%s", reason_sentence(reason), has_remedy ? TEXT_NEXT : "",
+             has_remedy ? remedy : "");
     return out;
 }
 
 /* Reports each new text once: the evaluation runs many times a second. */
-static void say_progress(struct leaving *leaving, const struct turn *turn, const char *text)
+static void report_progress(struct leaving *leaving, const struct turn *turn, const char *text)
 {
     if (strncmp(leaving->last_progress, text, sizeof leaving->last_progress - 1) == 0)
         return;
     snprintf(leaving->last_progress, sizeof leaving->last_progress, "%s", text);
-    turn_tell_asker(turn, text);
+    iteration_send_progress(turn, text);
     log_line(LOG_LEVEL_INFO, reason_name(leaving->last.reason), "leaving: %s", text);
 }
 
@@ -102,7 +102,7 @@ static bool needs_health(const struct leave_facts *facts)
 }
 
 /* Returns the deadline for one call: the time left for this request, but at least one second. */
-static struct deadline last_word_by(const struct turn *turn)
+static struct deadline call_deadline(const struct turn *turn)
 {
     const struct world *world = turn->usher->world;
     int64_t left_ms = grace_limit_ms(turn) - (world->now_ms(world->self) - turn->leaving_since_ms);
@@ -117,7 +117,7 @@ static void move_leader(struct leaving *leaving, const struct turn *turn, struct
     struct etcd_answer answer = {0};
 
     leaving->leader_moves_tried++;
-    world->move_leader(world->self, usher->settings->local_endpoint, to, last_word_by(turn), &answer);
+    world->move_leader(world->self, usher->settings->local_endpoint, to, call_deadline(turn), &answer);
     if (answer.outcome == CALL_OK) {
         usher->counters.leader_moves++;
         usher_event(usher, false, "LeaderMoved", "transferred the leadership before this member leaves the cluster");
@@ -156,19 +156,19 @@ static void remove_ourselves(struct leaving *leaving, const struct turn *turn)
         log_warn("cannot remove this member yet: no other voter responds; retrying");
         return;
     }
-    world->remove(world->self, address, turn->id, last_word_by(turn), &answer);
+    world->remove(world->self, address, turn->id, call_deadline(turn), &answer);
     if (answer.outcome == CALL_OK || answer.outcome == CALL_UNKNOWN)
-        turn_change(turn, STANDING_REMOVAL_ASKED);
+        iteration_change_state(turn, STANDING_REMOVAL_ASKED);
     if (answer.outcome == CALL_OK) {
         usher->counters.removals++;
         leaving->acknowledged_removal = turn->id;
         mark_as_left(turn);
     } else if (answer.refusal == REFUSAL_UNHEALTHY_CLUSTER) {
-        say_progress(leaving, turn,
-                     "retrying the removal: etcd requires a quorum that has been connected for 5 s (etcdserver: "
-                     "unhealthy cluster)");
+        report_progress(leaving, turn,
+                        "retrying the removal: etcd requires a quorum that has been connected for 5 s (etcdserver: "
+                        "unhealthy cluster)");
     } else {
-        say_progress(leaving, turn, answer.message);
+        report_progress(leaving, turn, answer.message);
     }
 }
 
@@ -184,7 +184,7 @@ static void read_record_sometimes(struct leaving *leaving, const struct turn *tu
 
     if (usher->record_store.read == NULL || world->now_ms(world->self) < leaving->record_again_at_ms)
         return;
-    if (turn_read_record(turn) && names_ours && !cluster_id_equals(usher->record.cluster, turn->cluster))
+    if (iteration_read_record(turn) && names_ours && !cluster_id_equals(usher->record.cluster, turn->cluster))
         usher->record = usher->edited;
     leaving->record_again_at_ms = world->now_ms(world->self) + RECORD_AGAIN_MS;
 }
@@ -228,7 +228,7 @@ static void finish(struct leaving *leaving, const struct turn *turn, enum usher_
         counters->leaves_stayed++;
     else
         counters->leaves_failed++;
-    turn_answer(turn, exit, reason, answer_for(reason, exit != USHER_EXIT_DONE, text), is_final);
+    iteration_answer_leave(turn, exit, reason, answer_for(reason, exit != USHER_EXIT_DONE, text), is_final);
     leaving->leader_moves_tried = leaving->removals_tried = 0;
     leaving->last_progress[0] = '\0';
     leaving->wait = (struct leave_wait){0};
@@ -238,7 +238,7 @@ static void finish(struct leaving *leaving, const struct turn *turn, enum usher_
  * Records the end of a migration, so that a pod that later starts with an empty volume does not take the migrated
  * cluster for its own. Returns false to retry in the next iteration.
  */
-static bool note_moved(struct leaving *leaving, const struct turn *turn)
+static bool record_migration(struct leaving *leaving, const struct turn *turn)
 {
     struct leave_facts facts = {.view = &turn->usher->view,
                                 .record = &turn->usher->record,
@@ -248,24 +248,25 @@ static bool note_moved(struct leaving *leaving, const struct turn *turn)
                                 .cluster = turn->cluster};
     struct usher_error err = {0};
 
-    if (!turn->standing.has_left || leaving->moved_was_noted || !leave_was_last_of_set(&facts))
+    if (!turn->standing.has_left || leaving->migration_was_recorded || !leave_was_last_of_set(&facts))
         return true;
-    leaving->moved_was_noted = turn_read_record(turn) && apply_record_moved(turn->usher, last_word_by(turn), &err);
-    if (!leaving->moved_was_noted)
+    leaving->migration_was_recorded =
+        iteration_read_record(turn) && apply_record_moved(turn->usher, call_deadline(turn), &err);
+    if (!leaving->migration_was_recorded)
         log_warn("cannot note in the set record that the cluster has migrated to another site: %s", err.text);
-    return leaving->moved_was_noted || is_deadline_over(turn);
+    return leaving->migration_was_recorded || is_deadline_over(turn);
 }
 
 /* Events are sent last, so that the caller does not wait for them. */
 static void finish_gone(struct leaving *leaving, const struct turn *turn)
 {
-    if (!note_moved(leaving, turn))
+    if (!record_migration(leaving, turn))
         return;
     finish(leaving, turn, USHER_EXIT_DONE, REASON_LEFT,
            turn->standing.has_left); /* a member that others removed may rejoin */
-    if (!leaving->leaving_was_told)
+    if (!leaving->left_event_was_sent)
         usher_event(turn->usher, false, "Left", "this member left the cluster; its data is marked as stale");
-    leaving->leaving_was_told = true;
+    leaving->left_event_was_sent = true;
 }
 
 /* After a stop signal this is called many times a second. */
@@ -276,7 +277,7 @@ static void finish_stay(struct leaving *leaving, const struct turn *turn, const 
 
     answer_for(reason, false, text);
     if (leaving->stayed_for != reason)
-        turn_say(turn, "stay", reason, text);
+        iteration_report(turn, "stay", reason, text);
     finish(leaving, turn, stay_exit(facts, reason), reason, false);
     if (leaving->stayed_for != reason)
         usher_event(turn->usher, false, "Stayed", text);
@@ -284,7 +285,7 @@ static void finish_stay(struct leaving *leaving, const struct turn *turn, const 
 }
 
 /* Most waits are over within a moment. Only longer ones are worth the requests that find their cause, and an event. */
-static void say_wait(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts)
+static void report_wait(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts)
 {
     const struct world *world = turn->usher->world;
     struct leave_wait *wait = &leaving->wait;
@@ -303,8 +304,8 @@ static void say_wait(struct leaving *leaving, const struct turn *turn, const str
             usher_event(turn->usher, true, "LeaveHeld", wait->text);
         }
     }
-    turn_say(turn, "wait", wait->reason, wait->text);
-    say_progress(leaving, turn, wait->text);
+    iteration_report(turn, "wait", wait->reason, wait->text);
+    report_progress(leaving, turn, wait->text);
 }
 
 static void decide_and_act(struct leaving *leaving, const struct turn *turn)
@@ -316,7 +317,7 @@ static void decide_and_act(struct leaving *leaving, const struct turn *turn)
     if (needs_health(&facts))
         observe_health(turn->usher, &facts.health);
     leaving->last = leave_decide(&facts);
-    leaving_take_dead_first(leaving, turn, &facts);
+    leaving_remove_dead_first(leaving, turn, &facts);
     if (leaving->last.action != LEAVE_STAY)
         leaving->stayed_for = REASON_UNKNOWN;
     switch (leaving->last.action) {
@@ -328,20 +329,20 @@ static void decide_and_act(struct leaving *leaving, const struct turn *turn)
         finish_gone(leaving, turn);
         break;
     case LEAVE_MOVE_LEADER:
-        turn_say(turn, "move-leader", leaving->last.reason, "");
-        say_progress(leaving, turn, reason_sentence(leaving->last.reason));
+        iteration_report(turn, "move-leader", leaving->last.reason, "");
+        report_progress(leaving, turn, reason_sentence(leaving->last.reason));
         move_leader(leaving, turn, leaving->last.target);
         break;
     case LEAVE_REMOVE:
-        turn_say(turn, "remove", leaving->last.reason, "");
+        iteration_report(turn, "remove", leaving->last.reason, "");
         if (leaving->removals_tried == 0)
-            say_progress(leaving, turn, reason_sentence(leaving->last.reason));
+            report_progress(leaving, turn, reason_sentence(leaving->last.reason));
         remove_ourselves(leaving, turn);
         break;
     case LEAVE_WAIT:
         if (record_may_end_wait(&facts, leaving->last.reason))
             read_record_sometimes(leaving, turn);
-        say_wait(leaving, turn, &facts);
+        report_wait(leaving, turn, &facts);
         break;
     case LEAVE_REMOVE_DEAD:
     case LEAVE_ACTION_UNKNOWN:
@@ -365,7 +366,7 @@ static void take_turn(void *own, const struct turn *turn)
      * Publish the termination whatever we decide: an agent that cannot read the set record takes us for a pod of
      * another site, and queries our /status.
      */
-    leaving->end_is_shown |= leave_pod_is_deleted(&leaving->pod, usher->settings->pod_uid) == TRI_YES;
+    leaving->termination_is_published |= leave_pod_is_deleted(&leaving->pod, usher->settings->pod_uid) == TRI_YES;
 }
 
 static void report(const void *own, struct report *out)
@@ -373,7 +374,7 @@ static void report(const void *own, struct report *out)
     const struct leaving *leaving = own;
 
     out->leave = leaving->last.reason;
-    out->end.is_ending = leaving->end_is_shown;
+    out->end.is_ending = leaving->termination_is_published;
     out->end.ordinal = leaving->pod.ordinal;
     memcpy(out->end.set_uid, leaving->pod.set_uid, sizeof out->end.set_uid);
 }

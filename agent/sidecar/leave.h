@@ -8,7 +8,7 @@
 enum { WAIT_TEXT_BYTES = 1024, OTHER_PODS_AGAIN_MS = 2000 };
 
 /* Another member's pod, as last reported by the Kubernetes API or by its own agent. */
-struct heard_pod {
+struct known_pod {
     struct member_id member; /* 0 = unused entry */
     struct other_pod pod;
     int64_t gone_since_ms;  /* NOT_FOUND since then */
@@ -17,19 +17,19 @@ struct heard_pod {
 
 /* The pods are read in rounds. With a slow API server, a round takes several iterations. */
 struct other_pods {
-    struct heard_pod heard[MEMBERS_MAX];
+    struct known_pod known[MEMBERS_MAX];
     size_t next;          /* the index in the member list at which the round continues */
     int64_t again_at_ms;  /* when the next round is due */
     int64_t end_since_ms; /* since when one of them is seen to terminate; -1 = none is */
 };
 
-struct restart_care { /* delays a restart that would lose the quorum */
+struct restart_hold { /* delays a restart that would lose the quorum */
     bool is_holding;
     int64_t asked_since_ms; /* the request that the times below belong to: its leaving_since_ms */
     struct other_pods others;
-    char said[WAIT_TEXT_BYTES]; /* the last text reported, to avoid repeats */
-    enum reason said_for;
-    int64_t say_again_at_ms;
+    char reported[WAIT_TEXT_BYTES]; /* the last text reported, to avoid repeats */
+    enum reason reported_reason;
+    int64_t report_again_at_ms;
     unsigned events; /* number of RestartHeld events sent */
 };
 
@@ -72,18 +72,18 @@ struct leaving {
     bool api_may_say;               /* the last response was inconclusive, but a retry may succeed */
 
     /* -- other members -- */
-    bool end_is_shown;           /* /status reports that our pod is terminating */
-    struct gauge_watch gauge;    /* of the dead member that is removed first (dead_first.c) */
-    struct dead_pod dead;        /* its pod */
-    struct restart_care restart; /* restart.c */
-    int64_t record_again_at_ms;  /* when the set record may be read again */
-    int64_t record_read_for_ms;  /* the leaving_since_ms of the request for which it was last read */
+    bool termination_is_published; /* /status reports that our pod is terminating */
+    struct gauge_watch gauge;      /* of the dead member that is removed first (dead_first.c) */
+    struct dead_pod dead;          /* its pod */
+    struct restart_hold restart;   /* restart.c */
+    int64_t record_again_at_ms;    /* when the set record may be read again */
+    int64_t record_read_for_ms;    /* the leaving_since_ms of the request for which it was last read */
 
     /* -- what was already reported -- */
     struct member_id acknowledged_removal; /* our member, once etcd has answered its removal with success */
-    bool moved_was_noted;   /* the migration is in the set record, or that was tried until the deadline */
-    bool leaving_was_told;  /* as an event */
-    enum reason stayed_for; /* reason of the last decision, if it was STAY */
+    bool migration_was_recorded; /* the migration is in the set record, or that was tried until the deadline */
+    bool left_event_was_sent;    /* as an event */
+    enum reason stayed_for;      /* reason of the last decision, if it was STAY */
 };
 
 /* proof.c: reads our pod and its StatefulSet from the Kubernetes API, if a read is due. */
@@ -93,7 +93,7 @@ void leaving_read_proof(struct leaving *leaving, const struct turn *turn);
  * dead_first.c: removes a dead peer that was also scaled down, before our member leaves (leave_choose_dead). If there
  * is one, it replaces the decision in `leaving->last`, and the next iteration evaluates the request again.
  */
-void leaving_take_dead_first(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts);
+void leaving_remove_dead_first(struct leaving *leaving, const struct turn *turn, const struct leave_facts *facts);
 
 /*
  * proof.c: returns true if the Kubernetes API has denied us access for longer than an API server needs to start, which
@@ -119,14 +119,14 @@ bool other_pods_read(struct other_pods *others, const struct leaving *leaving, c
 void other_pods_fill(struct other_pods *others, const struct turn *turn, struct restart_facts *facts);
 
 /* other_pods.c: NULL if nothing is known about this member's pod. */
-const struct heard_pod *other_pods_find(const struct other_pods *others, struct member_id member);
+const struct known_pod *other_pods_find(const struct other_pods *others, struct member_id member);
 
 /*
  * wait_text.c: the messages for a HOLD, and for the WAIT in `leaving->last`. They name each missing member with its
  * pod, node and cause, and the remaining fault tolerance. Both probe peer URLs, and the second reads pods, so do not
  * call them in every iteration.
  */
-void restart_describe(const struct turn *turn, const struct restart_care *care, const struct restart_facts *facts,
+void restart_describe(const struct turn *turn, const struct restart_hold *hold, const struct restart_facts *facts,
                       const struct restart_decision *decision, char out[WAIT_TEXT_BYTES]);
 void leave_describe(const struct turn *turn, const struct leaving *leaving, const struct leave_facts *facts,
                     char out[WAIT_TEXT_BYTES]);

@@ -8,19 +8,19 @@
 #include "usher/join/plan.h"
 #include "usher/util/log.h"
 
-enum { TURN_MS = 1000, TURN_LEAVING_MS = 50 };
+enum { ITERATION_MS = 1000, ITERATION_LEAVING_MS = 50 };
 /*
  * The local etcd's status goes stale while tasks wait for unresponsive members. After this long no further time-boxed
  * task starts, and the next iteration follows soon.
  */
-enum { TURN_LONG_MS = 500, TURN_AFTER_LONG_MS = 100 };
+enum { ITERATION_LONG_MS = 500, ITERATION_AFTER_LONG_MS = 100 };
 /* An etcd that has just started or exited is polled more often. */
-enum { KNOCK_EVERY_MS = 25, TURN_COMING_UP_MS = 50, COMING_UP_MS = 60 * 1000 };
+enum { PROBE_EVERY_MS = 25, ITERATION_COMING_UP_MS = 50, COMING_UP_MS = 60 * 1000 };
 /* How long a task may keep using the result of one poll. */
-enum { SAME_LOOK_MS = 1000 };
+enum { POLL_VALID_MS = 1000 };
 
 enum when {
-    EACH_TURN = 1,
+    ALWAYS = 1,
     UNLESS_ASKED,   /* skipped while a leave request is pending */
     AS_TIME_ALLOWS, /* Like UNLESS_ASKED, but time-boxed: the next iteration resumes after the task that overran. */
     WHEN_ASKED,     /* for a leave request: runs last, even after an interrupted poll */
@@ -30,16 +30,16 @@ enum when {
 static const struct {
     const struct duty *duty;
     enum when when;
-} duties[] = {
-    {&duty_restore, EACH_TURN},           /* a restore request stops etcd; during an outage, name the best source */
-    {&duty_join, EACH_TURN},              /* etcd is down: may it start, join or bootstrap? */
-    {&duty_inherited_alarms, EACH_TURN},  /* from the snapshot; must run before duty_keep confirms the bootstrap */
-    {&duty_keep, EACH_TURN},              /* updates the plan, usher.json and set record; handles our removal */
-    {&duty_snapshot, EACH_TURN},          /* is a scheduled snapshot due, and should this member take it? */
+} tasks[] = {
+    {&duty_restore, ALWAYS},              /* a restore request stops etcd; during an outage, name the best source */
+    {&duty_join, ALWAYS},                 /* etcd is down: may it start, join or bootstrap? */
+    {&duty_inherited_alarms, ALWAYS},     /* from the snapshot; must run before duty_keep confirms the bootstrap */
+    {&duty_keep, ALWAYS},                 /* updates the plan, usher.json and set record; handles our removal */
+    {&duty_snapshot, ALWAYS},             /* is a scheduled snapshot due, and should this member take it? */
     {&duty_missed_publish, UNLESS_ASKED}, /* our learner has its data, but its etcd waits for a timeout */
     {&duty_promote, UNLESS_ASKED},        /* promotes our learner, and decides when our voter is ready */
     {&duty_peers, UNLESS_ASKED},          /* no quorum: does the StatefulSet have, and want, the other pods? */
-    {&duty_last_data, AS_TIME_ALLOWS},    /* no quorum for a while: what does our volume hold? */
+    {&task_last_data, AS_TIME_ALLOWS},    /* no quorum for a while: what does our volume hold? */
     {&duty_orphan, AS_TIME_ALLOWS},       /* a learner of our set that its own agent does not promote */
     {&duty_blocker, AS_TIME_ALLOWS},      /* a learner that was added and never started */
     {&duty_ghost, AS_TIME_ALLOWS},        /* a dead member of our set that was scaled down */
@@ -50,8 +50,8 @@ static const struct {
     {&duty_clusters, AS_TIME_ALLOWS},     /* without a set record: could our member bootstrap a second cluster? */
     {&duty_split_brain, AS_TIME_ALLOWS},  /* is a cluster that ours replaced, or that replaced ours, running too? */
     {&duty_certificates, AS_TIME_ALLOWS}, /* warns before a certificate expires */
-    {&duty_archives, AS_TIME_ALLOWS},     /* how much space does old data take? */
-    {&duty_auth, AS_TIME_ALLOWS},         /* we have credentials: does etcd require them? */
+    {&task_archives, AS_TIME_ALLOWS},     /* how much space does old data take? */
+    {&task_auth, AS_TIME_ALLOWS},         /* we have credentials: does etcd require them? */
     {&duty_grace, AS_TIME_ALLOWS},        /* reads the grace period early: the API may be down at termination */
     {&duty_alarms, AS_TIME_ALLOWS},       /* which alarms are active, and what clears them? */
     {&duty_quota, AS_TIME_ALLOWS},        /* is our database nearly full? */
@@ -59,8 +59,8 @@ static const struct {
     {&duty_lead, AS_TIME_ALLOWS},         /* should the leadership return to our site? */
     {&duty_leave, WHEN_ASKED},            /* may our member leave, and may our etcd stop now? */
 };
-enum { DUTIES = sizeof duties / sizeof duties[0] };
-_Static_assert(sizeof duties / sizeof duties[0] <= DUTIES_MAX, "DUTIES_MAX is too small");
+enum { TASKS = sizeof tasks / sizeof tasks[0] };
+_Static_assert(sizeof tasks / sizeof tasks[0] <= DUTIES_MAX, "DUTIES_MAX is too small");
 
 bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, const struct world *world,
                   const struct record_store *store_or_null, const struct leave_door *door, struct usher_error *err)
@@ -78,9 +78,9 @@ bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, cons
     turn->leave_limit_ms = settings->leave_timeout_ms;
     if (store_or_null == NULL)
         standing_change(&turn->standing, STANDING_RECORDED);
-    for (size_t i = 0; i < DUTIES; i++) {
-        sidecar->memory[i] = calloc(1, duties[i].duty->memory_bytes);
-        if (sidecar->memory[i] == NULL && duties[i].duty->memory_bytes > 0)
+    for (size_t i = 0; i < TASKS; i++) {
+        sidecar->memory[i] = calloc(1, tasks[i].duty->memory_bytes);
+        if (sidecar->memory[i] == NULL && tasks[i].duty->memory_bytes > 0)
             return usher_error_set(err, "out of memory");
     }
     return true;
@@ -88,7 +88,7 @@ bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, cons
 
 void sidecar_done(struct sidecar *sidecar)
 {
-    for (size_t i = 0; i < DUTIES; i++) {
+    for (size_t i = 0; i < TASKS; i++) {
         free(sidecar->memory[i]);
         sidecar->memory[i] = NULL;
     }
@@ -101,7 +101,7 @@ static void read_plan(struct sidecar *sidecar)
     bool is_new = false;
 
     sidecar->turn.plan = plan_read(usher->settings, &state, &is_new) == PLAN_FILE_READ ? state : PLAN_UNKNOWN;
-    sidecar->turn.plan_founds = sidecar->turn.plan == PLAN_START && is_new;
+    sidecar->turn.plan_bootstraps = sidecar->turn.plan == PLAN_START && is_new;
     if (sidecar->turn.plan != PLAN_START ||
         wal_is_restored_now(usher->settings->data_dir)) /* etcd cannot start until its data is restored */
         sidecar->turn.etcd_expected_since_ms = -1;
@@ -124,65 +124,65 @@ static bool is_coming_up(const struct sidecar *sidecar)
 static bool took_long(const struct sidecar *sidecar, int64_t began_ms)
 {
     const struct world *world = sidecar->usher.world;
-    return world->now_ms(world->self) - began_ms >= TURN_LONG_MS;
+    return world->now_ms(world->self) - began_ms >= ITERATION_LONG_MS;
 }
 
-static void take(struct sidecar *sidecar, size_t at_duty)
+static void run_task(struct sidecar *sidecar, size_t task_index)
 {
-    sidecar->at_duty = at_duty;
-    duties[at_duty].duty->take_turn(sidecar->memory[at_duty], &sidecar->turn);
+    sidecar->task_index = task_index;
+    tasks[task_index].duty->take_turn(sidecar->memory[task_index], &sidecar->turn);
 }
 
-static void take_all(struct sidecar *sidecar, enum when when)
+static void run_tasks(struct sidecar *sidecar, enum when when)
 {
-    for (size_t i = 0; i < DUTIES; i++)
-        if (duties[i].when == when)
-            take(sidecar, i);
+    for (size_t i = 0; i < TASKS; i++)
+        if (tasks[i].when == when)
+            run_task(sidecar, i);
 }
 
 /*
  * Any of these tasks may block on an unresponsive member. The next iteration resumes after the one that did, so that
  * none starves.
  */
-static void take_as_time_allows(struct sidecar *sidecar)
+static void run_time_boxed_tasks(struct sidecar *sidecar)
 {
     const struct world *world = sidecar->usher.world;
     int64_t began_ms = world->now_ms(world->self);
 
-    for (size_t i = 0; i < DUTIES && !took_long(sidecar, began_ms); i++) {
-        if (duties[sidecar->next_duty].when == AS_TIME_ALLOWS)
-            take(sidecar, sidecar->next_duty);
-        sidecar->next_duty = (sidecar->next_duty + 1) % DUTIES;
+    for (size_t i = 0; i < TASKS && !took_long(sidecar, began_ms); i++) {
+        if (tasks[sidecar->next_task].when == AS_TIME_ALLOWS)
+            run_task(sidecar, sidecar->next_task);
+        sidecar->next_task = (sidecar->next_task + 1) % TASKS;
     }
 }
 
 static void publish(struct sidecar *sidecar)
 {
-    for (size_t i = 0; i < DUTIES; i++)
-        if (duties[i].duty->report != NULL)
-            duties[i].duty->report(sidecar->memory[i], &sidecar->report);
+    for (size_t i = 0; i < TASKS; i++)
+        if (tasks[i].duty->report != NULL)
+            tasks[i].duty->report(sidecar->memory[i], &sidecar->report);
     sidecar->publish(sidecar->publish_self, sidecar);
 }
 
 /* Reruns one task without a poll: a poll takes several round trips, and that task needs only one. */
-static void go_on_alone(struct sidecar *sidecar, int64_t looked_at_ms)
+static void rerun_task(struct sidecar *sidecar, int64_t polled_at_ms)
 {
     const struct world *world = sidecar->usher.world;
 
-    while (sidecar->alone_at_ms > 0 && sidecar->alone_at_ms - looked_at_ms < SAME_LOOK_MS) {
-        int64_t left_ms = sidecar->alone_at_ms - world->now_ms(world->self);
+    while (sidecar->rerun_at_ms > 0 && sidecar->rerun_at_ms - polled_at_ms < POLL_VALID_MS) {
+        int64_t left_ms = sidecar->rerun_at_ms - world->now_ms(world->self);
         if (world->wait(world->self, deadline_in_ms(left_ms > 0 ? left_ms : 0)))
             break;
-        sidecar->alone_at_ms = 0;
-        take(sidecar, sidecar->alone);
+        sidecar->rerun_at_ms = 0;
+        run_task(sidecar, sidecar->alone);
     }
-    if (sidecar->alone_at_ms > 0)
-        turn_again_in(&sidecar->turn, 1);
-    sidecar->alone_at_ms = 0;
+    if (sidecar->rerun_at_ms > 0)
+        iteration_again_in(&sidecar->turn, 1);
+    sidecar->rerun_at_ms = 0;
 }
 
 /* Publishes early, so that readiness does not wait for the remaining tasks. */
-static void publish_that_it_serves(struct sidecar *sidecar)
+static void publish_when_serving(struct sidecar *sidecar)
 {
     bool serves = sidecar->turn.membership == MEMBERSHIP_VOTER && sidecar->turn.own.has_quorum;
 
@@ -194,41 +194,41 @@ static void publish_that_it_serves(struct sidecar *sidecar)
 static void take_turn(struct sidecar *sidecar)
 {
     const struct world *world = sidecar->usher.world;
-    int64_t began_ms = world->now_ms(world->self), looked_at_ms;
+    int64_t began_ms = world->now_ms(world->self), polled_at_ms;
 
     sidecar->again_in_ms = 0;
     read_plan(sidecar);
     sidecar_look(sidecar);
-    looked_at_ms = world->now_ms(world->self);
+    polled_at_ms = world->now_ms(world->self);
     if (sidecar->usher.view.live == LIVE_UNKNOWN) { /* the poll was interrupted */
         sidecar->again_in_ms = 1;
         return;
     }
     sidecar->turn.is_prompted = sidecar->take_prompt != NULL && sidecar->take_prompt(sidecar->take_poke_self);
-    take_all(sidecar, EACH_TURN);
+    run_tasks(sidecar, ALWAYS);
     if (sidecar->turn.asked == LEAVE_NOT_ASKED) {
-        take_all(sidecar, UNLESS_ASKED);
-        go_on_alone(sidecar, looked_at_ms);
-        publish_that_it_serves(sidecar);
-        if (!sidecar->look.own_is_enough) /* otherwise the next iteration is urgent */
-            take_as_time_allows(sidecar);
+        run_tasks(sidecar, UNLESS_ASKED);
+        rerun_task(sidecar, polled_at_ms);
+        publish_when_serving(sidecar);
+        if (!sidecar->look.local_is_enough) /* otherwise the next iteration is urgent */
+            run_time_boxed_tasks(sidecar);
     }
     read_plan(sidecar);
     if (sidecar->again_in_ms == 0)
-        sidecar->again_in_ms = TURN_MS;
+        sidecar->again_in_ms = ITERATION_MS;
     if (is_coming_up(sidecar) && sidecar->turn.own.port_accepts != TRI_NO)
-        turn_again_in(&sidecar->turn, TURN_COMING_UP_MS);
+        iteration_again_in(&sidecar->turn, ITERATION_COMING_UP_MS);
     if (sidecar->turn.own.port_accepts == TRI_YES && took_long(sidecar, began_ms))
-        turn_again_in(&sidecar->turn, TURN_AFTER_LONG_MS);
+        iteration_again_in(&sidecar->turn, ITERATION_AFTER_LONG_MS);
 }
 
 /* Returns true if no leave request is pending afterwards. */
-static bool answer_who_asks(struct sidecar *sidecar)
+static bool answer_leave_request(struct sidecar *sidecar)
 {
     if (sidecar->turn.asked == LEAVE_NOT_ASKED)
         sidecar->turn.leaving_since_ms = -1;
     else
-        take_all(sidecar, WHEN_ASKED);
+        run_tasks(sidecar, WHEN_ASKED);
     return sidecar->turn.leaving_since_ms < 0;
 }
 
@@ -242,19 +242,19 @@ static bool waits_for_etcd(const struct settings *settings)
     return settings->in_kubernetes || (settings->leave != LEAVE_ASKED && settings->leave != LEAVE_NEVER);
 }
 
-static bool may_end(const struct sidecar *sidecar, bool is_answered)
+static bool may_exit(const struct sidecar *sidecar, bool is_answered)
 {
     const struct usher *usher = &sidecar->usher;
     int64_t now_ms = usher->world->now_ms(usher->world->self);
 
     if (!sidecar->turn.is_stopping)
         return false;
-    if (grace_ends_stop(&sidecar->turn, now_ms))
+    if (grace_stop_is_over(&sidecar->turn, now_ms))
         return true;
     return is_answered && (sidecar->turn.own.port_accepts == TRI_NO || !waits_for_etcd(usher->settings));
 }
 
-static enum leave_asked who_asks(struct sidecar *sidecar)
+static enum leave_asked pending_leave_request(struct sidecar *sidecar)
 {
     const struct usher *usher = &sidecar->usher;
     enum leave_asked how = LEAVE_NOT_ASKED;
@@ -284,17 +284,18 @@ static enum leave_asked who_asks(struct sidecar *sidecar)
  * Waits for the next iteration. While etcd's port is closed, probes only that port, to notice etcd's start immediately
  * without querying other members.
  */
-static void wait_for_turn(const struct sidecar *sidecar)
+static void wait_for_iteration(const struct sidecar *sidecar)
 {
     const struct world *world = sidecar->usher.world;
-    struct deadline next_turn = deadline_in_ms(sidecar->again_in_ms);
-    bool knocks = is_coming_up(sidecar) && sidecar->turn.own.port_accepts == TRI_NO;
+    struct deadline next_iteration = deadline_in_ms(sidecar->again_in_ms);
+    bool probes = is_coming_up(sidecar) && sidecar->turn.own.port_accepts == TRI_NO;
 
-    while (
-        !world->wait(world->self, knocks ? deadline_earlier(next_turn, deadline_in_ms(KNOCK_EVERY_MS)) : next_turn)) {
-        if (deadline_left_ms(next_turn) == 0)
+    while (!world->wait(world->self,
+                        probes ? deadline_earlier(next_iteration, deadline_in_ms(PROBE_EVERY_MS)) : next_iteration)) {
+        if (deadline_left_ms(next_iteration) == 0)
             return;
-        if (knocks && world->port_accepts(world->self, sidecar->usher.settings->local_endpoint, next_turn) == TRI_YES)
+        if (probes &&
+            world->port_accepts(world->self, sidecar->usher.settings->local_endpoint, next_iteration) == TRI_YES)
             return;
     }
 }
@@ -314,15 +315,15 @@ enum usher_exit sidecar_run(struct sidecar *sidecar, struct usher_error *err)
     for (;;) {
         bool is_answered;
         sidecar->take_poke(sidecar->take_poke_self);
-        sidecar->turn.asked = who_asks(sidecar);
+        sidecar->turn.asked = pending_leave_request(sidecar);
         take_turn(sidecar);
-        is_answered = answer_who_asks(sidecar);
+        is_answered = answer_leave_request(sidecar);
         sidecar->turn.turned_at_ms = world->now_ms(world->self);
         publish(sidecar);
-        if (may_end(sidecar, is_answered))
+        if (may_exit(sidecar, is_answered))
             return USHER_EXIT_DONE;
         if (sidecar->turn.asked != LEAVE_NOT_ASKED)
-            turn_again_in(&sidecar->turn, TURN_LEAVING_MS);
-        wait_for_turn(sidecar);
+            iteration_again_in(&sidecar->turn, ITERATION_LEAVING_MS);
+        wait_for_iteration(sidecar);
     }
 }

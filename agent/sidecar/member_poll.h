@@ -7,32 +7,32 @@
 
 #include "usher/sidecar/iteration.h"
 
-enum { VOICES_MAX = MEMBERS_MAX + 2 };
+enum { MEMBER_POLL_MAX = MEMBERS_MAX + 2 };
 
-struct voices {
+struct member_poll {
     struct member_id about;
-    bool tells_gauges;
+    bool reads_metrics;
     int64_t took_ms;
     size_t count; /* number of addresses; the first is the member itself */
-    const char *addresses[VOICES_MAX];
-    bool known[VOICES_MAX];
-    struct etcd_status statuses[VOICES_MAX];
-    struct gauge_reading gauges[VOICES_MAX]; /* about the member */
-    size_t voter_count;                      /* all voters except the member, including those without a known address */
+    const char *addresses[MEMBER_POLL_MAX];
+    bool known[MEMBER_POLL_MAX];
+    struct etcd_status statuses[MEMBER_POLL_MAX];
+    struct gauge_reading gauges[MEMBER_POLL_MAX]; /* about the member */
+    size_t voter_count; /* all voters except the member, including those without a known address */
     struct member_id voters[MEMBERS_MAX];
 };
 
 /* Starts a round about the member at `address`. If that is NULL (unknown), the round sends no requests. */
-void voices_begin(struct voices *voices, struct member_id about, const char *address);
+void member_poll_begin(struct member_poll *member_poll, struct member_id about, const char *address);
 /* Adds all voters, and requests their peer metrics too. */
-void voices_add_voters(struct voices *voices, const struct turn *turn);
+void member_poll_add_voters(struct member_poll *member_poll, const struct turn *turn);
 /* Adds an address unless it is already present. Returns its index, or 0 if the round is full. */
-size_t voices_add(struct voices *voices, const char *address);
-void voices_ask(struct voices *voices, const struct turn *turn);
+size_t member_poll_add(struct member_poll *member_poll, const char *address);
+void member_poll_run(struct member_poll *member_poll, const struct turn *turn);
 /*
  * Returns the index of the address that responded as member `id` of our cluster, or 0 if none did. A client URL may
  * lead to another member, even the local one (etcd's default is localhost).
  */
-size_t voices_find(const struct voices *voices, const struct turn *turn, struct member_id id);
+size_t member_poll_find(const struct member_poll *member_poll, const struct turn *turn, struct member_id id);
 
 #endif

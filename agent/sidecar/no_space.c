@@ -7,8 +7,8 @@
 #include "usher/util/text_parts.h"
 
 enum {
-    LOOK_AGAIN_MS = 10 * 1000, /* writes are failing, so check more often than for the schedule */
-    TELL_AFTER_MS = 30 * 1000, /* a leader change or a running compaction needs no operator */
+    POLL_AGAIN_MS = 10 * 1000, /* writes are failing, so check more often than for the schedule */
+    WARN_AFTER_MS = 30 * 1000, /* a leader change or a running compaction needs no operator */
     REFUSED_AGAIN_MS = 60 * 1000,
     ASK_MS = 1000,
     WRITE_MS = 5000,
@@ -33,7 +33,7 @@ static bool read_quotas(const struct usher *usher, struct no_space_facts *facts)
     const struct member_list *list = &usher->view.list;
     const char *addresses[MEMBERS_MAX];
     struct started_how *how = calloc(list->count + 1, sizeof *how);
-    bool keeps = false;
+    bool never_compacts = false;
 
     for (size_t i = 0; i < list->count; i++) {
         addresses[i] = usher_address_of(usher, list->members[i].id);
@@ -48,14 +48,14 @@ static bool read_quotas(const struct usher *usher, struct no_space_facts *facts)
     for (size_t i = 0; i < list->count; i++) {
         const char *retention = etcd_flags_value(&how[i].flags, FLAG_COMPACTION_RETENTION);
         facts->quota_bytes[i] = how[i].quota_bytes > 0 ? how[i].quota_bytes : etcd_flags_quota(&how[i].flags);
-        keeps |= retention[0] == '0' && retention[1] == '\0';
+        never_compacts |= retention[0] == '0' && retention[1] == '\0';
     }
     free(how);
-    return keeps;
+    return never_compacts;
 }
 
 static void describe(const struct turn *turn, const struct no_space_facts *facts,
-                     const struct no_space_decision *decision, bool keeps, char out[SEEN_BYTES])
+                     const struct no_space_decision *decision, bool never_compacts, char out[SEEN_BYTES])
 {
     const struct usher *usher = turn->usher;
     const struct member *member = member_list_find(&usher->view.list, decision->target);
@@ -71,23 +71,23 @@ static void describe(const struct turn *turn, const struct no_space_facts *facts
         snprintf(out, SEEN_BYTES, "%.100s has %.1f MB on disk, %.1f MB of them in use, and a quota of %.1f MB%s", name,
                  MB(endpoint->db_size_bytes), MB(endpoint->db_in_use_bytes),
                  MB(facts->quota_bytes[member - usher->view.list.members]),
-                 keeps ? "; --auto-compaction-retention is off" : "");
+                 never_compacts ? "; --auto-compaction-retention is off" : "");
 }
 
 /* Logs the problem and emits an event once, after it has persisted for a while. */
-static void tell(struct no_space_memory *memory, const struct turn *turn, enum reason reason, const char *seen,
-                 int64_t now_ms)
+static void warn_if_persistent(struct no_space_memory *memory, const struct turn *turn, enum reason reason,
+                               const char *seen, int64_t now_ms)
 {
     if (memory->reason != reason) {
         memory->reason = reason;
         memory->since_ms = now_ms;
-        memory->is_told = false;
+        memory->is_reported = false;
     }
     snprintf(memory->text, sizeof memory->text, "%s" TEXT_SEEN "%s" TEXT_NEXT "%s", reason_sentence(reason), seen,
              reason_remedy(reason));
-    if (memory->is_told || now_ms - memory->since_ms < TELL_AFTER_MS)
+    if (memory->is_reported || now_ms - memory->since_ms < WARN_AFTER_MS)
         return;
-    memory->is_told = true;
+    memory->is_reported = true;
     log_line(LOG_LEVEL_WARN, reason_name(reason), "%s", memory->text);
     usher_event(turn->usher, true, "DatabaseFull", memory->text);
 }
@@ -120,7 +120,7 @@ static void disarm(struct no_space_memory *memory, const struct turn *turn, int6
     usher_event(usher, false, "RoomMade", text);
 }
 
-bool a_snapshot_is_read(const struct usher *usher)
+bool snapshot_is_in_progress(const struct usher *usher)
 {
     const struct world *world = usher->world;
     struct told_snapshot told[MEMBERS_MAX];
@@ -134,30 +134,30 @@ bool a_snapshot_is_read(const struct usher *usher)
     return is_read;
 }
 
-bool no_space_care(struct no_space_memory *memory, const struct turn *turn, const struct leave_facts *cluster,
-                   int64_t led_ms, int64_t since_shrink_ms)
+bool no_space_handle(struct no_space_memory *memory, const struct turn *turn, const struct leave_facts *cluster,
+                     int64_t led_ms, int64_t since_shrink_ms)
 {
     int64_t now_ms = turn->usher->world->now_ms(turn->usher->world->self);
     struct no_space_facts facts = {
         .cluster = cluster,
-        .snapshot_is_read = a_snapshot_is_read(turn->usher),
+        .snapshot_is_read = snapshot_is_in_progress(turn->usher),
         .led_ms = led_ms,
         .since_shrink_ms = since_shrink_ms,
         .since_disarm_ms = memory->disarmed_at_ms == 0 ? -1 : now_ms - memory->disarmed_at_ms,
     };
     struct no_space_decision decision;
-    bool keeps = read_quotas(turn->usher, &facts);
+    bool never_compacts = read_quotas(turn->usher, &facts);
     char seen[SEEN_BYTES];
 
-    memory->again_at_ms = now_ms + LOOK_AGAIN_MS;
+    memory->again_at_ms = now_ms + POLL_AGAIN_MS;
     decision = no_space_decide(&facts);
     if (decision.action == NO_SPACE_DISARM)
         disarm(memory, turn, now_ms);
     if (decision.action != NO_SPACE_WAIT && decision.action != NO_SPACE_SHRINK)
         return false;
-    describe(turn, &facts, &decision, keeps, seen);
+    describe(turn, &facts, &decision, never_compacts, seen);
     if (decision.action == NO_SPACE_WAIT) {
-        tell(memory, turn, decision.reason, seen, now_ms);
+        warn_if_persistent(memory, turn, decision.reason, seen, now_ms);
         return false;
     }
     snprintf(memory->text, sizeof memory->text, "%s" TEXT_SEEN "%s", reason_sentence(decision.reason), seen);

@@ -10,7 +10,7 @@ struct no_space_memory {
     int64_t disarmed_at_ms; /* 0 = never */
     enum reason reason;     /* why the alarm stays active; UNKNOWN = no known cause */
     int64_t since_ms;
-    bool is_told;
+    bool is_reported;
     char text[512]; /* why writes are rejected, and the remedy; "" = nothing to report */
 };
 
@@ -23,10 +23,10 @@ bool no_space_is_due(struct no_space_memory *memory, const struct turn *turn, bo
  * Disarms the alarm, or reports why it stays. `cluster` is the result of that poll. Returns true if the members should
  * be defragmented now.
  */
-bool no_space_care(struct no_space_memory *memory, const struct turn *turn, const struct leave_facts *cluster,
-                   int64_t led_ms, int64_t since_shrink_ms);
+bool no_space_handle(struct no_space_memory *memory, const struct turn *turn, const struct leave_facts *cluster,
+                     int64_t led_ms, int64_t since_shrink_ms);
 
 /* Returns true if any member's sidecar is taking a scheduled snapshot. */
-bool a_snapshot_is_read(const struct usher *usher);
+bool snapshot_is_in_progress(const struct usher *usher);
 
 #endif

@@ -10,7 +10,7 @@
 #include "usher/sidecar/task.h"
 #include "usher/util/log.h"
 
-enum { STRANGER_MS = 5000 };
+enum { UNRECORDED_MS = 5000 };
 
 struct memory {
     struct orphan_watch watch;
@@ -41,17 +41,17 @@ static void promote(const struct memory *memory, const struct turn *turn, struct
  * is not in our copy, read the record again after a few seconds, and then whenever the learner's age has doubled:
  * learners of other sets never appear in it.
  */
-static void read_record_anew(const struct turn *turn)
+static void reread_record(const struct turn *turn)
 {
     struct usher *usher = turn->usher;
     const struct learner_watch *learner = &usher->other_learner;
     int64_t now_ms = usher->world->now_ms(usher->world->self), age_ms = now_ms - learner->since_ms;
 
     if (!member_id_is_known(learner->id) || usher->record.state != RECORD_CLUSTER ||
-        set_record_has_id(&usher->record, learner->id) || age_ms < STRANGER_MS ||
+        set_record_has_id(&usher->record, learner->id) || age_ms < UNRECORDED_MS ||
         now_ms - usher->record_read_at_ms < age_ms / 2 || turn->record_again_at_ms <= now_ms)
         return;
-    turn_keep_record_at(turn, now_ms); /* that is, in the next iteration */
+    iteration_update_record_at(turn, now_ms); /* that is, in the next iteration */
 }
 
 static void take_turn(void *own, const struct turn *turn)
@@ -61,26 +61,26 @@ static void take_turn(void *own, const struct turn *turn)
     struct promote_facts facts = {.samples_wanted = usher->settings->promote_samples};
     struct promote_decision decision;
     struct member_id orphan;
-    struct voices voices;
+    struct member_poll member_poll;
 
     if (!usher->settings->promotes_orphans || turn->membership != MEMBERSHIP_VOTER || !turn->own.has_quorum ||
         !cluster_id_equals(usher->view.cluster, turn->cluster))
         return;
     orphan = orphan_choose(&usher->view, &usher->record, turn->id);
     if (!member_id_is_known(orphan)) {
-        read_record_anew(turn);
+        reread_record(turn);
         memory->watch = (struct orphan_watch){0};
         return;
     }
     facts.list_shows_learner = TRI_YES;
-    voices_begin(&voices, orphan, usher_address_of(usher, orphan));
-    progress_read(turn, &memory->leader, &voices, &facts);
+    member_poll_begin(&member_poll, orphan, usher_address_of(usher, orphan));
+    progress_read(turn, &memory->leader, &member_poll, &facts);
     decision = orphan_decide(&memory->watch, orphan, &facts, usher->settings->orphan_after_ms);
     if (decision.reason == REASON_LEARNER_UNREACHED) { /* promotion is due: only now query the other voters */
-        voices_add_voters(&voices, turn);
-        voices_ask(&voices, turn);
-        facts.leader_hears = progress_is_heard(turn, &memory->leader, &voices, &facts);
-        facts.is_reached = reached_hear(&memory->reached, turn, &voices);
+        member_poll_add_voters(&member_poll, turn);
+        member_poll_run(&member_poll, turn);
+        facts.leader_hears = progress_leader_has_traffic(turn, &memory->leader, &member_poll, &facts);
+        facts.is_reached = reached_evaluate(&memory->reached, turn, &member_poll);
         decision = orphan_decide(&memory->watch, orphan, &facts, usher->settings->orphan_after_ms);
     }
     if (decision.action == PROMOTE_NOW)

@@ -6,27 +6,27 @@
 #include "grace.h"
 #include "leave.h"
 
-enum { POD_MS = 2000, POD_LEAST_MS = 200, TURN_BUDGET_MS = 1000, AGENTS_MS = 1000 };
+enum { POD_MS = 2000, POD_LEAST_MS = 200, ITERATION_BUDGET_MS = 1000, AGENTS_MS = 1000 };
 
 static int64_t now_ms(const struct turn *turn) { return turn->usher->world->now_ms(turn->usher->world->self); }
 
-const struct heard_pod *other_pods_find(const struct other_pods *others, struct member_id member)
+const struct known_pod *other_pods_find(const struct other_pods *others, struct member_id member)
 {
     for (size_t i = 0; i < MEMBERS_MAX; i++)
-        if (member_id_equals(others->heard[i].member, member))
-            return &others->heard[i];
+        if (member_id_equals(others->known[i].member, member))
+            return &others->known[i];
     return NULL;
 }
 
 /* Finds or adds the entry. NULL: the table is full. */
-static struct heard_pod *entry_of(struct other_pods *others, struct member_id member)
+static struct known_pod *entry_of(struct other_pods *others, struct member_id member)
 {
     for (size_t i = 0; i < MEMBERS_MAX; i++) {
-        struct heard_pod *heard = &others->heard[i];
-        if (!member_id_is_known(heard->member))
-            heard->member = member;
-        if (member_id_equals(heard->member, member))
-            return heard;
+        struct known_pod *known = &others->known[i];
+        if (!member_id_is_known(known->member))
+            known->member = member;
+        if (member_id_equals(known->member, member))
+            return known;
     }
     return NULL;
 }
@@ -52,7 +52,7 @@ static struct deadline pod_deadline(const struct turn *turn)
 }
 
 /* A failed read keeps the previous result. One that is forbidden will not succeed later, so it is not waited for. */
-static void read_pod(struct heard_pod *heard, const struct pod_facts *ours, const struct turn *turn, const char *name)
+static void read_pod(struct known_pod *known, const struct pod_facts *ours, const struct turn *turn, const char *name)
 {
     const struct world *world = turn->usher->world;
     struct pod_facts pod = {0};
@@ -60,19 +60,19 @@ static void read_pod(struct heard_pod *heard, const struct pod_facts *ours, cons
 
     world->read_pod(world->self, name, pod_deadline(turn), &pod, NULL);
     if (pod.answer == API_UNKNOWN) {
-        heard->pod.is_unread = !pod.is_forbidden;
-        heard->pod.ordinal = ordinal;
+        known->pod.is_unread = !pod.is_forbidden;
+        known->pod.ordinal = ordinal;
         return;
     }
-    if (pod.answer == API_NOT_FOUND && heard->pod.answer != API_NOT_FOUND)
-        heard->gone_since_ms = now_ms(turn);
-    heard->pod = (struct other_pod){
+    if (pod.answer == API_NOT_FOUND && known->pod.answer != API_NOT_FOUND)
+        known->gone_since_ms = now_ms(turn);
+    known->pod = (struct other_pod){
         .answer = pod.answer, .is_ending = pod.answer == API_FOUND && pod.is_deleted, .ordinal = ordinal};
     if (pod.answer != API_FOUND)
         return;
-    heard->facts = pod;
+    known->facts = pod;
     if (ordinal < 0) /* another StatefulSet shares the set record */
-        heard->pod.set_order = strcmp(pod.set_uid, ours->set_uid);
+        known->pod.set_order = strcmp(pod.set_uid, ours->set_uid);
 }
 
 /* If an agent does not respond, its previous report is kept. */
@@ -80,19 +80,20 @@ static void ask_agents(struct other_pods *others, const struct pod_facts *ours, 
                        const struct member_list *list)
 {
     const struct world *world = turn->usher->world;
-    struct told_end told[MEMBERS_MAX];
+    struct told_end reports[MEMBERS_MAX];
 
     if (world->told_ends == NULL || !other_pods_include_other_sites(turn, list))
         return;
-    world->told_ends(world->self, list, deadline_in_ms(AGENTS_MS), told);
+    world->told_ends(world->self, list, deadline_in_ms(AGENTS_MS), reports);
     for (size_t i = 0; i < list->count; i++) {
-        struct heard_pod *heard =
-            told[i].was_heard && is_unrecorded(turn, &list->members[i]) ? entry_of(others, list->members[i].id) : NULL;
-        if (heard != NULL)
-            heard->pod = (struct other_pod){.answer = API_FOUND,
-                                            .is_ending = told[i].end.is_ending,
-                                            .set_order = strcmp(told[i].end.set_uid, ours->set_uid),
-                                            .ordinal = told[i].end.ordinal};
+        struct known_pod *known = reports[i].was_heard && is_unrecorded(turn, &list->members[i])
+                                      ? entry_of(others, list->members[i].id)
+                                      : NULL;
+        if (known != NULL)
+            known->pod = (struct other_pod){.answer = API_FOUND,
+                                            .is_ending = reports[i].end.is_ending,
+                                            .set_order = strcmp(reports[i].end.set_uid, ours->set_uid),
+                                            .ordinal = reports[i].end.ordinal};
     }
 }
 
@@ -109,12 +110,12 @@ bool other_pods_read(struct other_pods *others, const struct leaving *leaving, c
     for (; others->next < list->count; others->next++) {
         struct member_id id = list->members[others->next].id;
         const struct record_slot *slot = set_record_find(&turn->usher->record, id);
-        struct heard_pod *heard = slot == NULL || member_id_equals(id, turn->id) ? NULL : entry_of(others, id);
-        if (heard == NULL)
+        struct known_pod *known = slot == NULL || member_id_equals(id, turn->id) ? NULL : entry_of(others, id);
+        if (known == NULL)
             continue;
-        if (now_ms(turn) - began_ms >= TURN_BUDGET_MS)
+        if (now_ms(turn) - began_ms >= ITERATION_BUDGET_MS)
             return false;
-        read_pod(heard, &leaving->pod, turn, slot->name);
+        read_pod(known, &leaving->pod, turn, slot->name);
     }
     ask_agents(others, &leaving->pod, turn, list);
     others->next = 0;
@@ -133,12 +134,12 @@ void other_pods_fill(struct other_pods *others, const struct turn *turn, struct 
     bool is_any_ending = false;
 
     for (size_t i = 0; i < list->count; i++) {
-        const struct heard_pod *heard = other_pods_find(others, list->members[i].id);
-        if (heard == NULL)
+        const struct known_pod *known = other_pods_find(others, list->members[i].id);
+        if (known == NULL)
             continue;
-        facts->others[i] = heard->pod;
-        facts->others[i].gone_for_ms = heard->pod.answer == API_NOT_FOUND ? now_ms(turn) - heard->gone_since_ms : 0;
-        is_any_ending |= (heard->pod.is_ending || heard->pod.is_unread) && facts->health.is_healthy[i];
+        facts->others[i] = known->pod;
+        facts->others[i].gone_for_ms = known->pod.answer == API_NOT_FOUND ? now_ms(turn) - known->gone_since_ms : 0;
+        is_any_ending |= (known->pod.is_ending || known->pod.is_unread) && facts->health.is_healthy[i];
     }
     if (!is_any_ending)
         others->end_since_ms = -1;

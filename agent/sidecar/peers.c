@@ -21,7 +21,7 @@ struct memory {
     bool are_not_created;
     struct voters voters;
     int64_t asked_at_ms; /* 0 = never */
-    char told[LIST_BYTES];
+    char logged[LIST_BYTES];
 };
 
 static bool has_to_ask(const struct turn *turn, int64_t now_ms)
@@ -58,38 +58,38 @@ static size_t count_voters_without_pod(const struct voters *voters, const struct
 }
 
 /* "etcd-1", "etcd-1 and etcd-2", "etcd-1, etcd-2 and etcd-3" */
-static void list_pods(const struct missing_seats *seats, const char *set_name, char out[LIST_BYTES])
+static void list_pods(const struct missing_seats *missing, const char *set_name, char out[LIST_BYTES])
 {
     size_t length = 0;
 
-    for (size_t i = 0; i < seats->count && length < LIST_BYTES; i++) {
-        const char *joint = i == 0 ? "" : i + 1 == seats->count ? " and " : ", ";
-        length += (size_t)snprintf(out + length, LIST_BYTES - length, "%s%.60s-%lld", joint, set_name,
-                                   (long long)seats->ordinals[i]);
+    for (size_t i = 0; i < missing->count && length < LIST_BYTES; i++) {
+        const char *separator = i == 0 ? "" : i + 1 == missing->count ? " and " : ", ";
+        length += (size_t)snprintf(out + length, LIST_BYTES - length, "%s%.60s-%lld", separator, set_name,
+                                   (long long)missing->ordinals[i]);
     }
 }
 
-static void say_pods_wait(const struct turn *turn)
+static void report_pods_wait(const struct turn *turn)
 {
     char text[LIST_BYTES];
 
     snprintf(text, sizeof text, "%s" TEXT_NEXT "%s", reason_sentence(REASON_PODS_WAIT_FOR_US),
              reason_remedy(REASON_PODS_WAIT_FOR_US));
-    turn_say(turn, "wait", REASON_PODS_WAIT_FOR_US, text);
+    iteration_report(turn, "wait", REASON_PODS_WAIT_FOR_US, text);
 }
 
 /* Logs each message once per outage. */
-static void tell(struct memory *memory, const struct turn *turn, enum log_level level, enum reason reason,
-                 const char *text)
+static void log_once(struct memory *memory, const struct turn *turn, enum log_level level, enum reason reason,
+                     const char *text)
 {
-    turn_note(turn, "wait", reason, text);
-    if (strcmp(memory->told, text) != 0)
+    iteration_note(turn, "wait", reason, text);
+    if (strcmp(memory->logged, text) != 0)
         log_line(level, reason_name(reason), "%s", text);
-    snprintf(memory->told, sizeof memory->told, "%s", text);
+    snprintf(memory->logged, sizeof memory->logged, "%s", text);
 }
 
 /* Reports a permanently lost quorum: our data is intact, but too many other voters have lost theirs. */
-static bool tell_lost_quorum(struct memory *memory, const struct turn *turn)
+static bool report_lost_quorum(struct memory *memory, const struct turn *turn)
 {
     char text[LIST_BYTES];
     const char *advice;
@@ -102,41 +102,42 @@ static bool tell_lost_quorum(struct memory *memory, const struct turn *turn)
     snprintf(text, sizeof text,
              "the quorum is permanently lost: %zu of %zu voters restarted with empty volumes" TEXT_NEXT "%s", lost,
              memory->voters.count, advice[0] != '\0' ? advice : reason_remedy(REASON_QUORUM_LOST));
-    tell(memory, turn, LOG_LEVEL_ERROR, REASON_QUORUM_LOST, text);
+    log_once(memory, turn, LOG_LEVEL_ERROR, REASON_QUORUM_LOST, text);
     return true;
 }
 
-static void tell_missing_seats(struct memory *memory, const struct turn *turn, const struct stateful_set_facts *set)
+static void report_scaled_down_voters(struct memory *memory, const struct turn *turn,
+                                      const struct stateful_set_facts *set)
 {
     const struct usher *usher = turn->usher;
-    const struct seat_book book = {.record = &usher->record,
-                                   .set = set,
-                                   .peer_urls = &usher->settings->join.peer_urls,
-                                   .view = &usher->view,
-                                   .cluster = turn->cluster};
+    const struct seat_book owners = {.record = &usher->record,
+                                     .set = set,
+                                     .peer_urls = &usher->settings->join.peer_urls,
+                                     .view = &usher->view,
+                                     .cluster = turn->cluster};
     const struct voters *voters = &memory->voters;
-    struct missing_seats seats;
+    struct missing_seats missing;
     char pods[LIST_BYTES] = "", start[64] = "", text[LIST_BYTES];
 
-    turn_read_record(turn); /* it shows which pods restarted with an empty volume */
-    if (tell_lost_quorum(memory, turn))
+    iteration_read_record(turn); /* it shows which pods restarted with an empty volume */
+    if (report_lost_quorum(memory, turn))
         return;
-    if (!seat_find_missing(&book, voters->ids, voters->peer_urls, voters->count, &seats)) {
+    if (!seat_find_missing(&owners, voters->ids, voters->peer_urls, voters->count, &missing)) {
         /* Otherwise we report ready, and the pods get created. */
         if (!memory->are_not_created && stateful_set_waits_for_us(set))
-            say_pods_wait(turn);
+            report_pods_wait(turn);
         return;
     }
-    list_pods(&seats, set->name, pods);
-    if (seats.start != set->start)
-        snprintf(start, sizeof start, " with ordinals.start %lld", (long long)seats.start);
+    list_pods(&missing, set->name, pods);
+    if (missing.start != set->start)
+        snprintf(start, sizeof start, " with ordinals.start %lld", (long long)missing.start);
     snprintf(text, sizeof text,
              "no quorum: the StatefulSet was scaled down, but the removed pods are still voters" TEXT_NEXT
              "scale the StatefulSet to at least %lld%s: the volume%s of %s hold%s the missing voter%s%s",
-             (long long)seats.replicas, start, seats.count == 1 ? "" : "s", pods, seats.count == 1 ? "s" : "",
-             seats.count == 1 ? "" : "s",
-             seats.is_guess ? " (matched by name only: first check that no other site has a pod of that name)" : "");
-    tell(memory, turn, LOG_LEVEL_WARN, REASON_SEATS_MISSING, text);
+             (long long)missing.replicas, start, missing.count == 1 ? "" : "s", pods, missing.count == 1 ? "s" : "",
+             missing.count == 1 ? "" : "s",
+             missing.is_guess ? " (matched by name only: first check that no other site has a pod of that name)" : "");
+    log_once(memory, turn, LOG_LEVEL_WARN, REASON_SEATS_MISSING, text);
 }
 
 static void take_turn(void *own, const struct turn *turn)
@@ -151,7 +152,7 @@ static void take_turn(void *own, const struct turn *turn)
 
     if (!has_to_ask(turn, now_ms)) {
         memory->are_not_created = false;
-        memory->told[0] = '\0';
+        memory->logged[0] = '\0';
         return;
     }
     if (memory->asked_at_ms != 0 && now_ms - memory->asked_at_ms < ASK_EVERY_MS)
@@ -165,9 +166,9 @@ static void take_turn(void *own, const struct turn *turn)
         usher->notes.was_voter && health_peers_are_not_created(&set, pod.set_uid, memory->voters.count,
                                                                count_voters_without_pod(&memory->voters, turn, &set));
     if (memory->are_not_created && !were_missing)
-        turn_say(turn, "serve", REASON_PEERS_NOT_CREATED, "");
+        iteration_report(turn, "serve", REASON_PEERS_NOT_CREATED, "");
     /* Reporting ready does not help if voters were scaled down: the controller will not create their pods. */
-    tell_missing_seats(memory, turn, &set);
+    report_scaled_down_voters(memory, turn, &set);
 }
 
 static void report(const void *own, struct report *out)

@@ -10,7 +10,7 @@
 #include "usher/util/log.h"
 #include "usher/util/text_parts.h"
 
-enum { TURN_LOOK_MS = 2000, FAR_AWAY_MS = 1000, SEEDS_RETRY_MS = 5000, WRONG_ADDRESS_MS = 30 * 1000 };
+enum { POLL_MS = 2000, FAR_AWAY_MS = 1000, SEEDS_RETRY_MS = 5000, WRONG_ADDRESS_MS = 30 * 1000 };
 
 /*
  * A learner's etcd does not serve the member list, and --endpoints may name no running member. The set record's client
@@ -31,11 +31,11 @@ static void read_record_once(struct sidecar *sidecar)
         sidecar->turn.record_again_at_ms = sidecar->look.seeds_again_at_ms;
 }
 
-static void tell_version(struct sidecar *sidecar, const char *version)
+static void log_version(struct sidecar *sidecar, const char *version)
 {
-    if (sidecar->look.version_was_told || version[0] == '\0')
+    if (sidecar->look.version_was_logged || version[0] == '\0')
         return;
-    sidecar->look.version_was_told = true;
+    sidecar->look.version_was_logged = true;
     if (known_bad_etcd(version) != NULL)
         log_warn("the local etcd is version %s: %s", version, known_bad_etcd(version));
     if (known_caution_etcd(version) != NULL)
@@ -74,7 +74,7 @@ static void judge_own(struct sidecar *sidecar)
         .leader = own->leader,
         .raft_term = own->raft_term,
     };
-    tell_version(sidecar, own->version);
+    log_version(sidecar, own->version);
 }
 
 /* If our etcd does not respond, the last known alarm state is kept. */
@@ -142,10 +142,10 @@ static void read_identity(struct sidecar *sidecar)
 {
     struct usher *usher = &sidecar->usher;
     const struct wal_facts *wal = &usher->facts.wal;
-    bool was_disowned = sidecar->look.is_disowned;
+    bool was_other_member = sidecar->look.is_other_member;
 
     usher->facts.etcd_lives_here = TRI_UNKNOWN;
-    sidecar->look.is_disowned = false;
+    sidecar->look.is_other_member = false;
     if (sidecar->turn.standing.start_is_settled && answers_as_us(sidecar))
         return;
     wal_header_read(usher->settings->data_dir, usher->settings->wal_dir, &usher->facts.wal, &usher->wal_problem);
@@ -159,9 +159,9 @@ static void read_identity(struct sidecar *sidecar)
         sidecar->turn.cluster = usher->notes.cluster;
     if (!sidecar->turn.own.answered || answers_as_us(sidecar))
         return;
-    sidecar->look.is_disowned = true;
+    sidecar->look.is_other_member = true;
     sidecar->turn.own = (struct own_etcd){0};
-    if (was_disowned)
+    if (was_other_member)
         return;
     if (wal->state == WAL_UNREADABLE || wal->state == WAL_TORN)
         log_warn("cannot identify the etcd at --local-endpoint, because the data directory cannot be read; this member "
@@ -187,9 +187,9 @@ static void report_wrong_address(struct sidecar *sidecar)
     int64_t since_ms = sidecar->turn.etcd_expected_since_ms;
 
     if (usher->facts.etcd_lives_here != TRI_YES || sidecar->turn.own.port_accepts != TRI_NO || since_ms < 0 ||
-        sidecar->look.address_was_told || usher->world->now_ms(usher->world->self) - since_ms < WRONG_ADDRESS_MS)
+        sidecar->look.address_was_logged || usher->world->now_ms(usher->world->self) - since_ms < WRONG_ADDRESS_MS)
         return;
-    sidecar->look.address_was_told = true;
+    sidecar->look.address_was_logged = true;
     log_warn("etcd is running, but nothing listens at --local-endpoint" TEXT_SEEN
              "an etcd process uses %s, and %s is unreachable" TEXT_NEXT
              "set --local-endpoint to this etcd's client URL",
@@ -209,7 +209,7 @@ static void note_times(struct sidecar *sidecar, int64_t began_ms)
 }
 
 /* J4: if the members that do not list ours run on older data, our member was not removed. */
-static bool comes_from_the_past(struct sidecar *sidecar)
+static bool cluster_is_older(struct sidecar *sidecar)
 {
     const struct cluster_view *view = &sidecar->usher.view;
     uint64_t ours = view->endpoints[0].raft_applied_index;
@@ -220,14 +220,14 @@ static bool comes_from_the_past(struct sidecar *sidecar)
         ours = database.applied_index;
     }
     if (!cluster_view_is_older(view, ours)) {
-        sidecar->look.turns_in_the_past = 0;
+        sidecar->look.older_cluster_polls = 0;
         return false;
     }
     /*
      * Log only in the second consecutive iteration: a member reports its index before its linearizable read, and may
      * not have applied our removal yet.
      */
-    if (++sidecar->look.turns_in_the_past == 2)
+    if (++sidecar->look.older_cluster_polls == 2)
         log_line(LOG_LEVEL_ERROR, reason_name(REASON_CLUSTER_IS_OLDER), "%s" TEXT_NEXT "%s",
                  reason_sentence(REASON_CLUSTER_IS_OLDER), reason_remedy(REASON_CLUSTER_IS_OLDER));
     return true;
@@ -244,7 +244,7 @@ static void judge_membership(struct sidecar *sidecar, int64_t began_ms)
         !member_id_is_known(sidecar->turn.id))
         return;
     ours = member_list_find(&view->list, sidecar->turn.id);
-    if (ours == NULL && comes_from_the_past(sidecar)) {
+    if (ours == NULL && cluster_is_older(sidecar)) {
         sidecar->turn.membership = MEMBERSHIP_UNKNOWN;
         return;
     }
@@ -258,7 +258,7 @@ static void judge_membership(struct sidecar *sidecar, int64_t began_ms)
         sidecar->turn.membership == MEMBERSHIP_VOTER && member_list_voter_count(&view->list) == 1;
 }
 
-static bool a_duty_looks_wide(const struct sidecar *sidecar)
+static bool any_task_polls_all(const struct sidecar *sidecar)
 {
     for (size_t i = 0; i < DUTIES_MAX; i++)
         if (sidecar->looks_wide[i])
@@ -266,7 +266,7 @@ static bool a_duty_looks_wide(const struct sidecar *sidecar)
     return false;
 }
 
-static void read_notes(struct usher *usher)
+static void read_state_file(struct usher *usher)
 {
     if (usher->notes_state == USHER_FILE_UNKNOWN)
         usher->notes_state = usher_file_read(usher->settings->data_dir, &usher->notes, &usher->notes_problem);
@@ -274,7 +274,7 @@ static void read_notes(struct usher *usher)
 
 void sidecar_remember(struct sidecar *sidecar)
 {
-    read_notes(&sidecar->usher);
+    read_state_file(&sidecar->usher);
     read_identity(sidecar);
 }
 
@@ -284,23 +284,23 @@ void sidecar_look(struct sidecar *sidecar)
     const struct world *world = usher->world;
     struct look_request request = {
         .first_barrier_is_enough = true, .includes_own = true, .wanted = sidecar->turn.cluster, .wanted_is_ours = true};
-    bool somebody_asks = sidecar->turn.asked != LEAVE_NOT_ASKED;
-    bool own_is_enough =
-        sidecar->look.own_is_enough || (sidecar->turn.membership == MEMBERSHIP_VOTER && sidecar->turn.own.has_quorum &&
-                                        sidecar->turn.standing.start_is_settled);
+    bool is_leave_pending = sidecar->turn.asked != LEAVE_NOT_ASKED;
+    bool local_is_enough =
+        sidecar->look.local_is_enough || (sidecar->turn.membership == MEMBERSHIP_VOTER &&
+                                          sidecar->turn.own.has_quorum && sidecar->turn.standing.start_is_settled);
     int64_t began_ms = world->now_ms(world->self);
 
-    sidecar->look.own_is_enough = false;
-    read_notes(usher);
+    sidecar->look.local_is_enough = false;
+    read_state_file(usher);
     observe_add_address(&request, usher->settings->local_endpoint, true);
-    if (somebody_asks || sidecar->look.is_patient)
+    if (is_leave_pending || sidecar->look.is_patient)
         /* The removal and the leadership need another member, which may be in another region. */
         request.others_get_ms = FAR_AWAY_MS;
-    if (somebody_asks || sidecar->look.is_patient || a_duty_looks_wide(sidecar) || !own_is_enough) {
+    if (is_leave_pending || sidecar->look.is_patient || any_task_polls_all(sidecar) || !local_is_enough) {
         read_record_once(sidecar);
         observe_add_known_addresses(usher, &request);
     }
-    if (!observe_look(usher, &request, deadline_in_ms(TURN_LOOK_MS), NULL))
+    if (!observe_look(usher, &request, deadline_in_ms(POLL_MS), NULL))
         return;
     judge_own(sidecar);
     read_identity(sidecar);

@@ -2,7 +2,7 @@
 
 #include "usher/join/apply.h"
 
-enum { STATUS_MS = 1000, LOOK_AGAIN_MS = 20, AWAY_KEPT_MS = 10 * 1000 };
+enum { STATUS_MS = 1000, POLL_AGAIN_MS = 20, AWAY_KEPT_MS = 10 * 1000 };
 
 static void take_learner(const struct turn *turn, struct member_id learner, const struct etcd_status *status,
                          bool is_known, struct promote_facts *facts)
@@ -29,15 +29,15 @@ static bool is_just_behind(const struct promote_facts *facts)
  * another region always appears to lag. The entries committed by then take as long to arrive as that response. So poll
  * the learner for the same time again, until it has them.
  */
-static void let_it_arrive(const struct turn *turn, struct member_id learner, const char *address,
-                          struct promote_facts *facts)
+static void await_committed_entries(const struct turn *turn, struct member_id learner, const char *address,
+                                    struct promote_facts *facts)
 {
     const struct world *world = turn->usher->world;
     int64_t took_ms = facts->own_read_at_ms - facts->leader_read_at_ms;
     struct deadline until = deadline_in_ms(took_ms < SYNC_WINDOW_MS / 2 ? took_ms : SYNC_WINDOW_MS / 2);
 
     while (is_just_behind(facts) && deadline_left_ms(until) > 0 &&
-           !world->wait(world->self, deadline_earlier(until, deadline_in_ms(LOOK_AGAIN_MS)))) {
+           !world->wait(world->self, deadline_earlier(until, deadline_in_ms(POLL_AGAIN_MS)))) {
         struct etcd_status status = {0};
         bool is_known = false;
         world->statuses(world->self, &address, 1, deadline_in_ms(STATUS_MS), &status, &is_known);
@@ -51,7 +51,7 @@ static struct member_id leader_of(const struct turn *turn, const struct promote_
     return member_id_is_known(facts->own_leader) ? facts->own_leader : turn->own.leader;
 }
 
-static bool stands_in(const struct leader_watch *watch, struct member_id leader)
+static bool uses_substitute(const struct leader_watch *watch, struct member_id leader)
 {
     return member_id_is_known(watch->away) && member_id_equals(watch->away, leader);
 }
@@ -70,15 +70,15 @@ static void note_away(struct leader_watch *watch, struct member_id leader, int64
  * Returns the address to query for the commit index. A linearizable read has just shown that any serving voter knows
  * it.
  */
-static const char *who_tells(const struct turn *turn, struct leader_watch *watch, struct member_id learner,
-                             int64_t now_ms)
+static const char *commit_index_source(const struct turn *turn, struct leader_watch *watch, struct member_id learner,
+                                       int64_t now_ms)
 {
     const struct usher *usher = turn->usher;
 
     if (now_ms - watch->away_since_ms >= AWAY_KEPT_MS)
         note_away(watch, (struct member_id){0}, now_ms);
-    return stands_in(watch, turn->own.leader) ? usher_some_voter(usher, learner)
-                                              : usher_address_of(usher, turn->own.leader);
+    return uses_substitute(watch, turn->own.leader) ? usher_some_voter(usher, learner)
+                                                    : usher_address_of(usher, turn->own.leader);
 }
 
 /* Takes the commit index from the leader, or from a voter that follows it. */
@@ -89,7 +89,7 @@ static void take_leader(const struct turn *turn, struct leader_watch *watch, con
 
     facts->leader_answers =
         is_known && member_id_is_known(leader) && member_id_equals(status->leader, leader) &&
-        (member_id_equals(status->member, leader) || (stands_in(watch, leader) && !status->is_learner));
+        (member_id_equals(status->member, leader) || (uses_substitute(watch, leader) && !status->is_learner));
     if (!facts->leader_answers) {
         note_away(watch, leader, facts->leader_read_at_ms);
         return;
@@ -100,30 +100,30 @@ static void take_leader(const struct turn *turn, struct leader_watch *watch, con
         note_away(watch, (struct member_id){0}, facts->leader_read_at_ms);
 }
 
-void progress_read(const struct turn *turn, struct leader_watch *watch, struct voices *voices,
+void progress_read(const struct turn *turn, struct leader_watch *watch, struct member_poll *member_poll,
                    struct promote_facts *facts)
 {
     const struct world *world = turn->usher->world;
     /* According to the member list; only its own status has yet to confirm it. */
     bool is_voter = facts->list_shows_learner == TRI_NO;
-    const char *teller;
+    const char *source;
     size_t at, leader;
 
     facts->leader_read_at_ms = world->now_ms(world->self);
-    teller = is_voter ? NULL : who_tells(turn, watch, voices->about, facts->leader_read_at_ms);
-    at = teller != NULL ? voices_add(voices, teller) : 0;
-    voices_ask(voices, turn);
-    take_learner(turn, voices->about, &voices->statuses[0], voices->known[0], facts);
+    source = is_voter ? NULL : commit_index_source(turn, watch, member_poll->about, facts->leader_read_at_ms);
+    at = source != NULL ? member_poll_add(member_poll, source) : 0;
+    member_poll_run(member_poll, turn);
+    take_learner(turn, member_poll->about, &member_poll->statuses[0], member_poll->known[0], facts);
     if (is_voter)
         return;
-    leader = voices_find(voices, turn, leader_of(turn, facts));
+    leader = member_poll_find(member_poll, turn, leader_of(turn, facts));
     at = leader > 0 ? leader : at;
-    take_leader(turn, watch, &voices->statuses[at], at > 0 && voices->known[at], facts);
-    let_it_arrive(turn, voices->about, voices->addresses[0], facts);
+    take_leader(turn, watch, &member_poll->statuses[at], at > 0 && member_poll->known[at], facts);
+    await_committed_entries(turn, member_poll->about, member_poll->addresses[0], facts);
 }
 
 /* An idle cluster has nothing to apply. Listing the alarms appends a Raft entry without changing anything. */
-static void write_an_entry(const struct turn *turn, struct leader_watch *watch, struct member_id learner)
+static void append_noop_entry(const struct turn *turn, struct leader_watch *watch, struct member_id learner)
 {
     const struct world *world = turn->usher->world;
     const char *address = usher_some_voter(turn->usher, learner);
@@ -136,22 +136,22 @@ static void write_an_entry(const struct turn *turn, struct leader_watch *watch, 
     world->nudge(world->self, address, deadline_in_ms(STATUS_MS), &answer);
 }
 
-enum tri progress_is_heard(const struct turn *turn, struct leader_watch *watch, const struct voices *voices,
-                           const struct promote_facts *facts)
+enum tri progress_leader_has_traffic(const struct turn *turn, struct leader_watch *watch,
+                                     const struct member_poll *member_poll, const struct promote_facts *facts)
 {
     const struct world *world = turn->usher->world;
     struct member_id leader = leader_of(turn, facts);
-    size_t at = voices_find(voices, turn, leader);
+    size_t at = member_poll_find(member_poll, turn, leader);
     /* Only the leader sends log entries, and it continues only for a member that responds. */
     struct gauge_reading reading = {.was_read = true, .has_received_bytes = true, .received_bytes = facts->own_applied};
-    enum tri is_heard;
+    enum tri has_traffic;
 
-    if (!stands_in(watch, leader))
-        reading = at > 0 ? voices->gauges[at] : (struct gauge_reading){0};
-    is_heard = hear_judge(&watch->hear, leader, voices->about, &reading, world->now_ms(world->self));
-    if (stands_in(watch, leader) && is_heard != TRI_YES)
-        write_an_entry(turn, watch, voices->about);
-    return is_heard;
+    if (!uses_substitute(watch, leader))
+        reading = at > 0 ? member_poll->gauges[at] : (struct gauge_reading){0};
+    has_traffic = hear_judge(&watch->hear, leader, member_poll->about, &reading, world->now_ms(world->self));
+    if (uses_substitute(watch, leader) && has_traffic != TRI_YES)
+        append_noop_entry(turn, watch, member_poll->about);
+    return has_traffic;
 }
 
 void progress_promote(const struct turn *turn, const struct leader_watch *watch, struct member_id learner,
@@ -159,7 +159,7 @@ void progress_promote(const struct turn *turn, const struct leader_watch *watch,
 {
     const struct usher *usher = turn->usher;
     const struct world *world = usher->world;
-    const char *address = stands_in(watch, turn->own.leader) ? NULL : usher_address_of(usher, turn->own.leader);
+    const char *address = uses_substitute(watch, turn->own.leader) ? NULL : usher_address_of(usher, turn->own.leader);
 
     *out = (struct etcd_answer){.outcome = CALL_NOT_SENT};
     if (address != NULL)

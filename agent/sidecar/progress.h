@@ -20,14 +20,14 @@ struct leader_watch {
  * Adds the leader, or its substitute, to the round that was begun for the learner, and sends the requests. Fills
  * `facts` with the two statuses that show whether the learner has caught up.
  */
-void progress_read(const struct turn *turn, struct leader_watch *watch, struct voices *voices,
+void progress_read(const struct turn *turn, struct leader_watch *watch, struct member_poll *member_poll,
                    struct promote_facts *facts);
 /*
  * Returns whether the leader has received traffic from the learner or, if the leader cannot be queried, whether the
- * learner has applied new entries. `facts` and `voices` must come from the same round.
+ * learner has applied new entries. `facts` and `member_poll` must come from the same round.
  */
-enum tri progress_is_heard(const struct turn *turn, struct leader_watch *watch, const struct voices *voices,
-                           const struct promote_facts *facts);
+enum tri progress_leader_has_traffic(const struct turn *turn, struct leader_watch *watch,
+                                     const struct member_poll *member_poll, const struct promote_facts *facts);
 /* Asks the leader to promote the learner, or else another voter, which forwards the request. */
 void progress_promote(const struct turn *turn, const struct leader_watch *watch, struct member_id learner,
                       struct etcd_answer *out);

@@ -17,7 +17,7 @@
 
 enum { STATUS_MS = 1000, NUDGE_AFTER_MS = 500, NUDGE_EVERY_MS = 3000 };
 enum {
-    SAY_AFTER_MS = 5000,
+    REPORT_AFTER_MS = 5000,
     SOON_MS = 50,
     LATER_MS = 1000,
     APPLIED_SOON_MS = 5,
@@ -32,7 +32,7 @@ struct memory {
     struct reached reached;   /* reachability of our member, as learner and as voter */
     int64_t learner_since_ms; /* 0 = not a learner */
     int64_t nudge_at_ms;      /* earliest time for the next no-op entry */
-    bool stall_was_said;
+    bool stall_was_reported;
 };
 
 /*
@@ -83,7 +83,7 @@ static void nudge(struct memory *memory, const struct turn *turn, int64_t now_ms
 }
 
 /* The peer metrics are read once at the start, as a baseline, and then only when the learner has nearly caught up. */
-static bool is_nearly_there(const struct memory *memory, const struct turn *turn)
+static bool needs_peer_metrics(const struct memory *memory, const struct turn *turn)
 {
     return memory->progress.in_sync_in_a_row > 0 ||
            (memory->last.is_measured && memory->last.entries_to_go <= PROMOTE_NEAR_ENTRIES) ||
@@ -91,15 +91,15 @@ static bool is_nearly_there(const struct memory *memory, const struct turn *turn
 }
 
 /* Reports a stall once when it begins, with name, duration and progress, and once when it ends. */
-static void say_stall(struct memory *memory, const struct turn *turn)
+static void report_stall(struct memory *memory, const struct turn *turn)
 {
     const struct promote_decision *last = &memory->last;
     const char *remedy = reason_remedy(last->reason);
     char text[2 * LEARNER_TEXT_BYTES + TEXT_BYTES], hex[ID_TEXT_BYTES], denied[TEXT_BYTES / 2];
 
-    if (last->is_stalled == memory->stall_was_said)
+    if (last->is_stalled == memory->stall_was_reported)
         return;
-    memory->stall_was_said = last->is_stalled;
+    memory->stall_was_reported = last->is_stalled;
     id_to_hex(turn->id.value, hex);
     if (!last->is_stalled) {
         if (turn->membership == MEMBERSHIP_LEARNER)
@@ -161,12 +161,12 @@ static void promote_now(const struct memory *memory, const struct turn *turn)
         log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE), "this learner was promoted to a voter");
         usher_event(usher, false, "Promoted", "this learner was promoted to a voter");
         if (wait_until_it_votes(turn))
-            turn_ask_ourselves(turn);
+            iteration_poll_local_next(turn);
     } else {
         log_line(LOG_LEVEL_INFO, reason_name(REASON_PROMOTE),
                  "promoting this learner failed: %s; reading the member list again", answer.message);
     }
-    turn_again_in(turn, answer.outcome == CALL_OK ? 1 : PROMOTE_NEAR_MS);
+    iteration_again_in(turn, answer.outcome == CALL_OK ? 1 : PROMOTE_NEAR_MS);
 }
 
 /*
@@ -181,9 +181,9 @@ static void describe_wait(struct memory *memory, const struct turn *turn, int64_
         now_ms - reached->since_ms < LONG_MS)
         return;
     reached_describe(reached, turn, memory->last.reason, out, TEXT_BYTES);
-    if (!reached->was_said)
+    if (!reached->was_reported)
         log_line(LOG_LEVEL_WARN, reason_name(memory->last.reason), "wait: %s", out);
-    reached->was_said = true;
+    reached->was_reported = true;
 }
 
 static void promote(struct memory *memory, const struct turn *turn)
@@ -194,7 +194,7 @@ static void promote(struct memory *memory, const struct turn *turn)
     bool list_is_read = usher->view.live == LIVE_REACHABLE && cluster_id_equals(usher->view.cluster, turn->cluster);
     bool was_done = memory->last.action == PROMOTE_DONE;
     bool can_ask = turn->own.port_accepts == TRI_YES;
-    struct voices voices;
+    struct member_poll member_poll;
 
     if (was_done && turn->membership == MEMBERSHIP_VOTER && !(turn->own.answered && turn->own.is_learner))
         return;
@@ -205,41 +205,41 @@ static void promote(struct memory *memory, const struct turn *turn)
     facts.now_ms = usher->world->now_ms(usher->world->self);
     if (facts.list_shows_learner == TRI_YES)
         note_that_it_never_ran(memory, turn, facts.now_ms);
-    voices_begin(&voices, turn->id, usher->settings->local_endpoint);
-    if (facts.list_shows_learner == TRI_YES && is_nearly_there(memory, turn))
-        voices_add_voters(&voices, turn);
+    member_poll_begin(&member_poll, turn->id, usher->settings->local_endpoint);
+    if (facts.list_shows_learner == TRI_YES && needs_peer_metrics(memory, turn))
+        member_poll_add_voters(&member_poll, turn);
     if (can_ask)
-        progress_read(turn, &memory->leader, &voices, &facts);
+        progress_read(turn, &memory->leader, &member_poll, &facts);
     if (!facts.own_answers)
         read_first_progress(turn, &facts);
-    if (voices.tells_gauges && facts.own_answers && facts.leader_answers) {
-        facts.leader_hears = progress_is_heard(turn, &memory->leader, &voices, &facts);
-        facts.is_reached = reached_hear(&memory->reached, turn, &voices);
+    if (member_poll.reads_metrics && facts.own_answers && facts.leader_answers) {
+        facts.leader_hears = progress_leader_has_traffic(turn, &memory->leader, &member_poll, &facts);
+        facts.is_reached = reached_evaluate(&memory->reached, turn, &member_poll);
     }
     memory->last = promote_decide(&memory->progress, &facts);
     if (turn->membership == MEMBERSHIP_LEARNER && memory->learner_since_ms == 0)
         memory->learner_since_ms = facts.now_ms;
     if (memory->last.action == PROMOTE_DONE)
         memory->learner_since_ms = 0;
-    say_stall(memory, turn);
+    report_stall(memory, turn);
     nudge(memory, turn, facts.now_ms);
     if (!can_ask)
         return; /* etcd is down: other tasks pace and report that */
     describe_wait(memory, turn, facts.now_ms, text);
-    turn_say(turn,
-             memory->last.action == PROMOTE_NOW    ? "promote"
-             : memory->last.action == PROMOTE_DONE ? "serve"
-                                                   : "wait",
-             memory->last.reason, text);
+    iteration_report(turn,
+                     memory->last.action == PROMOTE_NOW    ? "promote"
+                     : memory->last.action == PROMOTE_DONE ? "serve"
+                                                           : "wait",
+                     memory->last.reason, text);
     if (memory->last.action == PROMOTE_NOW)
         promote_now(memory, turn);
     else if (facts.list_shows_learner == TRI_YES && memory->last.again_in_ms == PROMOTE_NEAR_MS)
-        turn_go_on_alone(turn, facts.leader_read_at_ms + PROMOTE_NEAR_MS);
+        iteration_rerun_task_at(turn, facts.leader_read_at_ms + PROMOTE_NEAR_MS);
     else if (memory->last.again_in_ms > 0)
-        turn_again_in(turn, memory->last.again_in_ms);
+        iteration_again_in(turn, memory->last.again_in_ms);
 }
 
-static void get_ready(struct memory *memory, const struct turn *turn)
+static void check_reachability(struct memory *memory, const struct turn *turn)
 {
     struct reached *reached = &memory->reached;
     const struct world *world = turn->usher->world;
@@ -252,17 +252,17 @@ static void get_ready(struct memory *memory, const struct turn *turn)
         turn->access != REASON_UNKNOWN)
         return;
     if (reached_ask(reached, turn, turn->id) == TRI_YES) {
-        if (reached->was_said)
-            turn_say(turn, "serve", REASON_IS_VOTER, "");
+        if (reached->was_reported)
+            iteration_report(turn, "serve", REASON_IS_VOTER, "");
         return;
     }
     asked_for_ms = world->now_ms(world->self) - reached->since_ms;
-    if (asked_for_ms >= SAY_AFTER_MS) {
-        reached->was_said = true;
+    if (asked_for_ms >= REPORT_AFTER_MS) {
+        reached->was_reported = true;
         reached_describe(reached, turn, REASON_UNREADY_UNREACHED, text, sizeof text);
-        turn_say(turn, "wait", REASON_UNREADY_UNREACHED, text);
+        iteration_report(turn, "wait", REASON_UNREADY_UNREACHED, text);
     }
-    turn_again_in(turn, asked_for_ms < SAY_AFTER_MS ? SOON_MS : LATER_MS);
+    iteration_again_in(turn, asked_for_ms < REPORT_AFTER_MS ? SOON_MS : LATER_MS);
 }
 
 static void take_turn(void *own, const struct turn *turn)
@@ -272,7 +272,7 @@ static void take_turn(void *own, const struct turn *turn)
     if ((turn->own.port_accepts == TRI_YES || turn->membership == MEMBERSHIP_LEARNER) &&
         turn->membership != MEMBERSHIP_NONE)
         promote(memory, turn);
-    get_ready(memory, turn);
+    check_reachability(memory, turn);
 }
 
 static void report(const void *own, struct report *out)

@@ -12,10 +12,10 @@
 #include "usher/sidecar/task.h"
 #include "usher/util/log.h"
 
-enum { PROOF_KEPT_MS = 2000, ASK_MS = 3000, ASK_LEAST_MS = 1000 };
+enum { PROOF_CACHED_MS = 2000, ASK_MS = 3000, ASK_LEAST_MS = 1000 };
 enum { PAUSE_LEAST_MS = 200, PAUSE_MOST_MS = 2000, LAST_CALL_MS = 2000 };
 /* A starting API server briefly forbids requests that it later allows. A missing Role is permanent. */
-enum { FORBIDS_FOR_GOOD_MS = 10 * 1000 };
+enum { FORBIDDEN_PERMANENT_MS = 10 * 1000 };
 
 static int64_t now_ms(const struct turn *turn)
 {
@@ -23,18 +23,18 @@ static int64_t now_ms(const struct turn *turn)
     return world->now_ms(world->self);
 }
 
-static enum tri ends(const struct leaving *leaving, const struct turn *turn)
+static enum tri is_terminating(const struct leaving *leaving, const struct turn *turn)
 {
     return leave_pod_is_deleted(&leaving->pod, turn->usher->settings->pod_uid);
 }
 
 /* The kubelet's grace period is running. What remains of it limits the leave, less a reserve for etcd to stop. */
-static void keep_limit(struct leaving *leaving, const struct turn *turn)
+static void update_limit(struct leaving *leaving, const struct turn *turn)
 {
     int64_t asked_for_ms = now_ms(turn) - turn->leaving_since_ms; /* the limit counts from leaving_since_ms */
 
     if (turn->usher->settings->leaves_by_grace && leaving->pod.grace_left_ms >= 0)
-        turn_limit_leave(turn, asked_for_ms + grace_for_leaving_ms(leaving->pod.grace_left_ms));
+        iteration_limit_leave(turn, asked_for_ms + grace_for_leaving_ms(leaving->pod.grace_left_ms));
 }
 
 /* A deletion is irreversible, so our pod is not read again once one was seen. It may be gone from the API by then. */
@@ -43,16 +43,16 @@ static bool read_pod(struct leaving *leaving, const struct turn *turn, struct de
 {
     const struct world *world = turn->usher->world;
 
-    if (ends(leaving, turn) == TRI_YES)
+    if (is_terminating(leaving, turn) == TRI_YES)
         return true;
     world->read_pod(world->self, NULL, deadline, &leaving->pod, err);
     leaving->refusal = (struct api_refusal){leaving->pod.is_forbidden, leaving->pod.again_in_ms};
     if (leaving->pod.answer == API_UNKNOWN)
         return false;
-    if (ends(leaving, turn) != TRI_UNKNOWN)
-        turn_change(turn, leaving->pod.is_deleted ? STANDING_POD_ENDS : STANDING_POD_STAYS);
-    if (ends(leaving, turn) == TRI_YES)
-        keep_limit(leaving, turn);
+    if (is_terminating(leaving, turn) != TRI_UNKNOWN)
+        iteration_change_state(turn, leaving->pod.is_deleted ? STANDING_POD_ENDS : STANDING_POD_STAYS);
+    if (is_terminating(leaving, turn) == TRI_YES)
+        update_limit(leaving, turn);
     return true;
 }
 
@@ -80,12 +80,12 @@ static bool read_set(struct leaving *leaving, const struct turn *turn, struct de
  * restart runs the hook too). A stop signal repeats its request in every iteration, so any result read since the signal
  * is cached briefly.
  */
-static bool is_kept(const struct leaving *leaving, const struct turn *turn)
+static bool is_cached(const struct leaving *leaving, const struct turn *turn)
 {
     bool is_over =
         leaving->pod.answer == API_NOT_FOUND || (leaving->pod.answer == API_FOUND && leaving->pod.is_deleted);
 
-    return leaving->proof_read_at_ms != 0 && now_ms(turn) - leaving->proof_read_at_ms < PROOF_KEPT_MS &&
+    return leaving->proof_read_at_ms != 0 && now_ms(turn) - leaving->proof_read_at_ms < PROOF_CACHED_MS &&
            (is_over || (turn->asked == LEAVE_ASKED_SIGNAL && leaving->proof_read_at_ms >= turn->stopping_since_ms));
 }
 
@@ -99,7 +99,7 @@ static int64_t ask_again_at(const struct leaving *leaving, const struct turn *tu
     return at_ms < last_ms && again_at_ms > last_ms ? last_ms : again_at_ms;
 }
 
-static void let_it_rest(struct leaving *leaving, const struct turn *turn)
+static void back_off(struct leaving *leaving, const struct turn *turn)
 {
     int64_t at_ms = now_ms(turn), pause_ms = leaving->api_pause_ms * 2;
 
@@ -112,7 +112,7 @@ static void let_it_rest(struct leaving *leaving, const struct turn *turn)
     else if (leaving->api_forbids_since_ms == 0)
         leaving->api_forbids_since_ms = at_ms;
     leaving->api_may_say =
-        leaving->api_forbids_since_ms == 0 || at_ms - leaving->api_forbids_since_ms < FORBIDS_FOR_GOOD_MS;
+        leaving->api_forbids_since_ms == 0 || at_ms - leaving->api_forbids_since_ms < FORBIDDEN_PERMANENT_MS;
 }
 
 /*
@@ -140,7 +140,7 @@ void leaving_read_proof(struct leaving *leaving, const struct turn *turn)
                                                                      : left_ms);
     struct usher_error err = {0};
 
-    if (turn->usher->world->read_pod == NULL || is_kept(leaving, turn) || now_ms(turn) < leaving->api_again_at_ms ||
+    if (turn->usher->world->read_pod == NULL || is_cached(leaving, turn) || now_ms(turn) < leaving->api_again_at_ms ||
         is_given_up(leaving, turn))
         return;
     if (read_pod(leaving, turn, deadline, &err) && read_set(leaving, turn, deadline, &err)) {
@@ -149,7 +149,7 @@ void leaving_read_proof(struct leaving *leaving, const struct turn *turn)
         leaving->proof_read_at_ms = now_ms(turn);
     } else {
         log_warn("cannot check in the Kubernetes API whether this pod was scaled down: %s", err.text);
-        let_it_rest(leaving, turn);
+        back_off(leaving, turn);
     }
     leaving->api_problem = err;
 }

@@ -12,10 +12,10 @@ enum { REACH_MS = 1000, FAR_MS = 100, DENIED_BYTES = 400 };
  * Several members may share an address, behind NAT or on one machine. Its connection is attributed to the first of
  * them.
  */
-static bool has_address_of_another(const struct voices *voices, size_t at)
+static bool has_address_of_another(const struct member_poll *member_poll, size_t at)
 {
     for (size_t i = 1; i < at; i++)
-        if (memcmp(voices->gauges[i].address, voices->gauges[at].address, TCP_ADDRESS_BYTES) == 0)
+        if (memcmp(member_poll->gauges[i].address, member_poll->gauges[at].address, TCP_ADDRESS_BYTES) == 0)
             return true;
     return false;
 }
@@ -35,17 +35,17 @@ static void note_callers(struct reached *reached, const struct turn *turn)
     tcp_callers_follow(&reached->callers, &now, world->now_ms(world->self));
 }
 
-static void take_voter(const struct reached *reached, const struct turn *turn, const struct voices *voices, size_t at,
-                       struct reached_voter *out)
+static void take_voter(const struct reached *reached, const struct turn *turn, const struct member_poll *member_poll,
+                       size_t at, struct reached_voter *out)
 {
-    const struct gauge_reading *gauges = &voices->gauges[at];
+    const struct gauge_reading *gauges = &member_poll->gauges[at];
     const struct world *world = turn->usher->world;
-    bool is_ours = member_id_equals(voices->about, turn->id);
+    bool is_ours = member_id_equals(member_poll->about, turn->id);
 
     out->is_up = !gauges->was_read ? TRI_UNKNOWN : gauges->shows_connected ? TRI_YES : TRI_NO;
     out->way_ms = gauges->way_ms;
     out->is_here = is_ours && gauges->is_here;
-    if (is_ours && !gauges->is_here && !has_address_of_another(voices, at))
+    if (is_ours && !gauges->is_here && !has_address_of_another(member_poll, at))
         out->held_ms = tcp_callers_held_ms(&reached->callers, gauges->address, world->now_ms(world->self));
 }
 
@@ -62,7 +62,7 @@ static bool asks_another_set(const struct usher *usher, const struct reached_fac
 }
 
 /* Restarts the check if the member or its URL has changed. */
-static void turn_to(struct reached *reached, const struct turn *turn, const struct member *member)
+static void set_target(struct reached *reached, const struct turn *turn, const struct member *member)
 {
     const struct world *world = turn->usher->world;
     const char *urls[MEMBER_URLS_MAX];
@@ -106,32 +106,32 @@ static bool is_answered(struct reached *reached, const struct turn *turn, struct
     if (!member->is_learner && member_list_voter_count(&view->list) == 1)
         reached->is_shown = true; /* there is no other voter */
     else
-        turn_to(reached, turn, member);
+        set_target(reached, turn, member);
     if (reached->is_shown)
         *out_verdict = TRI_YES;
     return reached->is_shown;
 }
 
-enum tri reached_hear(struct reached *reached, const struct turn *turn, const struct voices *voices)
+enum tri reached_evaluate(struct reached *reached, const struct turn *turn, const struct member_poll *member_poll)
 {
     const struct world *world = turn->usher->world;
-    struct reached_facts facts = {.target = voices->about, .voter_count = voices->voter_count};
+    struct reached_facts facts = {.target = member_poll->about, .voter_count = member_poll->voter_count};
     enum tri verdict;
 
-    if (is_answered(reached, turn, voices->about, &verdict))
+    if (is_answered(reached, turn, member_poll->about, &verdict))
         return verdict;
-    if (voices->voter_count == 0) /* no voter was queried, or the list has none */
+    if (member_poll->voter_count == 0) /* no voter was queried, or the list has none */
         return TRI_UNKNOWN;
     note_callers(reached, turn);
-    for (size_t i = 0; i < voices->voter_count; i++) {
-        size_t at = voices_find(voices, turn, voices->voters[i]);
-        facts.voters[i].id = voices->voters[i];
+    for (size_t i = 0; i < member_poll->voter_count; i++) {
+        size_t at = member_poll_find(member_poll, turn, member_poll->voters[i]);
+        facts.voters[i].id = member_poll->voters[i];
         if (at > 0)
-            take_voter(reached, turn, voices, at, &facts.voters[i]);
+            take_voter(reached, turn, member_poll, at, &facts.voters[i]);
     }
     facts.now_ms = world->now_ms(world->self);
     facts.may_hang = reached->from_here != REACH_ACCEPTS ||
-                     voices->took_ms > FAR_MS || /* connecting takes several round trips */
+                     member_poll->took_ms > FAR_MS || /* connecting takes several round trips */
                      asks_another_set(turn->usher, &facts);
     facts.is_plain = strncmp(reached->url, "http://", 7) == 0;
     verdict = reached_judge(&reached->watch, &facts);
@@ -145,20 +145,20 @@ enum tri reached_hear(struct reached *reached, const struct turn *turn, const st
 enum tri reached_ask(struct reached *reached, const struct turn *turn, struct member_id target)
 {
     const struct usher *usher = turn->usher;
-    struct voices voices;
+    struct member_poll member_poll;
     enum tri verdict;
 
     if (is_answered(reached, turn, target, &verdict))
         return verdict;
-    voices_begin(&voices, target,
-                 member_id_equals(target, turn->id) ? usher->settings->local_endpoint
-                                                    : usher_address_of(usher, target));
-    voices_add_voters(&voices, turn);
-    voices_ask(&voices, turn);
-    return reached_hear(reached, turn, &voices);
+    member_poll_begin(&member_poll, target,
+                      member_id_equals(target, turn->id) ? usher->settings->local_endpoint
+                                                         : usher_address_of(usher, target));
+    member_poll_add_voters(&member_poll, turn);
+    member_poll_run(&member_poll, turn);
+    return reached_evaluate(reached, turn, &member_poll);
 }
 
-static const char *reach_words(enum reach reach)
+static const char *reach_text(enum reach reach)
 {
     switch (reach) {
     case REACH_NO_NAME:
@@ -203,6 +203,6 @@ void reached_describe(const struct reached *reached, const struct turn *turn, en
         out, out_bytes,
         "%s" TEXT_SEEN "%zu of the %zu required voters can connect to %.300s; from this pod, %s%s%s" TEXT_NEXT "%s",
         reason_sentence(reason), reached->reached_count < reached->needed ? reached->reached_count : reached->needed,
-        reached->needed, reached->url, reach_words(reached->from_here),
+        reached->needed, reached->url, reach_text(reached->from_here),
         denied[0] != '\0' ? "; it is unreachable from " : "", denied, reason_remedy(reason));
 }

@@ -20,7 +20,7 @@ struct reached { /* zeroed = nothing proven yet */
     struct member_id denied[MEMBERS_MAX]; /* the voters that last reported no connection to it */
     int64_t since_ms;
     bool is_shown;
-    bool was_said; /* for the owner: the failure was reported */
+    bool was_reported; /* for the owner: the failure was reported */
 };
 
 /*
@@ -28,8 +28,8 @@ struct reached { /* zeroed = nothing proven yet */
  * unknown.
  */
 enum tri reached_ask(struct reached *reached, const struct turn *turn, struct member_id target);
-/* Like reached_ask(), but uses the responses in `voices` instead of querying the voters. */
-enum tri reached_hear(struct reached *reached, const struct turn *turn, const struct voices *voices);
+/* Like reached_ask(), but uses the responses in `member_poll` instead of querying the voters. */
+enum tri reached_evaluate(struct reached *reached, const struct turn *turn, const struct member_poll *member_poll);
 /* Formats the message for `reason`, with the voters that cannot reach the member, its URL, and the remedy. */
 void reached_describe(const struct reached *reached, const struct turn *turn, enum reason reason, char *out,
                       size_t out_bytes);

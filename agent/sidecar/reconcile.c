@@ -28,9 +28,9 @@ enum { REMOVAL_LATE_MS = 15 * 1000 };
 struct memory {
     uint64_t list_digest;       /* of the member list last written to usher.json and the set record */
     int64_t listed_since_ms;    /* when our member was first seen listed after an abandoned removal; 0 = never */
-    struct cluster_id given_up; /* our data's cluster, if the last set record read marks it as replaced */
+    struct cluster_id replaced; /* our data's cluster, if the last set record read marks it as replaced */
     struct cluster_id restore_is_over_in; /* a sidecar outlives a restore, so it can see several clusters */
-    bool archives_are_thin;
+    bool archives_are_pruned;
 };
 
 /*
@@ -58,7 +58,7 @@ static bool started_unseen(const struct usher *usher)
  * this pod ran is not added back, and the launcher keeps etcd stopped. One that was removed before this pod's etcd was
  * ever listed joins again, as on any start.
  */
-static void turn_to_removed(const struct turn *turn)
+static void handle_removal(const struct turn *turn)
 {
     struct usher *usher = turn->usher;
     bool by_us = turn->standing.has_left || turn->standing.removal_was_asked;
@@ -80,8 +80,8 @@ static void turn_to_removed(const struct turn *turn)
         log_error("cannot update the start plan to keep the removed member's etcd stopped: %s", err.text);
         return;
     }
-    turn_change(turn, by_us ? STANDING_LEFT : was_before ? STANDING_REMOVED_BEFORE : STANDING_REMOVED);
-    turn_say(turn, by_us ? "left" : "removed", reason, text);
+    iteration_change_state(turn, by_us ? STANDING_LEFT : was_before ? STANDING_REMOVED_BEFORE : STANDING_REMOVED);
+    iteration_report(turn, by_us ? "left" : "removed", reason, text);
 }
 
 /*
@@ -98,7 +98,7 @@ static void settle_removal(struct memory *memory, const struct turn *turn, bool 
     else if (list_is_fresh && memory->listed_since_ms == 0)
         memory->listed_since_ms = now_ms;
     else if (list_is_fresh && now_ms - memory->listed_since_ms >= REMOVAL_LATE_MS)
-        turn_change(turn, STANDING_REMOVAL_OVER);
+        iteration_change_state(turn, STANDING_REMOVAL_OVER);
 }
 
 /* etcd is running with a WAL: switch the plan to `existing`, and mark the bootstrap nonce as used. */
@@ -118,8 +118,8 @@ static void settle_start(const struct turn *turn)
         log_warn("cannot update the start plan, will retry: %s", err.text);
         return;
     }
-    turn_change(turn, STANDING_START_SETTLED);
-    turn_keep_record_at(turn, 0);
+    iteration_change_state(turn, STANDING_START_SETTLED);
+    iteration_update_record_at(turn, 0);
 }
 
 static uint64_t digest_urls(uint64_t digest, const struct url_list *urls)
@@ -143,7 +143,7 @@ static uint64_t digest_of(const struct member_list *list)
 }
 
 /* Updates usher.json: the endpoints to query after a restart, the voters, and whether our member was one. */
-static bool keep_notes(const struct turn *turn)
+static bool update_state_file(const struct turn *turn)
 {
     struct usher *usher = turn->usher;
     struct usher_file *notes = &usher->notes;
@@ -162,7 +162,7 @@ static bool keep_notes(const struct turn *turn)
     return false;
 }
 
-static bool is_fresh_founder(const struct turn *turn)
+static bool is_unconfirmed_bootstrap(const struct turn *turn)
 {
     return founding_is_unconfirmed(turn->usher->notes.nonce, turn->usher->notes.was_voter);
 }
@@ -171,7 +171,7 @@ static bool is_fresh_founder(const struct turn *turn)
  * The set record has another cluster, so the member that bootstrapped last puts its etcd on hold. An established member
  * keeps running, and needs an operator at its next start (G4).
  */
-static void refuse_founding(const struct turn *turn)
+static void refuse_bootstrap(const struct turn *turn)
 {
     struct usher_error err = {0};
     char message[1024];
@@ -181,33 +181,33 @@ static void refuse_founding(const struct turn *turn)
     if (!apply_hold(turn->usher, PLAN_REFUSED, REASON_OTHER_CLUSTER_RECORDED, message, &err))
         log_error("cannot update the start plan to keep etcd stopped: %s", err.text);
     else
-        turn_change(turn, STANDING_START_OPEN);
+        iteration_change_state(turn, STANDING_START_OPEN);
 }
 
 /*
  * The set replaced our cluster with a snapshot while we could not read the set record. Our etcd must stop, even if it
  * has formed a quorum with other late members. Its data is archived at the next start.
  */
-static bool end_replaced(struct memory *memory, const struct turn *turn)
+static bool hold_if_replaced(struct memory *memory, const struct turn *turn)
 {
     struct usher *usher = turn->usher;
     struct usher_error err = {0};
 
     if (usher->record.state >= RECORD_EMPTY)
-        memory->given_up = set_record_replaced(&usher->record, turn->cluster) ? turn->cluster : (struct cluster_id){0};
-    if (!cluster_id_equals(memory->given_up, turn->cluster))
+        memory->replaced = set_record_replaced(&usher->record, turn->cluster) ? turn->cluster : (struct cluster_id){0};
+    if (!cluster_id_equals(memory->replaced, turn->cluster))
         return false;
     if (turn->plan == PLAN_START &&
         !apply_hold(usher, PLAN_REFUSED, REASON_ARCHIVE_REPLACED, reason_sentence(REASON_ARCHIVE_REPLACED), &err))
         log_error("cannot update the start plan to keep etcd stopped: %s", err.text);
-    turn_change(turn, STANDING_START_OPEN);
+    iteration_change_state(turn, STANDING_START_OPEN);
     if (turn->plan == PLAN_START ||
         turn->own.port_accepts != TRI_NO) /* once etcd is on hold, the join decision takes over */
-        turn_say(turn, "refuse", REASON_ARCHIVE_REPLACED, "");
+        iteration_report(turn, "refuse", REASON_ARCHIVE_REPLACED, "");
     return true;
 }
 
-static void say_other_cluster(const struct turn *turn)
+static void report_other_cluster(const struct turn *turn)
 {
     char recorded[ID_TEXT_BYTES], ours[ID_TEXT_BYTES], text[512];
 
@@ -216,7 +216,7 @@ static void say_other_cluster(const struct turn *turn)
     snprintf(
         text, sizeof text, "%s" TEXT_SEEN "the set record has cluster %s, this member has cluster %s" TEXT_NEXT "%s",
         reason_sentence(REASON_OTHER_CLUSTER_RECORDED), recorded, ours, reason_remedy(REASON_OTHER_CLUSTER_RECORDED));
-    turn_say(turn, "refuse", REASON_OTHER_CLUSTER_RECORDED, text);
+    iteration_report(turn, "refuse", REASON_OTHER_CLUSTER_RECORDED, text);
 }
 
 /* Call this right after the record was read. An older copy may lack a member of our own set that has joined since. */
@@ -224,13 +224,13 @@ static void note_other_sites(const struct turn *turn)
 {
     struct usher *usher = turn->usher;
     const struct stateful_set_facts set = stateful_set_named(usher->settings->join.slot_name);
-    const struct seat_book book = {
+    const struct seat_book owners = {
         .record = &usher->record, .set = &set, .peer_urls = &usher->settings->join.peer_urls};
 
     for (size_t i = 0; usher->record.state == RECORD_CLUSTER && i < usher->view.list.count; i++) {
         const struct member *member = &usher->view.list.members[i];
         usher->has_seen_other_site |=
-            !member->is_learner && !member_id_equals(member->id, turn->id) && !seat_is_ours(&book, member);
+            !member->is_learner && !member_id_equals(member->id, turn->id) && !seat_is_ours(&owners, member);
     }
 }
 
@@ -240,47 +240,47 @@ static void read_and_write_record(struct memory *memory, const struct turn *turn
     enum record_verdict verdict;
     struct usher_error err = {0};
 
-    turn_keep_record_at(turn, now_ms + RECORD_AGAIN_MS);
-    turn_rest_record_until(turn, now_ms + RECORD_AGAIN_MS);
+    iteration_update_record_at(turn, now_ms + RECORD_AGAIN_MS);
+    iteration_defer_record_read(turn, now_ms + RECORD_AGAIN_MS);
     observe_record(usher);
     verdict = record_judge(&usher->record, turn->cluster);
     if (!record_still_names_another(turn->standing.other_cluster_is_recorded, verdict))
-        turn_change(turn, STANDING_OTHER_GONE);
+        iteration_change_state(turn, STANDING_OTHER_GONE);
     if (verdict == RECORD_NAMES_ANOTHER) {
-        turn_change(turn, STANDING_OTHER_RECORDED);
-        say_other_cluster(turn);
-        if (founding_must_stop(verdict, is_fresh_founder(turn)))
-            refuse_founding(turn);
+        iteration_change_state(turn, STANDING_OTHER_RECORDED);
+        report_other_cluster(turn);
+        if (founding_must_stop(verdict, is_unconfirmed_bootstrap(turn)))
+            refuse_bootstrap(turn);
         return;
     }
     if (!apply_record_adopt(usher, turn->cluster, turn->id, &usher->view.list, deadline_never(), &err)) {
         log_warn("cannot write the set record, will retry: %s", err.text);
         return;
     }
-    turn_change(turn, STANDING_RECORDED);
+    iteration_change_state(turn, STANDING_RECORDED);
     note_other_sites(turn);
-    if (is_fresh_founder(turn))
+    if (is_unconfirmed_bootstrap(turn))
         memory->list_digest = 0; /* update usher.json too */
     /*
      * Update again when the member list changes, and every few minutes in any case: an emptied record would allow a
      * second bootstrap by a new pod, or after the next outage.
      */
-    turn_keep_record_at(turn, now_ms + RECORD_RECHECK_MS +
-                                  (int64_t)(usher->world->random(usher->world->self) % RECORD_RECHECK_MS) / 4);
+    iteration_update_record_at(turn, now_ms + RECORD_RECHECK_MS +
+                                         (int64_t)(usher->world->random(usher->world->self) % RECORD_RECHECK_MS) / 4);
 }
 
 /*
  * A leave request takes priority: it postpones the update of the record, and interrupts one in progress. The exception
  * is a restored cluster, which only its bootstrap member may record.
  */
-static void keep_record(struct memory *memory, const struct turn *turn)
+static void update_record(struct memory *memory, const struct turn *turn)
 {
     const struct world *world = turn->usher->world;
     int64_t now_ms = world->now_ms(world->self);
 
     if (turn->usher->record_store.read == NULL || now_ms < turn->record_again_at_ms ||
-        (turn->leaving_since_ms >= 0 &&
-         !(is_fresh_founder(turn) && !turn->standing.is_recorded && set_record_is_restoring(&turn->usher->record))))
+        (turn->leaving_since_ms >= 0 && !(is_unconfirmed_bootstrap(turn) && !turn->standing.is_recorded &&
+                                          set_record_is_restoring(&turn->usher->record))))
         return;
     if (world->api_gives_way != NULL)
         world->api_gives_way(world->self, true);
@@ -294,10 +294,10 @@ static void keep_archives(struct memory *memory, const struct turn *turn)
     struct usher_error err = {0};
 
     if (turn->membership != MEMBERSHIP_VOTER) /* it may have rejoined, and archived data, since the sidecar started */
-        memory->archives_are_thin = false;
-    if (memory->archives_are_thin || turn->membership != MEMBERSHIP_VOTER)
+        memory->archives_are_pruned = false;
+    if (memory->archives_are_pruned || turn->membership != MEMBERSHIP_VOTER)
         return;
-    memory->archives_are_thin = true;
+    memory->archives_are_pruned = true;
     if (!data_dir_thin_archives(turn->usher->settings->data_dir, turn->usher->settings->wal_dir,
                                 turn->usher->settings->keep_archives, &err))
         log_warn("cannot delete old archives: %s", err.text);
@@ -338,25 +338,25 @@ static void take_turn(void *own, const struct turn *turn)
         .removal_was_asked = turn->standing.removal_was_asked,
         .is_settled = turn->standing.was_removed || turn->standing.has_left,
     };
-    bool is_given_up;
+    bool is_replaced;
     uint64_t digest;
 
     if (seat_is_lost(&seat))
-        turn_to_removed(turn);
+        handle_removal(turn);
     settle_removal(memory, turn, is_fresh);
-    is_given_up = end_replaced(memory, turn);
-    if (!turn_is_listed(turn) || set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING ||
+    is_replaced = hold_if_replaced(memory, turn);
+    if (!iteration_is_listed(turn) || set_record_restore_phase(&usher->record) == RESTORE_PHASE_STOPPING ||
         set_record_has_superseded(&usher->record, usher->settings->join.slot_name, usher->notes.nonce, turn->cluster))
         return;
-    if (!turn->standing.start_is_settled && !is_given_up &&
-        !(turn->standing.other_cluster_is_recorded && is_fresh_founder(turn)))
+    if (!turn->standing.start_is_settled && !is_replaced &&
+        !(turn->standing.other_cluster_is_recorded && is_unconfirmed_bootstrap(turn)))
         settle_start(turn);
     digest = digest_of(&usher->view.list);
-    if (digest != memory->list_digest && keep_notes(turn)) {
+    if (digest != memory->list_digest && update_state_file(turn)) {
         memory->list_digest = digest;
-        turn_keep_record_at(turn, 0);
+        iteration_update_record_at(turn, 0);
     }
-    keep_record(memory, turn);
+    update_record(memory, turn);
     keep_archives(memory, turn);
     discard_restore(memory, turn);
 }

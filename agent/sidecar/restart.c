@@ -8,38 +8,38 @@
 #include "usher/sidecar/task.h"
 #include "usher/util/log.h"
 
-enum { MOVE_MS = 3000, LOOK_AGAIN_MS = 200, EVENTS_MAX = 3 };
+enum { TRANSFER_MS = 3000, POLL_AGAIN_MS = 200, EVENTS_MAX = 3 };
 
-static void begin(struct restart_care *care, int64_t asked_since_ms)
+static void begin(struct restart_hold *hold, int64_t asked_since_ms)
 {
-    if (care->is_holding && care->asked_since_ms == asked_since_ms)
+    if (hold->is_holding && hold->asked_since_ms == asked_since_ms)
         return;
-    *care = (struct restart_care){.is_holding = true, .asked_since_ms = asked_since_ms, .others.end_since_ms = -1};
+    *hold = (struct restart_hold){.is_holding = true, .asked_since_ms = asked_since_ms, .others.end_since_ms = -1};
 }
 
 /* Reports each new text once. The peer URLs are probed for the text alone, so it is refreshed only as often as the pods
  * are read. */
-static void say(struct leaving *leaving, const struct turn *turn, const struct restart_facts *facts,
-                const struct restart_decision *decision)
+static void report_hold(struct leaving *leaving, const struct turn *turn, const struct restart_facts *facts,
+                        const struct restart_decision *decision)
 {
     const struct world *world = turn->usher->world;
-    struct restart_care *care = &leaving->restart;
-    char words[sizeof care->said];
+    struct restart_hold *hold = &leaving->restart;
+    char text[sizeof hold->reported];
 
-    if (care->said_for == decision->reason && world->now_ms(world->self) < care->say_again_at_ms)
+    if (hold->reported_reason == decision->reason && world->now_ms(world->self) < hold->report_again_at_ms)
         return;
-    restart_describe(turn, care, facts, decision, words);
-    care->said_for = decision->reason;
-    care->say_again_at_ms = world->now_ms(world->self) + OTHER_PODS_AGAIN_MS;
-    if (strcmp(care->said, words) == 0)
+    restart_describe(turn, hold, facts, decision, text);
+    hold->reported_reason = decision->reason;
+    hold->report_again_at_ms = world->now_ms(world->self) + OTHER_PODS_AGAIN_MS;
+    if (strcmp(hold->reported, text) == 0)
         return;
-    memcpy(care->said, words, sizeof words);
-    turn_tell_asker(turn, care->said);
-    turn_note(turn, "hold", decision->reason, care->said);
-    log_line(LOG_LEVEL_WARN, reason_name(decision->reason), "hold: %s", care->said);
-    if (decision->reason == REASON_RESTART_QUORUM && care->events < EVENTS_MAX) {
-        care->events++;
-        usher_event(turn->usher, true, "RestartHeld", care->said);
+    memcpy(hold->reported, text, sizeof text);
+    iteration_send_progress(turn, hold->reported);
+    iteration_note(turn, "hold", decision->reason, hold->reported);
+    log_line(LOG_LEVEL_WARN, reason_name(decision->reason), "hold: %s", hold->reported);
+    if (decision->reason == REASON_RESTART_QUORUM && hold->events < EVENTS_MAX) {
+        hold->events++;
+        usher_event(turn->usher, true, "RestartHeld", hold->reported);
     }
 }
 
@@ -50,8 +50,8 @@ static void move_leader(struct leaving *leaving, const struct turn *turn, const 
     struct etcd_answer answer = {0};
 
     leaving->leader_moves_tried++;
-    turn_say(turn, "move-leader", decision->reason, "");
-    world->move_leader(world->self, usher->settings->local_endpoint, decision->target, deadline_in_ms(MOVE_MS),
+    iteration_report(turn, "move-leader", decision->reason, "");
+    world->move_leader(world->self, usher->settings->local_endpoint, decision->target, deadline_in_ms(TRANSFER_MS),
                        &answer);
     if (answer.outcome == CALL_OK)
         usher->counters.leader_moves++;
@@ -157,22 +157,23 @@ static struct restart_decision judge(struct leaving *leaving, const struct turn 
  * Each pod publishes its own termination before it asks about those of other sites. So of two pods that terminate at
  * once, at least one sees the other. Returns true if ours is published at the end of this iteration.
  */
-static bool shows_its_end(struct leaving *leaving, const struct turn *turn, const struct member_list *list)
+static bool publish_termination(struct leaving *leaving, const struct turn *turn, const struct member_list *list)
 {
-    if (leaving->end_is_shown || turn->usher->world->told_ends == NULL || !other_pods_include_other_sites(turn, list))
+    if (leaving->termination_is_published || turn->usher->world->told_ends == NULL ||
+        !other_pods_include_other_sites(turn, list))
         return false;
     leaving_read_proof(leaving, turn);
-    leaving->end_is_shown = leave_pod_is_deleted(&leaving->pod, turn->usher->settings->pod_uid) == TRI_YES;
-    return leaving->end_is_shown;
+    leaving->termination_is_published = leave_pod_is_deleted(&leaving->pod, turn->usher->settings->pod_uid) == TRI_YES;
+    return leaving->termination_is_published;
 }
 
-static void say_released(const struct turn *turn, const struct restart_care *care, bool is_deadline_over)
+static void report_released(const struct turn *turn, const struct restart_hold *hold, bool is_deadline_over)
 {
     static const char expired[] =
         "the grace period is ending, so etcd stops now; the cluster may have no quorum until more voters are back";
 
     if (is_deadline_over) {
-        log_line(LOG_LEVEL_WARN, reason_name(care->said_for), "%s", expired);
+        log_line(LOG_LEVEL_WARN, reason_name(hold->reported_reason), "%s", expired);
         usher_event(turn->usher, true, "RestartHoldExpired", expired);
     } else {
         log_info("this restart is no longer delayed");
@@ -185,15 +186,15 @@ static bool holds(struct leaving *leaving, const struct turn *turn, struct resta
     const struct world *world = turn->usher->world;
     struct restart_decision decision;
 
-    if (shows_its_end(leaving, turn, &leave->view->list))
+    if (publish_termination(leaving, turn, &leave->view->list))
         return true;
     begin(&leaving->restart, turn->leaving_since_ms);
     decision = judge(leaving, turn, restart, leave);
     switch (decision.action) {
     case RESTART_HOLD:
         if (decision.reason != REASON_UNKNOWN)
-            say(leaving, turn, restart, &decision);
-        world->wait(world->self, deadline_in_ms(LOOK_AGAIN_MS));
+            report_hold(leaving, turn, restart, &decision);
+        world->wait(world->self, deadline_in_ms(POLL_AGAIN_MS));
         return true;
     case RESTART_MOVE_LEADER:
         move_leader(leaving, turn, &decision);
@@ -201,8 +202,8 @@ static bool holds(struct leaving *leaving, const struct turn *turn, struct resta
     case RESTART_GO:
         break;
     }
-    if (leaving->restart.said[0] != '\0')
-        say_released(turn, &leaving->restart, leave->is_deadline_over);
+    if (leaving->restart.reported[0] != '\0')
+        report_released(turn, &leaving->restart, leave->is_deadline_over);
     leaving->restart.is_holding = false;
     return false;
 }

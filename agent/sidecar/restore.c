@@ -18,7 +18,7 @@ enum {
     READ_IN_OUTAGE_MS = 5000,
     SIGNAL_AGAIN_MS = 5000,
     PROMPT_AGAIN_MS = 5000,
-    STOPPING_TURN_MS = 100
+    STOPPING_ITERATION_MS = 100
 };
 
 struct memory {
@@ -51,7 +51,7 @@ static void refresh_record(struct memory *memory, const struct turn *turn, int64
         !(memory->is_prompted || is_in_outage || set_record_is_restoring(&turn->usher->record)))
         return;
     memory->is_prompted = false;
-    (void)turn_read_record(turn);
+    (void)iteration_read_record(turn);
     memory->read_at_ms = turn->usher->world->now_ms(turn->usher->world->self);
 }
 
@@ -63,8 +63,8 @@ static void hold_etcd(const struct turn *turn)
         log_error("cannot stop etcd for the restore: %s", err.text);
         return;
     }
-    turn_change(turn, STANDING_START_OPEN);
-    turn_say(turn, "stop", REASON_RESTORE_STOPPING, "");
+    iteration_change_state(turn, STANDING_START_OPEN);
+    iteration_report(turn, "stop", REASON_RESTORE_STOPPING, "");
 }
 
 /* Stops etcd only once the plan is on hold; otherwise it would restart. */
@@ -86,7 +86,7 @@ static void follow_request(struct memory *memory, const struct turn *turn, int64
         memory->prompt_at_ms = now_ms + PROMPT_AGAIN_MS;
     }
     if (turn->plan == PLAN_START || turn->usher->facts.etcd_lives_here == TRI_YES)
-        turn_again_in(turn, STOPPING_TURN_MS);
+        iteration_again_in(turn, STOPPING_ITERATION_MS);
 }
 
 /* The launcher has its own link to the file, which is deleted once the member serves. */

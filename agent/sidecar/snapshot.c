@@ -30,7 +30,7 @@ struct memory {
     bool another_takes;
     struct member_id stores_elsewhere[MEMBERS_MAX]; /* members whose sidecars have another destination; 0 = unused */
     bool is_due, is_late;
-    bool etcd_stops, etcd_stood_still; /* why we cancelled the snapshot */
+    bool etcd_stops, etcd_is_unresponsive; /* why we cancelled the snapshot */
     int64_t due_since_ms, again_at_ms, write_again_at_ms;
     unsigned failures; /* since the snapshot became due */
     int64_t failed_at_ms;
@@ -44,14 +44,14 @@ static bool is_at_our_destination(const struct turn *turn, const struct taken_sn
     return schedule_is_stored_in(snapshot, turn->usher->settings->snapshot_to);
 }
 
-static void learn(struct memory *memory, const struct turn *turn, const struct taken_snapshot *told)
+static void learn(struct memory *memory, const struct turn *turn, const struct taken_snapshot *reported)
 {
     int64_t every_ms = turn->usher->settings->snapshot_every_ms;
 
-    if (!schedule_is_news(told, &memory->last, turn->cluster, every_ms, (int64_t)time(NULL)) ||
-        !is_at_our_destination(turn, told))
+    if (!schedule_is_news(reported, &memory->last, turn->cluster, every_ms, (int64_t)time(NULL)) ||
+        !is_at_our_destination(turn, reported))
         return;
-    memory->last = *told;
+    memory->last = *reported;
     memory->is_unwritten = false;
 }
 
@@ -63,26 +63,26 @@ static void ask_others(struct memory *memory, const struct turn *turn)
 {
     const struct usher *usher = turn->usher;
     const struct world *world = usher->world;
-    struct told_snapshot told[MEMBERS_MAX];
+    struct told_snapshot reported[MEMBERS_MAX];
 
-    if (usher->record_store.read != NULL && turn_read_record(turn) && usher->record.state == RECORD_CLUSTER)
+    if (usher->record_store.read != NULL && iteration_read_record(turn) && usher->record.state == RECORD_CLUSTER)
         learn(memory, turn, &usher->record.snapshot);
     memory->another_takes = false;
-    world->told_snapshots(world->self, &usher->view.list, deadline_in_ms(ASK_MS), told);
+    world->told_snapshots(world->self, &usher->view.list, deadline_in_ms(ASK_MS), reported);
     memset(memory->stores_elsewhere, 0, sizeof memory->stores_elsewhere);
     for (size_t i = 0; i < usher->view.list.count; i++) {
         struct member_id id = usher->view.list.members[i].id;
 
         if (!schedule_is_of_our_set(&usher->record, turn->id, id))
             continue;
-        if (told[i].last.at_s > 0 && !is_at_our_destination(turn, &told[i].last)) {
+        if (reported[i].last.at_s > 0 && !is_at_our_destination(turn, &reported[i].last)) {
             memory->stores_elsewhere[i] = id;
             continue;
         }
         if (schedule_is_of_our_set(&usher->record, turn->id,
-                                   told[i].last.member)) /* older sidecars also relay those of other sets */
-            learn(memory, turn, &told[i].last);
-        memory->another_takes |= told[i].is_taking;
+                                   reported[i].last.member)) /* older sidecars also relay those of other sets */
+            learn(memory, turn, &reported[i].last);
+        memory->another_takes |= reported[i].is_taking;
     }
 }
 
@@ -94,7 +94,7 @@ static void write_record(struct memory *memory, const struct turn *turn, int64_t
     memory->write_again_at_ms = now_ms + WRITE_AGAIN_MS;
     if (world->api_gives_way != NULL)
         world->api_gives_way(world->self, true);
-    memory->is_unwritten = !turn_read_record(turn) || turn->usher->record.state != RECORD_CLUSTER ||
+    memory->is_unwritten = !iteration_read_record(turn) || turn->usher->record.state != RECORD_CLUSTER ||
                            !apply_record_snapshot(turn->usher, &memory->last, &err);
     if (world->api_gives_way != NULL)
         world->api_gives_way(world->self, false);
@@ -103,23 +103,23 @@ static void write_record(struct memory *memory, const struct turn *turn, int64_t
 }
 
 /* --- our own snapshot --- */
-static void note_failure(struct memory *memory, const struct turn *turn, int64_t now_ms, const char *words)
+static void note_failure(struct memory *memory, const struct turn *turn, int64_t now_ms, const char *cause)
 {
     char failure[FAILURE_BYTES], text[4 * FAILURE_BYTES];
-    bool is_news;
+    bool is_new;
 
-    snprintf(text, sizeof text, "%s: %.900s%s%s", reason_sentence(REASON_SCHEDULE_FAILED), words,
-             strstr(words, TEXT_NEXT) == NULL ? TEXT_NEXT : "",
-             strstr(words, TEXT_NEXT) == NULL ? reason_remedy(REASON_SCHEDULE_FAILED) : "");
+    snprintf(text, sizeof text, "%s: %.900s%s%s", reason_sentence(REASON_SCHEDULE_FAILED), cause,
+             strstr(cause, TEXT_NEXT) == NULL ? TEXT_NEXT : "",
+             strstr(cause, TEXT_NEXT) == NULL ? reason_remedy(REASON_SCHEDULE_FAILED) : "");
     text_parts_fit(text, failure, sizeof failure);
-    is_news = memory->failures == 0 || strcmp(failure, memory->failure) != 0;
+    is_new = memory->failures == 0 || strcmp(failure, memory->failure) != 0;
     memcpy(memory->failure, failure, sizeof failure);
     memory->failures++;
     memory->failed_count++;
     memory->failed_at_ms = now_ms;
     memory->again_at_ms = 0;
     log_line(LOG_LEVEL_WARN, reason_name(REASON_SCHEDULE_FAILED), "%s", failure);
-    if (is_news)
+    if (is_new)
         usher_event(turn->usher, true, "SnapshotFailed", failure);
 }
 
@@ -136,23 +136,23 @@ static void note_success(struct memory *memory, const struct turn *turn, int64_t
         write_record(memory, turn, now_ms);
 }
 
-#define STOOD_STILL                                                                                                    \
+#define UNRESPONSIVE_TEXT                                                                                              \
     "the local etcd stopped responding" TEXT_SEEN                                                                      \
     "no linearizable read succeeded for 10 s during the snapshot" TEXT_NEXT                                            \
     "nothing if etcd was being defragmented, which blocks until all reads finish. Otherwise check etcd's log"
 
 /* Cancels the snapshot if it blocks etcd: both a shutdown and a defragmentation wait for open reads. */
-static void let_go(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static void cancel_if_blocking(struct memory *memory, const struct turn *turn, int64_t now_ms)
 {
     const struct world *world = turn->usher->world;
 
     memory->etcd_stops |= turn->asked != LEAVE_NOT_ASKED;
-    memory->etcd_stood_still |= schedule_must_let_go(now_ms - turn->quorum_read_at_ms);
-    if (memory->etcd_stops || memory->etcd_stood_still)
+    memory->etcd_is_unresponsive |= schedule_must_let_go(now_ms - turn->quorum_read_at_ms);
+    if (memory->etcd_stops || memory->etcd_is_unresponsive)
         world->end_snapshot(world->self);
 }
 
-static void follow(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static void check_result(struct memory *memory, const struct turn *turn, int64_t now_ms)
 {
     const struct world *world = turn->usher->world;
     struct taken_snapshot taken = {0};
@@ -160,7 +160,7 @@ static void follow(struct memory *memory, const struct turn *turn, int64_t now_m
     enum snapshot_progress progress = world->ask_snapshot(world->self, &taken, &err);
 
     if (progress == SNAPSHOT_GOES_ON) {
-        let_go(memory, turn, now_ms);
+        cancel_if_blocking(memory, turn, now_ms);
         return;
     }
     memory->is_taking = false;
@@ -169,7 +169,7 @@ static void follow(struct memory *memory, const struct turn *turn, int64_t now_m
     else if (memory->etcd_stops)
         log_info("cancelled the snapshot because the local etcd is about to stop; another member will take it");
     else
-        note_failure(memory, turn, now_ms, memory->etcd_stood_still ? STOOD_STILL : err.text);
+        note_failure(memory, turn, now_ms, memory->etcd_is_unresponsive ? UNRESPONSIVE_TEXT : err.text);
 }
 
 static void begin(struct memory *memory, const struct turn *turn, int64_t now_ms)
@@ -181,7 +181,7 @@ static void begin(struct memory *memory, const struct turn *turn, int64_t now_ms
 
     log_line(LOG_LEVEL_INFO, reason_name(REASON_SCHEDULE_OURS), "%s, to %s", reason_sentence(REASON_SCHEDULE_OURS),
              settings->snapshot_to);
-    memory->etcd_stops = memory->etcd_stood_still = false;
+    memory->etcd_stops = memory->etcd_is_unresponsive = false;
     memory->is_taking = world->begin_snapshot(world->self, turn->id, deadline_in_ms(limit_ms), &err);
     if (!memory->is_taking)
         note_failure(memory, turn, now_ms, err.text);
@@ -190,8 +190,8 @@ static void begin(struct memory *memory, const struct turn *turn, int64_t now_ms
 /* --- which member takes the snapshot --- */
 static bool may_take(const struct turn *turn)
 {
-    return turn_is_listed(turn) && turn->membership == MEMBERSHIP_VOTER && turn->own.has_quorum && !turn->is_stopping &&
-           !turn->standing.other_cluster_is_recorded;
+    return iteration_is_listed(turn) && turn->membership == MEMBERSHIP_VOTER && turn->own.has_quorum &&
+           !turn->is_stopping && !turn->standing.other_cluster_is_recorded;
 }
 
 static struct schedule_decision decide(const struct memory *memory, const struct turn *turn, int64_t now_ms)
@@ -206,7 +206,7 @@ static struct schedule_decision decide(const struct memory *memory, const struct
                                    .failures = memory->failures,
                                    .since_failure_ms = now_ms - memory->failed_at_ms};
 
-    turn_look_at_all(turn);
+    iteration_poll_all(turn);
     cluster.leader = turn->own.leader;
     quorum_health_from_view(&usher->view, &cluster.health);
     for (size_t i = 0; i < MEMBERS_MAX; i++) { /* the list may have changed since the sidecars were queried */
@@ -243,7 +243,7 @@ static void take_turn(void *own, const struct turn *turn)
     if (usher->settings->snapshot_every_ms == 0 || usher->world->begin_snapshot == NULL)
         return;
     if (memory->is_taking)
-        follow(memory, turn, now_ms);
+        check_result(memory, turn, now_ms);
     if (usher->record.state == RECORD_CLUSTER)
         learn(memory, turn, &usher->record.snapshot);
     if (turn->asked != LEAVE_NOT_ASKED)

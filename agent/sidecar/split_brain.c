@@ -273,7 +273,7 @@ static void take_turn(void *own, const struct turn *turn)
     memory->ours = turn->cluster;
     if (now_ms - memory->seen_at_ms >= UNREACHABLE_KEPT_MS)
         clear_found(memory);
-    if (!turn_is_listed(turn) || turn->leaving_since_ms >= 0 || now_ms - turn->started_at_ms < FIRST_CHECK_MS)
+    if (!iteration_is_listed(turn) || turn->leaving_since_ms >= 0 || now_ms - turn->started_at_ms < FIRST_CHECK_MS)
         return;
     if (memory->step == STEP_INSPECT) {
         inspect_next(memory, turn, now_ms);
@@ -284,7 +284,7 @@ static void take_turn(void *own, const struct turn *turn)
         poll_members(memory, turn);
     }
     if (memory->step == STEP_INSPECT && memory->inspected < memory->candidate_count)
-        turn_again_in(turn, NEXT_STEP_MS);
+        iteration_again_in(turn, NEXT_STEP_MS);
 }
 
 static void report(const void *own, struct report *out)

@@ -16,10 +16,10 @@
 enum { AGAIN_MS = 5000, REACH_MS = 1500, ELECTED_BY_MS = 5000, TEXT_BYTES = 2048 };
 
 struct memory {
-    int64_t again_at_ms; /* when a stale entry is checked again */
-    enum reason said;    /* the last reason reported for an entry that is not yet corrected */
+    int64_t again_at_ms;  /* when a stale entry is checked again */
+    enum reason reported; /* the last reason reported for an entry that is not yet corrected */
     /* Our new URLs are unusable (a typo, for example). The former ones stay in the list, and we are not ready. */
-    bool leads_nowhere;
+    bool are_unusable;
     int64_t no_quorum_since_ms; /* 0 = there is a quorum, or etcd is down */
     bool has_moved;             /* no quorum, and the others still use our former peer URLs (usher.json) */
 };
@@ -30,7 +30,7 @@ static void add_urls(struct bounded_text *text, const char *before, const struct
         bounded_text_printf(text, "%s%s", i == 0 ? before : ", ", urls->url[i]);
 }
 
-static void say(const struct turn *turn, bool is_warning, enum reason reason, const struct url_list *former)
+static void report_urls(const struct turn *turn, bool is_warning, enum reason reason, const struct url_list *former)
 {
     struct bounded_text text;
 
@@ -80,7 +80,7 @@ static void update(const struct turn *turn, const char *through, const struct ur
         return;
     }
     usher->counters.url_updates++;
-    say(turn, false, REASON_URL_CORRECTED, former);
+    report_urls(turn, false, REASON_URL_CORRECTED, former);
 }
 
 static struct url_facts facts_of(const struct turn *turn)
@@ -99,8 +99,8 @@ static void correct_entry(struct memory *memory, const struct turn *turn, const 
     struct url_list former;
 
     if (!url_entry_is_stale(&facts)) {
-        memory->said = REASON_UNKNOWN;
-        memory->leads_nowhere = false;
+        memory->reported = REASON_UNKNOWN;
+        memory->are_unusable = false;
         return;
     }
     if (now_ms < memory->again_at_ms)
@@ -113,10 +113,10 @@ static void correct_entry(struct memory *memory, const struct turn *turn, const 
     decision = url_decide(&facts);
     if (decision.action == URL_UPDATE)
         update(turn, through, &former, decision.needs_other_spelling);
-    else if (decision.action == URL_WAIT && decision.reason != memory->said)
-        say(turn, true, decision.reason, &former);
-    memory->said = decision.reason;
-    memory->leads_nowhere = decision.reason == REASON_URL_UNREACHABLE || decision.reason == REASON_URL_TAKEN;
+    else if (decision.action == URL_WAIT && decision.reason != memory->reported)
+        report_urls(turn, true, decision.reason, &former);
+    memory->reported = decision.reason;
+    memory->are_unusable = decision.reason == REASON_URL_UNREACHABLE || decision.reason == REASON_URL_TAKEN;
 }
 
 /* Our etcd serves nothing while it waits for a snapshot that the leader sends to the former URL. */
@@ -167,7 +167,7 @@ static void remember_entry(const struct turn *turn)
  * The others cannot reach us, and we cannot reach those whose addresses have changed too. Waiting does not fix that,
  * and the member list cannot be changed without a quorum.
  */
-static void report_move(struct memory *memory, const struct turn *turn, int64_t now_ms)
+static void report_address_change(struct memory *memory, const struct turn *turn, int64_t now_ms)
 {
     const struct usher *usher = turn->usher;
 
@@ -188,7 +188,7 @@ static void report_move(struct memory *memory, const struct turn *turn, int64_t 
         return;
     }
     memory->has_moved = true;
-    say(turn, true, REASON_ADDRESS_MOVED, &usher->notes.registered);
+    report_urls(turn, true, REASON_ADDRESS_MOVED, &usher->notes.registered);
 }
 
 static void take_turn(void *own, const struct turn *turn)
@@ -196,7 +196,7 @@ static void take_turn(void *own, const struct turn *turn)
     struct memory *memory = own;
     int64_t now_ms = turn->usher->world->now_ms(turn->usher->world->self);
 
-    report_move(memory, turn, now_ms);
+    report_address_change(memory, turn, now_ms);
     if (!turn->own.answered || !turn->own.has_quorum) {
         correct_scheme_through_peer(memory, turn, now_ms);
         return;
@@ -209,7 +209,7 @@ static void report(const void *own, struct report *out)
 {
     const struct memory *memory = own;
 
-    out->urls_lead_nowhere = memory->leads_nowhere ? memory->said : REASON_UNKNOWN;
+    out->urls_lead_nowhere = memory->are_unusable ? memory->reported : REASON_UNKNOWN;
     out->has_moved = memory->has_moved;
 }
 

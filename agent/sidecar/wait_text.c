@@ -115,7 +115,7 @@ static void add_remedy(struct bounded_text *text, enum reason reason)
 }
 
 /* --- a restart --- */
-static void add_held_for(struct bounded_text *text, const struct turn *turn, const struct restart_care *care,
+static void add_held_for(struct bounded_text *text, const struct turn *turn, const struct restart_hold *hold,
                          const struct restart_facts *facts)
 {
     const struct member_list *list = &facts->leave->view->list;
@@ -126,7 +126,7 @@ static void add_held_for(struct bounded_text *text, const struct turn *turn, con
         is_down[i] = restart_waits_for(facts, i) && !facts->health.is_healthy[i] && !list->members[i].is_learner;
     probe_peer_urls(turn, list, is_down, reach);
     for (size_t i = 0; i < list->count; i++) {
-        const struct heard_pod *heard = other_pods_find(&care->others, list->members[i].id);
+        const struct known_pod *known = other_pods_find(&hold->others, list->members[i].id);
         if (restart_waits_for(facts, i))
             add_awaited(text, turn,
                         &(struct awaited){.member = &list->members[i],
@@ -134,14 +134,14 @@ static void add_held_for(struct bounded_text *text, const struct turn *turn, con
                                           .has_no_pod = facts->others[i].answer == API_NOT_FOUND,
                                           .pod_is_unread = facts->others[i].is_unread && !facts->others[i].is_ending,
                                           .reach = reach[i],
-                                          .pod = heard != NULL ? &heard->facts : NULL});
+                                          .pod = known != NULL ? &known->facts : NULL});
     }
     if (restart_awaits_replacement(facts))
         bounded_text_printf(text, "the third voter was removed, and a new pod has %d s to join in its place; ",
                             RESTART_REPLACEMENT_MS / 1000);
 }
 
-void restart_describe(const struct turn *turn, const struct restart_care *care, const struct restart_facts *facts,
+void restart_describe(const struct turn *turn, const struct restart_hold *hold, const struct restart_facts *facts,
                       const struct restart_decision *decision, char out[WAIT_TEXT_BYTES])
 {
     struct bounded_text text;
@@ -150,7 +150,7 @@ void restart_describe(const struct turn *turn, const struct restart_care *care, 
     bounded_text_add_c(&text, reason_sentence(decision->reason));
     if (decision->voters > 0) {
         bounded_text_add_c(&text, TEXT_SEEN);
-        add_held_for(&text, turn, care, facts);
+        add_held_for(&text, turn, hold, facts);
         add_tolerance(&text, &facts->leave->view->list, &facts->health);
         bounded_text_printf(&text, "; without this member %zu would remain, and %zu are needed", decision->left,
                             quorum_size(decision->voters));

@@ -41,9 +41,9 @@ USHER_MUST_CHECK bool http_server_new(const struct http_server_parts *parts, int
 /* Tells waiting /prestop callers that the sidecar is exiting, and frees the server. The membership does not change. */
 void http_server_free(struct http_server *server); /* accepts NULL */
 
-int http_server_fd(const struct http_server *server);    /* when readable, call http_server_run() */
-int http_server_wait_ms(struct http_server *server);     /* timeout until the next run; -1 = none */
-void http_server_run(struct http_server *server);        /* handles input and timeouts */
-void http_server_leave_news(struct http_server *server); /* resumes /prestop requests that have a result */
+int http_server_fd(const struct http_server *server);      /* when readable, call http_server_run() */
+int http_server_wait_ms(struct http_server *server);       /* timeout until the next run; -1 = none */
+void http_server_run(struct http_server *server);          /* handles input and timeouts */
+void http_server_notify_leave(struct http_server *server); /* resumes /prestop requests that have a result */
 
 #endif

@@ -31,9 +31,9 @@
 #include "usher/util/error.h"
 
 enum {
-    SNAPSHOT_TEXT_BYTES = 512,
-    SNAPSHOT_MESSAGE_BYTES = 2048,
-    SNAPSHOT_WARNINGS_MAX = 8,
+    PUBLISHED_TEXT_BYTES = 512,
+    PUBLISHED_MESSAGE_BYTES = 2048,
+    PUBLISHED_WARNINGS_MAX = 8,
     ROUND_EVERY_MS = 5000,
     ROUND_KEPT_MS = 15 * 1000,
 };
@@ -68,11 +68,11 @@ struct snapshot_learner {
 struct snapshot_schedule {
     int64_t every_ms; /* 0 = off */
     char to[PLACE_TEXT_BYTES];
-    struct taken_snapshot last;        /* the newest known successful snapshot, by any member */
-    bool is_taking, is_late;           /* this sidecar is taking one; the last is older than twice the interval */
-    uint64_t taken, failures;          /* by our own sidecar, since it started */
-    int64_t failed_at_ms;              /* time of its last failure */
-    char failure[SNAPSHOT_TEXT_BYTES]; /* the message, until a snapshot succeeds; "" = none */
+    struct taken_snapshot last;         /* the newest known successful snapshot, by any member */
+    bool is_taking, is_late;            /* this sidecar is taking one; the last is older than twice the interval */
+    uint64_t taken, failures;           /* by our own sidecar, since it started */
+    int64_t failed_at_ms;               /* time of its last failure */
+    char failure[PUBLISHED_TEXT_BYTES]; /* the message, until a snapshot succeeds; "" = none */
 };
 
 struct snapshot_member {
@@ -128,10 +128,10 @@ struct snapshot {
     enum plan_state plan;
     char last_action[64]; /* "start-joining", "promote", "stay" ... */
     enum reason last_reason;
-    char last_text[SNAPSHOT_MESSAGE_BYTES];
+    char last_text[PUBLISHED_MESSAGE_BYTES];
     enum reason waiting_for; /* REASON_UNKNOWN = not waiting */
     int64_t waiting_since_ms;
-    char waiting_text[SNAPSHOT_TEXT_BYTES];
+    char waiting_text[PUBLISHED_TEXT_BYTES];
 
     /* -- the cluster, from the last linearizable member list -- */
     int64_t list_read_at_ms; /* -1 = never */
@@ -147,7 +147,7 @@ struct snapshot {
         struct member_id id; /* 0 = none */
         bool is_started;
         int64_t since_ms; /* when we first saw it */
-        char text[SNAPSHOT_TEXT_BYTES];
+        char text[PUBLISHED_TEXT_BYTES];
     } other_learner;
 
     /* -- clients of our etcd: read on request, not by the loop (util/net_clients.h) -- */
@@ -156,7 +156,7 @@ struct snapshot {
     /* -- leaving -- */
     bool is_stopping; /* SIGTERM was received */
     bool is_leaving;  /* a leave request is being evaluated */
-    char leave_text[SNAPSHOT_TEXT_BYTES];
+    char leave_text[PUBLISHED_TEXT_BYTES];
     struct pod_end end; /* our pod's termination, for the members of other sets */
 
     struct snapshot_schedule schedule;
@@ -179,22 +179,22 @@ struct snapshot {
 
     int64_t certificate_until_s; /* earliest expiry, in Unix seconds; 0 = unknown */
     size_t warning_count;
-    char warnings[SNAPSHOT_WARNINGS_MAX][SNAPSHOT_TEXT_BYTES];
+    char warnings[PUBLISHED_WARNINGS_MAX][PUBLISHED_TEXT_BYTES];
 
     struct snapshot_counters counters;
 };
 
 /* Sets all timestamps to "never", and everything else to unknown. */
-void snapshot_init(struct snapshot *snapshot);
-/* Appends a warning. Long text is truncated, and warnings beyond SNAPSHOT_WARNINGS_MAX are dropped. */
-void snapshot_add_warning(struct snapshot *snapshot, const char *format, ...) USHER_PRINTF(2, 3);
+void snapshot_init(struct snapshot *published);
+/* Appends a warning. Long text is truncated, and warnings beyond PUBLISHED_WARNINGS_MAX are dropped. */
+void snapshot_add_warning(struct snapshot *published, const char *format, ...) USHER_PRINTF(2, 3);
 
 /* Counts voters, learners and healthy voters. A voter whose health is unknown does not count as healthy. */
-void snapshot_count_members(const struct snapshot *snapshot, size_t *out_voters, size_t *out_learners,
-                            size_t *out_healthy_voters);
+void published_status_count_members(const struct snapshot *published, size_t *out_voters, size_t *out_learners,
+                                    size_t *out_healthy_voters);
 
 const char *
-snapshot_membership_word(enum snapshot_membership membership); /* "voter", "learner", "not-listed", "unknown" */
+published_membership_name(enum snapshot_membership membership); /* "voter", "learner", "not-listed", "unknown" */
 
 /* Holds the latest status, for one writer and any number of readers. The lock is held only for a copy. */
 struct snapshot_board;
@@ -202,17 +202,17 @@ struct snapshot_board;
 USHER_MUST_CHECK bool snapshot_board_new(struct snapshot_board **out_board, struct usher_error *err);
 void snapshot_board_free(struct snapshot_board *board); /* accepts NULL */
 /* Publishes a copy of the status. Sets its published_at_ms to now, and also health.loop_turned_at_ms if that is -1. */
-void snapshot_board_publish(struct snapshot_board *board, const struct snapshot *snapshot);
+void snapshot_board_publish(struct snapshot_board *board, const struct snapshot *published);
 /* Returns the version of the latest status, without locking; 0 = none yet. */
-uint64_t snapshot_board_version(const struct snapshot_board *board);
+uint64_t status_board_version(const struct snapshot_board *board);
 /* Copies the latest status, or an initialized empty one before the first publication, and returns its version. */
-uint64_t snapshot_board_read(struct snapshot_board *board, struct snapshot *out_snapshot);
+uint64_t snapshot_board_read(struct snapshot_board *board, struct snapshot *out_published);
 
 /*
  * Asks the loop to read the set record in its next iteration. Any client may ask, because only the record determines
  * what is done.
  */
-void snapshot_board_prompt(struct snapshot_board *board);
+void status_board_prompt(struct snapshot_board *board);
 /* True if that was asked since the last call. */
 bool snapshot_board_take_prompt(struct snapshot_board *board);
 

@@ -50,7 +50,7 @@ struct turn {
 
     /* -- the start plan in --plan-dir -- */
     enum plan_state plan;
-    bool plan_founds; /* the plan says `new`, and the launcher runs it only once */
+    bool plan_bootstraps; /* the plan says `new`, and the launcher runs it only once */
 
     bool is_prompted; /* Since the last iteration, another agent or a command has asked us to read the set record. */
 
@@ -74,6 +74,6 @@ struct turn {
  * Returns true if a linearizable member list of our cluster contains our member, and our etcd responds. State outside
  * of etcd may then be updated from that list.
  */
-bool turn_is_listed(const struct turn *turn);
+bool iteration_is_listed(const struct turn *turn);
 
 #endif

@@ -19,21 +19,21 @@ struct leave_door {
 };
 
 /* The last decision of any kind, for /status. */
-struct decision_told {
+struct reported_decision {
     enum reason reason;
     char action[64];
     char text[2048];
 };
 
 /* State that is kept between polls (agent/sidecar/poll.c). */
-struct look_memory {
-    bool version_was_told, address_was_told;
-    unsigned turns_in_the_past; /* consecutive iterations in which the responding members were behind our data */
-    bool is_patient;            /* this poll waits for all members */
-    bool own_is_enough;         /* the next poll queries only the local etcd */
-    bool is_disowned;           /* the etcd at --local-endpoint is another member */
-    enum reason access_seen;    /* why access was denied in the last iteration; UNKNOWN = it was not */
-    int64_t seeds_again_at_ms;  /* when an unreadable set record is next read for its client URLs */
+struct poll_state {
+    bool version_was_logged, address_was_logged;
+    unsigned older_cluster_polls; /* consecutive iterations in which the responding members were behind our data */
+    bool is_patient;              /* this poll waits for all members */
+    bool local_is_enough;         /* the next poll queries only the local etcd */
+    bool is_other_member;         /* the etcd at --local-endpoint is another member */
+    enum reason access_seen;      /* why access was denied in the last iteration; UNKNOWN = it was not */
+    int64_t seeds_again_at_ms;    /* when an unreadable set record is next read for its client URLs */
 };
 
 enum { DUTIES_MAX = 32 };
@@ -42,10 +42,10 @@ struct sidecar {
     struct usher usher;
     struct turn turn;
     struct report report; /* filled by the tasks after each iteration */
-    struct decision_told last;
+    struct reported_decision last;
     int64_t again_in_ms; /* delay until the next iteration; 0 = no task has requested one */
     size_t alone;        /* the task that runs again without a new poll */
-    int64_t alone_at_ms; /* when it does; 0 = no such task */
+    int64_t rerun_at_ms; /* when it does; 0 = no such task */
     bool was_serving;    /* our member was a voter with a quorum in the last iteration */
 
     struct leave_door door;
@@ -56,11 +56,11 @@ struct sidecar {
     bool (*take_prompt)(void *self);
     void *take_poke_self; /* argument of both callbacks */
 
-    struct look_memory look;
+    struct poll_state look;
     void *memory[DUTIES_MAX]; /* per-task state, indexed like the table in loop.c */
     bool looks_wide[DUTIES_MAX];
-    size_t at_duty;   /* index of the running task */
-    size_t next_duty; /* where the next iteration resumes the time-boxed tasks */
+    size_t task_index; /* index of the running task */
+    size_t next_task;  /* where the next iteration resumes the time-boxed tasks */
 };
 
 /*
