@@ -14,10 +14,10 @@
 struct parts {
     struct settings settings;
     struct real_world real;
-    struct order order;
+    struct order admin;
 };
 
-static void say(void *self, const char *line)
+static void print_line(void *self, const char *line)
 {
     (void)self;
     puts(line);
@@ -25,16 +25,16 @@ static void say(void *self, const char *line)
 }
 
 /* SIGINT is blocked, so Ctrl-C is only visible through world->is_stopping(). */
-static bool ask(void *self, const char *question)
+static bool confirm(void *self, const char *question)
 {
-    enum { LOOK_UP_MS = 200 };
+    enum { INTERRUPT_POLL_MS = 200 };
     const struct world *world = self;
     struct pollfd keyboard = {.fd = STDIN_FILENO, .events = POLLIN};
     char answer[16] = "";
 
     fputs(question, stdout);
     fflush(stdout);
-    while (poll(&keyboard, 1, LOOK_UP_MS) == 0)
+    while (poll(&keyboard, 1, INTERRUPT_POLL_MS) == 0)
         if (world->is_stopping(world->self))
             return false;
     return fgets(answer, sizeof answer, stdin) != NULL && strcmp(answer, "yes\n") == 0;
@@ -49,12 +49,12 @@ static enum usher_exit run(struct parts *parts, const struct order_kind *kind, s
     if (!wake_new(&wake, err))
         return result;
     if (real_world_init(&parts->real, &parts->settings, wake, err)) {
-        order_init(&parts->order, &parts->settings, &parts->real.world,
+        order_init(&parts->admin, &parts->settings, &parts->real.world,
                    parts->real.store.read != NULL ? &parts->real.store : NULL);
-        parts->order.say = say;
-        parts->order.say_self = &parts->real.world;
-        parts->order.ask = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) ? ask : NULL;
-        result = kind != NULL ? order_run(&parts->order, kind, err) : move_next(&parts->order, err);
+        parts->admin.say = print_line;
+        parts->admin.say_self = &parts->real.world;
+        parts->admin.ask = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) ? confirm : NULL;
+        result = kind != NULL ? order_run(&parts->admin, kind, err) : move_next(&parts->admin, err);
         real_world_done(&parts->real);
     }
     wake_free(wake);

@@ -7,11 +7,11 @@
 #include "usher/etcd/auth_state.h"
 #include "usher/util/text_parts.h"
 
-enum { ASK_MS = 10 * 1000 };
+enum { REQUEST_MS = 10 * 1000 };
 
 static enum usher_exit check(struct etcd_client *client, const char *address, struct usher_error *err)
 {
-    enum tri is_enabled = etcd_auth_is_enabled(client, address, deadline_in_ms(ASK_MS));
+    enum tri is_enabled = etcd_auth_is_enabled(client, address, deadline_in_ms(REQUEST_MS));
 
     if (is_enabled == TRI_YES) {
         printf("%s refuses clients without credentials\n", address);

@@ -14,8 +14,8 @@
 #include "usher/etcd/agent_port.h"
 #include "usher/etcd/etcd_wire.h"
 
-enum { ROUND_MS = 1500, SIDECAR_BODY_BYTES = 256 * 1024 };
-enum question { ASK_METRICS = 0, ASK_STATUS, ASK_SIDECAR };
+enum { POLL_TIMEOUT_MS = 1500, SIDECAR_BODY_BYTES = 256 * 1024 };
+enum request_kind { ASK_METRICS = 0, ASK_STATUS, ASK_SIDECAR };
 
 struct rounds {
     const struct settings *settings;
@@ -31,34 +31,34 @@ struct rounds {
     struct etcd_links links[MEMBERS_MAX];
 };
 
-static void *tag_of(size_t index, enum question question)
+static void *tag_of(size_t index, enum request_kind request_kind)
 {
-    return (void *)(uintptr_t)(index + MEMBERS_MAX * question);
+    return (void *)(uintptr_t)(index + MEMBERS_MAX * request_kind);
 }
 
-static void ask_etcd(struct rounds *rounds, struct http_batch *batch, size_t index, enum question question)
+static void request_etcd(struct rounds *poller, struct http_batch *batch, size_t index, enum request_kind request_kind)
 {
-    const struct snapshot_member *row = &rounds->seen.members[index];
-    bool is_own = member_id_equals(row->id, rounds->seen.member), wants_metrics = question == ASK_METRICS;
-    const char *address = is_own ? rounds->settings->local_endpoint : row->client_url;
+    const struct snapshot_member *row = &poller->seen.members[index];
+    bool is_own = member_id_equals(row->id, poller->seen.member), wants_metrics = request_kind == ASK_METRICS;
+    const char *address = is_own ? poller->settings->local_endpoint : row->client_url;
     char url[HTTP_URL_BYTES];
     struct http_request request;
 
     if (address[0] == '\0')
         return;
-    request = etcd_client_request(&rounds->client, address, wants_metrics ? "/metrics" : "/v3/maintenance/status",
+    request = etcd_client_request(&poller->client, address, wants_metrics ? "/metrics" : "/v3/maintenance/status",
                                   wants_metrics ? NULL : "{}", url);
     request.max_body_bytes = METRICS_BYTES;
     request.is_enough = wants_metrics ? etcd_wire_has_own_metrics : NULL;
-    request.tag = tag_of(index, question);
+    request.tag = tag_of(index, request_kind);
     http_batch_add(batch, &request);
 }
 
-static void take_status(struct rounds *rounds, size_t index, const struct etcd_status *status, bool sees_leader)
+static void take_status(struct rounds *poller, size_t index, const struct etcd_status *status, bool sees_leader)
 {
-    struct snapshot_member *row = &rounds->seen.members[index];
+    struct snapshot_member *row = &poller->seen.members[index];
 
-    rounds->answered[index] = true;
+    poller->answered[index] = true;
     row->is_healthy = sees_leader ? TRI_YES : TRI_NO;
     row->has_no_quorum = !sees_leader;
     row->heard_at_ms = monotonic_ms();
@@ -69,7 +69,7 @@ static void take_status(struct rounds *rounds, size_t index, const struct etcd_s
     row->raft_applied_index = status->raft_applied_index;
 }
 
-static void take_silence(struct snapshot_member *row, const struct http_reply *reply)
+static void take_no_response(struct snapshot_member *row, const struct http_reply *reply)
 {
     if (reply->distrust != HTTP_DISTRUST_UNKNOWN || reply->was_cut_short || reply->nothing_learnt)
         return;
@@ -79,37 +79,37 @@ static void take_silence(struct snapshot_member *row, const struct http_reply *r
 }
 
 /* A gRPC-only port serves no metrics. Its status has the same information, except for peer connections. */
-static void take_call(struct rounds *rounds, size_t index, const struct http_reply *reply)
+static void take_grpc_status(struct rounds *poller, size_t index, const struct http_reply *reply)
 {
     struct etcd_status status;
 
     if (reply->outcome != HTTP_ANSWERED)
-        take_silence(&rounds->seen.members[index], reply);
+        take_no_response(&poller->seen.members[index], reply);
     else if (reply->status == 200 && etcd_wire_read_status(reply->body, reply->body_bytes, &status, NULL) &&
-             member_id_equals(status.member, rounds->seen.members[index].id))
-        take_status(rounds, index, &status, member_id_is_known(status.leader));
+             member_id_equals(status.member, poller->seen.members[index].id))
+        take_status(poller, index, &status, member_id_is_known(status.leader));
 }
 
 /* A client URL may lead to another member or to a load balancer, so only a response with this member's ID counts. */
-static void take_etcd(struct rounds *rounds, struct http_batch *batch, size_t index, const struct http_reply *reply)
+static void take_etcd(struct rounds *poller, struct http_batch *batch, size_t index, const struct http_reply *reply)
 {
-    struct snapshot_member *row = &rounds->seen.members[index];
+    struct snapshot_member *row = &poller->seen.members[index];
     struct etcd_status status;
     bool sees_leader = false;
 
     if (reply->speaks_http2 || reply->was_hung_up) {
-        ask_etcd(rounds, batch, index, ASK_STATUS);
+        request_etcd(poller, batch, index, ASK_STATUS);
         return;
     }
     if (reply->outcome != HTTP_ANSWERED) {
-        take_silence(row, reply);
+        take_no_response(row, reply);
         return;
     }
     if (!etcd_wire_read_own_metrics(reply->body, reply->body_bytes, &status, &sees_leader) ||
         !member_id_equals(status.member, row->id))
         return;
-    rounds->has_links[index] = etcd_wire_read_links(reply->body, reply->body_bytes, &rounds->links[index]);
-    take_status(rounds, index, &status, sees_leader);
+    poller->has_links[index] = etcd_wire_read_links(reply->body, reply->body_bytes, &poller->links[index]);
+    take_status(poller, index, &status, sees_leader);
 }
 
 static bool is_id(const json_t *status, const char *key, uint64_t id)
@@ -149,15 +149,15 @@ static void take_learner(const json_t *learner, struct snapshot_learner *out)
     out->is_stalled = json_is_true(json_object_get(learner, "is_stalled"));
 }
 
-static void take_sidecar(struct rounds *rounds, size_t index, const struct http_reply *reply)
+static void take_sidecar(struct rounds *poller, size_t index, const struct http_reply *reply)
 {
-    struct snapshot_member *row = &rounds->seen.members[index];
+    struct snapshot_member *row = &poller->seen.members[index];
     json_t *status;
 
     if (reply->outcome != HTTP_ANSWERED || reply->status != 200)
         return;
     status = json_loadb(reply->body, reply->body_bytes, 0, NULL);
-    if (is_id(status, "member_id", row->id.value) && is_id(status, "cluster_id", rounds->seen.cluster.value)) {
+    if (is_id(status, "member_id", row->id.value) && is_id(status, "cluster_id", poller->seen.cluster.value)) {
         double connections = number_of(json_object_get(status, "clients"), "connections");
         row->has_connections = connections >= 0;
         row->connections = row->has_connections ? (uint64_t)connections : 0;
@@ -171,12 +171,12 @@ static void on_reply(void *self, struct http_batch *batch, void *tag, const stru
 {
     size_t index = (uintptr_t)tag % MEMBERS_MAX;
 
-    switch ((enum question)((uintptr_t)tag / MEMBERS_MAX)) {
+    switch ((enum request_kind)((uintptr_t)tag / MEMBERS_MAX)) {
     case ASK_METRICS:
         take_etcd(self, batch, index, reply);
         break;
     case ASK_STATUS:
-        take_call(self, index, reply);
+        take_grpc_status(self, index, reply);
         break;
     case ASK_SIDECAR:
         take_sidecar(self, index, reply);
@@ -184,132 +184,132 @@ static void on_reply(void *self, struct http_batch *batch, void *tag, const stru
     }
 }
 
-static void ask(struct rounds *rounds, struct http_batch *batch, size_t index)
+static void request_member(struct rounds *poller, struct http_batch *batch, size_t index)
 {
-    struct snapshot_member *row = &rounds->seen.members[index];
-    bool is_own = member_id_equals(row->id, rounds->seen.member);
+    struct snapshot_member *row = &poller->seen.members[index];
+    bool is_own = member_id_equals(row->id, poller->seen.member);
     char url[HTTP_URL_BYTES];
 
     row->has_lag = row->has_connections = row->snapshot_failed = false;
     row->learner = (struct snapshot_learner){0};
     memset(row->reaches, 0, sizeof row->reaches);
-    rounds->answered[index] = rounds->has_links[index] = false;
-    ask_etcd(rounds, batch, index, ASK_METRICS);
+    poller->answered[index] = poller->has_links[index] = false;
+    request_etcd(poller, batch, index, ASK_METRICS);
     /* A joining member has no client URL yet, but its peer URL leads to the same pod. */
     if (!is_own &&
-        etcd_agent_url(row->client_url[0] != '\0' ? row->client_url : row->peer_url, rounds->seen.listen_port, url))
+        etcd_agent_url(row->client_url[0] != '\0' ? row->client_url : row->peer_url, poller->seen.listen_port, url))
         http_batch_add(batch, &(struct http_request){
                                   .url = url, .max_body_bytes = SIDECAR_BODY_BYTES, .tag = tag_of(index, ASK_SIDECAR)});
 }
 
 /* etcd can leak the peer metric, which then shows an exited member as connected forever
  * (core/sidecar/peer_connectivity.h). So "connected" only counts if that member responded too. */
-static enum tri reaches(const struct rounds *rounds, size_t from, size_t to)
+static enum tri reaches(const struct rounds *poller, size_t from, size_t to)
 {
-    const struct etcd_links *links = &rounds->links[from];
+    const struct etcd_links *links = &poller->links[from];
 
-    if (from == to || !rounds->has_links[from] || !rounds->seen.members[to].is_started)
+    if (from == to || !poller->has_links[from] || !poller->seen.members[to].is_started)
         return TRI_UNKNOWN;
     for (size_t i = 0; i < links->count; i++)
-        if (member_id_equals(links->of[i].id, rounds->seen.members[to].id) && links->of[i].is_up)
-            return rounds->answered[to] ? TRI_YES : TRI_UNKNOWN;
+        if (member_id_equals(links->of[i].id, poller->seen.members[to].id) && links->of[i].is_up)
+            return poller->answered[to] ? TRI_YES : TRI_UNKNOWN;
     return TRI_NO;
 }
 
 /* Raft indexes are comparable only because all members were polled at the same time. */
-static void compare(struct rounds *rounds)
+static void compare(struct rounds *poller)
 {
-    struct snapshot *seen = &rounds->seen;
+    struct snapshot *seen = &poller->seen;
     uint64_t newest = 0;
 
     for (size_t i = 0; i < seen->member_count; i++)
-        if (rounds->answered[i] && seen->members[i].raft_index > newest)
+        if (poller->answered[i] && seen->members[i].raft_index > newest)
             newest = seen->members[i].raft_index;
     for (size_t i = 0; i < seen->member_count; i++) {
         struct snapshot_member *row = &seen->members[i];
-        row->has_lag = rounds->answered[i];
+        row->has_lag = poller->answered[i];
         row->lag = row->has_lag && newest > row->raft_applied_index ? newest - row->raft_applied_index : 0;
         for (size_t k = 0; k < seen->member_count; k++)
-            row->reaches[k] = reaches(rounds, i, k);
+            row->reaches[k] = reaches(poller, i, k);
     }
 }
 
-static void make_round(struct rounds *rounds)
+static void poll_members(struct rounds *poller)
 {
     struct usher_error err = {0};
     struct http_batch *batch;
 
-    (void)snapshot_board_read(rounds->board, &rounds->seen);
-    if (!etcd_client_init(&rounds->client, rounds->settings, rounds->stop_fd, &err))
+    (void)snapshot_board_read(poller->board, &poller->seen);
+    if (!etcd_client_init(&poller->client, poller->settings, poller->stop_fd, &err))
         return;
-    if (http_batch_begin(rounds->client.http, deadline_in_ms(ROUND_MS), on_reply, rounds, &batch, &err)) {
-        for (size_t i = 0; i < rounds->seen.member_count; i++)
-            ask(rounds, batch, i);
+    if (http_batch_begin(poller->client.http, deadline_in_ms(POLL_TIMEOUT_MS), on_reply, poller, &batch, &err)) {
+        for (size_t i = 0; i < poller->seen.member_count; i++)
+            request_member(poller, batch, i);
         if (http_batch_run(batch, true)) {
-            compare(rounds);
-            rounds->seen.asked_at_ms = monotonic_ms();
-            snapshot_board_take_round(rounds->board, &rounds->seen);
+            compare(poller);
+            poller->seen.asked_at_ms = monotonic_ms();
+            snapshot_board_take_round(poller->board, &poller->seen);
         }
     }
-    etcd_client_done(&rounds->client); /* frees the memory, since there may be no further poll */
+    etcd_client_done(&poller->client); /* frees the memory, since there may be no further poll */
 }
 
 static void *run(void *self)
 {
-    struct rounds *rounds = self;
+    struct rounds *poller = self;
 
     for (;;) {
-        struct pollfd polls[] = {{.fd = rounds->stop_fd, .events = POLLIN},
-                                 {.fd = snapshot_board_look_fd(rounds->board), .events = POLLIN}};
-        uint64_t looks;
+        struct pollfd polls[] = {{.fd = poller->stop_fd, .events = POLLIN},
+                                 {.fd = snapshot_board_look_fd(poller->board), .events = POLLIN}};
+        uint64_t requests;
         int ready = poll(polls, 2, -1);
         if (polls[0].revents != 0)
             return NULL;
-        if (ready > 0 && read(polls[1].fd, &looks, sizeof looks) == (ssize_t)sizeof looks)
-            make_round(rounds);
+        if (ready > 0 && read(polls[1].fd, &requests, sizeof requests) == (ssize_t)sizeof requests)
+            poll_members(poller);
     }
 }
 
-static bool start_thread(struct rounds *rounds, struct usher_error *err)
+static bool start_thread(struct rounds *poller, struct usher_error *err)
 {
     sigset_t all, before;
     int number;
 
     sigfillset(&all); /* the main loop handles signals, so the thread inherits a full mask */
     (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    number = pthread_create(&rounds->thread, NULL, run, rounds);
+    number = pthread_create(&poller->thread, NULL, run, poller);
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     return number == 0 || usher_error_errno(err, number, "cannot start the thread that polls the members");
 }
 
-bool rounds_start(const struct settings *settings, struct snapshot_board *board, struct rounds **out_rounds,
+bool rounds_start(const struct settings *settings, struct snapshot_board *board, struct rounds **out_poller,
                   struct usher_error *err)
 {
-    struct rounds *rounds = calloc(1, sizeof *rounds);
+    struct rounds *poller = calloc(1, sizeof *poller);
 
-    if (rounds == NULL)
+    if (poller == NULL)
         return usher_error_set(err, "out of memory");
-    rounds->settings = settings;
-    rounds->board = board;
-    rounds->stop_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-    if (rounds->stop_fd < 0 ? usher_error_errno(err, errno, "cannot create an eventfd") : start_thread(rounds, err)) {
-        *out_rounds = rounds;
+    poller->settings = settings;
+    poller->board = board;
+    poller->stop_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+    if (poller->stop_fd < 0 ? usher_error_errno(err, errno, "cannot create an eventfd") : start_thread(poller, err)) {
+        *out_poller = poller;
         return true;
     }
-    if (rounds->stop_fd >= 0)
-        close(rounds->stop_fd);
-    free(rounds);
+    if (poller->stop_fd >= 0)
+        close(poller->stop_fd);
+    free(poller);
     return false;
 }
 
-void rounds_stop(struct rounds *rounds)
+void rounds_stop(struct rounds *poller)
 {
     const uint64_t one = 1;
 
-    if (rounds == NULL)
+    if (poller == NULL)
         return;
-    if (write(rounds->stop_fd, &one, sizeof one) == (ssize_t)sizeof one) /* cannot be full: it is written once */
-        (void)pthread_join(rounds->thread, NULL);
-    close(rounds->stop_fd);
-    free(rounds);
+    if (write(poller->stop_fd, &one, sizeof one) == (ssize_t)sizeof one) /* cannot be full: it is written once */
+        (void)pthread_join(poller->thread, NULL);
+    close(poller->stop_fd);
+    free(poller);
 }

@@ -13,7 +13,7 @@ struct rounds;
 /* Starts the thread. `settings` and `board` are borrowed and must outlive it. Call it after all initialization that
  * must be single-threaded, and before the first poll. */
 USHER_MUST_CHECK bool rounds_start(const struct settings *settings, struct snapshot_board *board,
-                                   struct rounds **out_rounds, struct usher_error *err);
+                                   struct rounds **out_poller, struct usher_error *err);
 void rounds_stop(struct rounds *rounds); /* accepts NULL */
 
 #endif

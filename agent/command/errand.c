@@ -7,17 +7,17 @@
 
 enum usher_exit command_errand(int argc, char *argv[])
 {
-    sigset_t ends;
+    sigset_t signals;
     int number;
 
     (void)argv;
     if (argc > 1)
         return help_usage_error("errand");
-    sigemptyset(&ends);
-    sigaddset(&ends, SIGTERM);
-    sigaddset(&ends, SIGINT);
-    sigaddset(&ends, SIGHUP);
-    sigprocmask(SIG_BLOCK, &ends, NULL);
-    sigwait(&ends, &number);
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGTERM);
+    sigaddset(&signals, SIGINT);
+    sigaddset(&signals, SIGHUP);
+    sigprocmask(SIG_BLOCK, &signals, NULL);
+    sigwait(&signals, &number);
     return USHER_EXIT_DONE;
 }

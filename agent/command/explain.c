@@ -12,7 +12,7 @@
 #include "usher/util/text_file.h"
 #include "usher/util/text_parts.h"
 
-enum { SNAPSHOT_FILE_BYTES = 4 * 1024 * 1024 };
+enum { FACTS_FILE_BYTES = 4 * 1024 * 1024 };
 
 static enum usher_exit print_reasons(void)
 {
@@ -65,16 +65,16 @@ static void print_decision(const struct join_facts *facts)
 }
 
 /* "-" is standard input, so that a pod's facts.json can be piped in. */
-static enum text_file_state read_snapshot(const char *path, struct bounded_text *text, struct usher_error *err)
+static enum text_file_state read_facts(const char *path, struct bounded_text *text, struct usher_error *err)
 {
     char buffer[4096];
     size_t count;
 
     if (strcmp(path, "-") != 0)
-        return text_file_read(path, SNAPSHOT_FILE_BYTES, text, err);
+        return text_file_read(path, FACTS_FILE_BYTES, text, err);
     while ((count = fread(buffer, 1, sizeof buffer, stdin)) > 0)
         if (!bounded_text_add(text, buffer, count)) {
-            usher_error_set(err, "the input is longer than %d bytes", SNAPSHOT_FILE_BYTES);
+            usher_error_set(err, "the input is longer than %d bytes", FACTS_FILE_BYTES);
             return TEXT_FILE_UNREADABLE;
         }
     return TEXT_FILE_READ;
@@ -88,11 +88,11 @@ static enum usher_exit explain_file(const char *path)
     struct usher_error err = {0};
     struct bounded_text text;
 
-    bounded_text_init(&text, SNAPSHOT_FILE_BYTES);
+    bounded_text_init(&text, FACTS_FILE_BYTES);
     if (storage == NULL || facts == NULL) {
         usher_error_set(&err, "out of memory");
     } else {
-        switch (read_snapshot(path, &text, &err)) {
+        switch (read_facts(path, &text, &err)) {
         case TEXT_FILE_READ:
             if (facts_json_read(bounded_text_c(&text), text.length_bytes, storage, facts, &err)) {
                 print_decision(facts);

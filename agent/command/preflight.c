@@ -15,7 +15,7 @@ struct parts {
 };
 
 /* Progress goes to standard error, so that standard output has only the report. */
-static void say(void *self, const char *line)
+static void print_progress(void *self, const char *line)
 {
     (void)self;
     fprintf(stderr, "%s\n", line);
@@ -46,7 +46,7 @@ static enum usher_exit run(struct parts *parts, struct usher_error *err)
     if (real_world_init(&parts->real, &parts->settings, wake, err)) {
         preflight_init(&parts->preflight, &parts->settings, &parts->real.world,
                        parts->real.store.read != NULL ? &parts->real.store : NULL);
-        parts->preflight.order.say = say;
+        parts->preflight.order.say = print_progress;
         result = preflight_run(&parts->preflight, err);
         if ((result == USHER_EXIT_DONE || result == USHER_EXIT_REFUSED) && !print(parts, err))
             result = USHER_EXIT_FAILED;

@@ -6,7 +6,7 @@
 
 #include "publish.h"
 
-enum { HEARD_KEPT_MS = 90 * 1000 }; /* the dead-member task polls at least every 30 s */
+enum { RESPONSE_KEPT_MS = 90 * 1000 }; /* the dead-member task polls at least every 30 s */
 
 static const struct snapshot_member *find(const struct snapshot_member *members, size_t count, struct member_id id)
 {
@@ -58,7 +58,7 @@ static enum tri health_of(const struct endpoint_view *endpoint)
     return TRI_UNKNOWN;
 }
 
-static const struct endpoint_view *asked_at(const struct cluster_view *view, const char *url)
+static const struct endpoint_view *endpoint_at(const struct cluster_view *view, const char *url)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
         if (url[0] != '\0' && url_equals(view->endpoints[i].address, url))
@@ -80,7 +80,7 @@ static void take_answer(const struct sidecar *sidecar, struct snapshot_member *r
         row->raft_index = endpoint->raft_index;
         row->raft_applied_index = endpoint->raft_applied_index;
     } else {
-        endpoint = is_own && view->endpoint_count > 0 ? &view->endpoints[0] : asked_at(view, row->client_url);
+        endpoint = is_own && view->endpoint_count > 0 ? &view->endpoints[0] : endpoint_at(view, row->client_url);
         if (endpoint != NULL && member_id_is_known(endpoint->member) && !member_id_equals(endpoint->member, row->id))
             endpoint = NULL; /* another member responded, for example through a load balancer */
     }
@@ -88,7 +88,7 @@ static void take_answer(const struct sidecar *sidecar, struct snapshot_member *r
         row->is_healthy = health_of(endpoint);
         row->has_no_quorum = endpoint->state == ENDPOINT_NO_QUORUM && member_id_is_known(endpoint->member);
         row->heard_at_ms = now_ms;
-    } else if (row->heard_at_ms < 0 || now_ms - row->heard_at_ms > HEARD_KEPT_MS) {
+    } else if (row->heard_at_ms < 0 || now_ms - row->heard_at_ms > RESPONSE_KEPT_MS) {
         row->is_healthy = TRI_UNKNOWN;
     }
 }

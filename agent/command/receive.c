@@ -12,7 +12,7 @@
 #include "usher/core/join/trial_protocol.h"
 #include "usher/store/result_json.h"
 
-enum { SILENCE_MS = 10 * 60 * 1000 }; /* the sender may be a slow pipeline, or wait for a passphrase */
+enum { IDLE_TIMEOUT_MS = 10 * 60 * 1000 }; /* the sender may be a slow pipeline, or wait for a passphrase */
 
 struct arguments {
     const char *path; /* NULL = the default */
@@ -51,23 +51,23 @@ static const char *find_data_dir(void)
 /* Installed kubectl plugins match the line "file:/...". */
 static enum usher_exit receive(const struct arguments *arguments)
 {
-    const struct store_limits limits = {.deadline = deadline_never(), .silence_ms = SILENCE_MS};
+    const struct store_limits limits = {.deadline = deadline_never(), .silence_ms = IDLE_TIMEOUT_MS};
     struct usher_error err = {.exit = USHER_EXIT_FAILED};
-    char usual[PATH_BYTES + 32], place[PATH_MAX + 8];
-    const char *path = arguments->path != NULL ? arguments->path : usual, *data_dir = find_data_dir();
+    char default_path[PATH_BYTES + 32], location[PATH_MAX + 8];
+    const char *path = arguments->path != NULL ? arguments->path : default_path, *data_dir = find_data_dir();
     struct store_result result;
     bool is_done;
 
-    snprintf(usual, sizeof usual, "%.1000s/" RESTORE_SENT, data_dir);
-    snprintf(place, sizeof place, "file:%s", path);
+    snprintf(default_path, sizeof default_path, "%.1000s/" RESTORE_SENT, data_dir);
+    snprintf(location, sizeof location, "file:%s", path);
     is_done = store_receive(STDIN_FILENO, "standard input", &limits, path, arguments->path == NULL ? data_dir : NULL,
                             &result, &err);
     if (arguments->wants_json && !is_done)
-        store_print_failure(stdout, place, result.reason, err.text);
+        store_print_failure(stdout, location, result.reason, err.text);
     else if (arguments->wants_json)
-        is_done = store_print_result(stdout, place, &result, NULL, &err);
+        is_done = store_print_result(stdout, location, &result, NULL, &err);
     else if (is_done)
-        puts(place);
+        puts(location);
     return command_end("receive", is_done ? USHER_EXIT_DONE : err.exit, &err);
 }
 

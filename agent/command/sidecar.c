@@ -16,7 +16,7 @@
 #include "usher/sidecar/sidecar.h"
 #include "usher/world/real_world.h"
 
-enum { LEAVE_SLACK_MS = 3000, HOUR_MS = 3600 * 1000, TIDY_EVERY_MS = 60 * 1000 };
+enum { LEAVE_SLACK_MS = 3000, HOUR_MS = 3600 * 1000, TRIM_EVERY_MS = 60 * 1000 };
 
 struct parts {
     struct settings settings;
@@ -28,7 +28,7 @@ struct parts {
     struct snapshot_board *board;
     struct serve *serve;
     struct rounds *rounds;
-    int64_t tidied_at_ms;
+    int64_t trimmed_at_ms;
 };
 
 static bool is_asked(void *self, enum leave_asked *out_how)
@@ -37,7 +37,7 @@ static bool is_asked(void *self, enum leave_asked *out_how)
     return leave_request_pending(parts->leave, out_how);
 }
 
-static void say(void *self, const char *text)
+static void report_progress(void *self, const char *text)
 {
     struct parts *parts = self;
     leave_request_say(parts->leave, text);
@@ -51,11 +51,11 @@ static void done(void *self, enum usher_exit exit, enum reason reason, const cha
 
 /* Certificates, snapshots and large responses fragment the heap. glibc keeps the free gaps, so memory use would grow
  * slowly over a pod's lifetime. */
-static void tidy_memory(struct parts *parts)
+static void trim_heap(struct parts *parts)
 {
-    if (monotonic_ms() - parts->tidied_at_ms < TIDY_EVERY_MS)
+    if (monotonic_ms() - parts->trimmed_at_ms < TRIM_EVERY_MS)
         return;
-    parts->tidied_at_ms = monotonic_ms();
+    parts->trimmed_at_ms = monotonic_ms();
 #ifdef __GLIBC__
     (void)malloc_trim(0);
 #endif
@@ -73,7 +73,7 @@ static void publish(void *self, const struct sidecar *sidecar)
             parts->real.client.http, is_own ? parts->settings.local_endpoint : snapshot->members[i].client_url);
     }
     snapshot_board_publish(parts->board, &parts->snapshot);
-    tidy_memory(parts);
+    trim_heap(parts);
 }
 
 static void on_status(void *self, const char *address, const struct etcd_status *status_or_null)
@@ -97,7 +97,7 @@ static bool take_prompt(void *self)
 static bool start(struct parts *parts, struct usher_error *err)
 {
     const struct settings *settings = &parts->settings;
-    struct leave_door door = {parts, is_asked, say, done};
+    struct leave_door leave_callbacks = {parts, is_asked, report_progress, done};
     struct serve_parts serve = {
         .listen = settings->listen,
         .plan_dir = settings->plan_dir,
@@ -126,7 +126,7 @@ static bool start(struct parts *parts, struct usher_error *err)
         !(plan_discard(settings, err) && data_dir_discard_restore(settings->data_dir, settings->wal_dir, err)))
         return false;
     if (!sidecar_init(&parts->sidecar, settings, &parts->real.world,
-                      parts->real.store.read != NULL ? &parts->real.store : NULL, &door, err))
+                      parts->real.store.read != NULL ? &parts->real.store : NULL, &leave_callbacks, err))
         return false;
     parts->sidecar.publish = publish;
     parts->sidecar.take_poke = take_poke;

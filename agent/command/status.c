@@ -15,14 +15,8 @@
 #include "usher/serve/control.h"
 #include "usher/serve/status_table.h"
 
-enum {
-    STATUS_LIMIT_MS = 5000,
-    ROUND_WAIT_MS = 1800,
-    ASK_AGAIN_MS = 30,
-    WATCH_EVERY_MS = 1000,
-    TABLE_BYTES = 256 * 1024
-};
-enum { LATELY_MS = ROUND_EVERY_MS + ROUND_WAIT_MS };
+enum { STATUS_LIMIT_MS = 5000, POLL_WAIT_MS = 1800, RETRY_MS = 30, WATCH_EVERY_MS = 1000, TABLE_BYTES = 256 * 1024 };
+enum { RECENT_MS = ROUND_EVERY_MS + POLL_WAIT_MS };
 
 struct screen {
     struct terminal terminal;
@@ -61,28 +55,28 @@ static bool make_table(const char *text, const struct screen *screen, struct bou
 }
 
 /* Returns true if the sidecar has polled all members recently. */
-static bool knows_others(const char *text)
+static bool has_recent_poll(const char *text)
 {
     json_t *status = json_loads(text, 0, NULL);
     const json_t *age = json_object_get(json_object_get(status, "age_seconds"), "members_asked");
-    bool knows = json_is_number(age) && json_number_value(age) * 1000 <= (double)LATELY_MS;
+    bool is_recent = json_is_number(age) && json_number_value(age) * 1000 <= (double)RECENT_MS;
 
     json_decref(status);
-    return knows;
+    return is_recent;
 }
 
 /* The sidecar polls the other members only on demand, so the first request waits for that poll. */
 static bool ask_sidecar(const char *plan_dir, struct control_verdict *out_verdict, struct bounded_text *out,
                         struct usher_error *err)
 {
-    const struct timespec pause = {.tv_nsec = ASK_AGAIN_MS * 1000000L};
-    struct deadline until = deadline_in_ms(ROUND_WAIT_MS);
+    const struct timespec pause = {.tv_nsec = RETRY_MS * 1000000L};
+    struct deadline until = deadline_in_ms(POLL_WAIT_MS);
 
     for (;;) {
         bounded_text_reset(out);
         if (!control_ask(plan_dir, CONTROL_STATUS, deadline_in_ms(STATUS_LIMIT_MS), NULL, NULL, out_verdict, out, err))
             return false;
-        if (out_verdict->exit != USHER_EXIT_DONE || knows_others(bounded_text_c(out)) || deadline_is_over(until))
+        if (out_verdict->exit != USHER_EXIT_DONE || has_recent_poll(bounded_text_c(out)) || deadline_is_over(until))
             return true;
         (void)nanosleep(&pause, NULL);
     }
@@ -133,7 +127,7 @@ static void paint(const char *text, const struct screen *screen, bool is_first)
 
 /* Waits for one interval, and returns true if a signal arrived. The signals are blocked, so they cannot interrupt a
  * redraw. */
-static bool is_told_to_end(const sigset_t *signals)
+static bool wait_for_signal(const sigset_t *signals)
 {
     const struct timespec pause = {.tv_sec = WATCH_EVERY_MS / 1000};
     return sigtimedwait(signals, NULL, &pause) > 0;
@@ -173,7 +167,7 @@ static enum usher_exit watch(const struct settings *settings, struct usher_error
             (void)bounded_text_add_c(&before, bounded_text_c(&now));
         }
         is_first = false;
-    } while (fflush(stdout) == 0 && !is_told_to_end(&signals)); /* the reader may have exited */
+    } while (fflush(stdout) == 0 && !wait_for_signal(&signals)); /* the reader may have exited */
     if (paints && !is_first)
         fputs("\n", stdout);
     bounded_text_done(&now);

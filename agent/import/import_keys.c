@@ -73,14 +73,16 @@ static char *rename_key(const struct settings *settings, const struct import_nam
     return text;
 }
 
-static int compare_with_note(const void *name, const void *note)
+static int compare_with_record(const void *name, const void *record)
 {
-    return import_name_compare(name, &((const struct import_note *)note)->name);
+    return import_name_compare(name, &((const struct import_record *)record)->name);
 }
 
-static const struct import_note *find_note(const struct import_notes *notes, const struct import_name *name)
+static const struct import_record *find_record(const struct import_records *records, const struct import_name *name)
 {
-    return notes->count > 0 ? bsearch(name, notes->notes, notes->count, sizeof *notes->notes, compare_with_note) : NULL;
+    return records->count > 0
+               ? bsearch(name, records->records, records->count, sizeof *records->records, compare_with_record)
+               : NULL;
 }
 
 bool import_add_key(struct import *import, const struct import_pair *pair, const struct import_node *node_or_null,
@@ -92,16 +94,16 @@ bool import_add_key(struct import *import, const struct import_pair *pair, const
         .value_bytes = pair->value_bytes,
         .ttl_s = node_or_null != NULL ? node_or_null->ttl_s : 0,
         .digest = import_digest(node_or_null != NULL ? node_or_null->end : 0, pair->value, pair->value_bytes)};
-    const struct import_note *note;
+    const struct import_record *record;
     struct import_key *grown;
 
-    key.name.text = rename_key(import->order->settings, &pair->name, &tree->names, &key.name.bytes);
+    key.name.text = rename_key(import->admin->settings, &pair->name, &tree->names, &key.name.bytes);
     grown = key.name.text == NULL ? NULL : import_grow(tree->keys, tree->count, &tree->capacity, sizeof *tree->keys);
     if (grown == NULL)
         return usher_error_set(err, "out of memory");
     tree->keys = grown;
-    note = tree->omits_noted ? find_note(&import->notes, &key.name) : NULL;
-    if (note == NULL || note->digest != key.digest) {
+    record = tree->omits_unchanged ? find_record(&import->records, &key.name) : NULL;
+    if (record == NULL || record->digest != key.digest) {
         key.value_offset = tree->values.bytes;
         if (!import_spool_add(&tree->values, pair->value, pair->value_bytes, err))
             return false;

@@ -12,12 +12,12 @@
 
 /* The v3 prefix of the progress records, which exist until the import completes. The key itself is the claim key, and
  * holds the import's flags. PREFIX/KEY records that KEY was copied, and its digest at that time. */
-#define IMPORT_PLACE "etcd-usher/import-v2"
+#define IMPORT_STATE_KEY "etcd-usher/import-v2"
 /* COMPLETED/DIGEST remains after an import has completed. DIGEST identifies its flags, and the value is the last v2
  * index that it covers. It sorts after the progress records, because older releases reject unknown keys among those. */
 #define IMPORT_COMPLETED "etcd-usher/imported-v2"
 enum { IMPORT_COMPLETED_KEY_BYTES = sizeof IMPORT_COMPLETED "/0123456789abcdef" };
-enum { IMPORT_HOW_BYTES = 4 * PATH_BYTES };
+enum { IMPORT_FLAGS_BYTES = 4 * PATH_BYTES };
 
 /* The name of a key in v3. */
 struct import_name {
@@ -32,7 +32,7 @@ struct import_pair {
     size_t value_bytes;
 };
 
-/* The budget in import_memory.c depends on the sizes of this struct, of struct import_note, and of struct step. */
+/* The budget in import_memory.c depends on the sizes of this struct, of struct import_record, and of struct step. */
 struct import_key {
     struct import_name name;
     uint64_t value_offset; /* in the tree's `values`; UINT64_MAX = omitted */
@@ -51,31 +51,31 @@ struct import_tree {
     struct import_arena names;
     struct import_spool values;
     struct import_usage usage;
-    bool omits_noted; /* the progress records are current, so values that match their record are not stored */
+    bool omits_unchanged; /* the progress records are current, so values that match their record are not stored */
 };
 
-struct import_note {
+struct import_record {
     struct import_name name;
     uint64_t digest, revision;
     bool is_adopted; /* v3 already had this value, so the import did not write it */
 };
 #define IMPORT_ADOPTED " adopted" /* follows the digest in the record of such a key */
 
-struct import_notes {
-    uint64_t begun; /* revision of the claim key; 0 = no import is in progress */
-    char how[IMPORT_HOW_BYTES];
+struct import_records {
+    uint64_t claim_revision; /* revision of the claim key; 0 = no import is in progress */
+    char flags[IMPORT_FLAGS_BYTES];
     size_t count, capacity;
-    struct import_note *notes; /* sorted by name */
+    struct import_record *records; /* sorted by name */
     struct import_arena names;
     struct import_usage usage;
 };
 
 struct import {
-    struct order *order;
+    struct order *admin;
     char address[URL_BYTES]; /* of the member that gets all requests */
     uint64_t memory_limit_bytes;
     struct import_tree tree;
-    struct import_notes notes;
+    struct import_records records;
     /* The revision at which this process wrote the claim key; 0 = not yet. A later process rewrites that key, and all
      * further transactions of this one then fail, because what it read may be older than what the other has written. */
     uint64_t claim;
@@ -96,8 +96,8 @@ bool import_refuse(enum reason reason, const struct import_name *names, size_t c
 /* Reads the current v2 index with a quorum read, after which this member has applied all changes up to it. Fails with
  * exit REFUSED if the member does not serve the v2 API. */
 USHER_MUST_CHECK bool import_read_index(const struct import *import, uint64_t *out_index, struct usher_error *err);
-/* Reads all v2 keys into import->tree. For `omits_noted`, see struct import_tree. */
-USHER_MUST_CHECK bool import_read_tree(struct import *import, bool omits_noted, struct usher_error *err);
+/* Reads all v2 keys into import->tree. For `omits_unchanged`, see struct import_tree. */
+USHER_MUST_CHECK bool import_read_tree(struct import *import, bool omits_unchanged, struct usher_error *err);
 void import_tree_done(struct import_tree *tree);
 
 /* The properties of a v2 node that apply to the keys derived from it. */
@@ -144,8 +144,8 @@ void import_batch_init(struct import_batch *batch);
 void import_batch_done(struct import_batch *batch);
 void import_batch_reset(struct import_batch *batch);
 bool import_batch_is_full(const struct import_batch *batch, size_t more_bytes);
-/* Adds a comparison of the key's mod_revision. With `is_note`, it applies to the key's progress record. */
-void import_if_revision(struct import_batch *batch, bool is_note, const struct import_name *name, uint64_t revision);
+/* Adds a comparison of the key's mod_revision. With `is_record`, it applies to the key's progress record. */
+void import_if_revision(struct import_batch *batch, bool is_record, const struct import_name *name, uint64_t revision);
 void import_get(struct import_batch *batch, const struct import_name *name);
 void import_put(struct import_batch *batch, const struct import_pair *pair, int64_t lease);
 /* These two read the key's value from the tree's temporary file. */
@@ -153,48 +153,48 @@ USHER_MUST_CHECK bool import_put_key(struct import_batch *batch, const struct im
                                      const struct import_key *key, int64_t lease, struct usher_error *err);
 USHER_MUST_CHECK bool import_if_value(struct import_batch *batch, const struct import_tree *tree,
                                       const struct import_key *key, struct usher_error *err);
-void import_put_note(struct import_batch *batch, const struct import_name *name, const char *text);
-void import_delete(struct import_batch *batch, bool is_note, const struct import_name *name);
+void import_put_record(struct import_batch *batch, const struct import_name *name, const char *text);
+void import_delete(struct import_batch *batch, bool is_record, const struct import_name *name);
 /* Sends the transaction. *out_is_done is true if all comparisons held and the operations were applied. The caller
  * releases the reply with json_decref(). */
-USHER_MUST_CHECK bool import_run(const struct import *import, struct import_batch *batch, bool *out_is_done,
-                                 json_t **out_reply_or_null, struct usher_error *err);
-USHER_MUST_CHECK bool import_ask(const struct import *import, const char *path, const char *body, json_t **out_reply,
-                                 struct usher_error *err);
+USHER_MUST_CHECK bool import_commit(const struct import *import, struct import_batch *batch, bool *out_is_done,
+                                    json_t **out_reply_or_null, struct usher_error *err);
+USHER_MUST_CHECK bool import_request(const struct import *import, const char *path, const char *body,
+                                     json_t **out_reply, struct usher_error *err);
 /* Grants a lease that lasts at least `ttl_s` seconds. */
 USHER_MUST_CHECK bool import_grant(const struct import *import, int64_t ttl_s, int64_t *out_lease,
                                    struct usher_error *err);
 
-USHER_MUST_CHECK bool import_read_notes(struct import *import, struct usher_error *err);
-void import_completed_key(const char *how, char out[IMPORT_COMPLETED_KEY_BYTES]);
+USHER_MUST_CHECK bool import_read_records(struct import *import, struct usher_error *err);
+void import_completed_key(const char *flags, char out[IMPORT_COMPLETED_KEY_BYTES]);
 /* Sets `completed_index`. */
-USHER_MUST_CHECK bool import_read_completed(struct import *import, const char *how, struct usher_error *err);
+USHER_MUST_CHECK bool import_read_completed(struct import *import, const char *flags, struct usher_error *err);
 /* Adds one operation that deletes the claim key and all progress records, which ends the import. */
-void import_delete_notes(struct import_batch *batch);
-void import_notes_done(struct import_notes *notes);
+void import_delete_records(struct import_batch *batch);
+void import_records_done(struct import_records *records);
 
 /* --- Passes --- */
 struct import_counts {
     size_t wanted; /* keys in the v2 API */
     size_t written, adopted, deleted;
     int64_t took_ms;
-    size_t kept;         /* deleted in v2, but kept in v3 */
-    size_t theirs_kept;  /* likewise, because v3 clients wrote them */
-    size_t same, theirs; /* from import_verify(): identical; changed or deleted by v3 clients since the copy */
-    bool is_disturbed;   /* a concurrent write interfered, so work remains */
-    bool is_taken_over;  /* another run has the claim, or has ended the import */
+    size_t kept;                /* deleted in v2, but kept in v3 */
+    size_t kept_for_v3;         /* likewise, because v3 clients wrote them */
+    size_t same, changed_in_v3; /* from import_verify(): identical; changed or deleted by v3 clients since the copy */
+    bool has_conflict;          /* a concurrent write interfered, so work remains */
+    bool is_taken_over;         /* another run has the claim, or has ended the import */
 };
 
 /* Updates v3 to match the current v2 keys; with --dry-run it only counts. All keys are checked before anything is
- * written. `how` holds the flags that determine the v3 keys. */
-USHER_MUST_CHECK bool import_pass(struct import *import, const char *how, struct import_counts *out_counts,
+ * written. `flags` holds the flags that determine the v3 keys. */
+USHER_MUST_CHECK bool import_pass(struct import *import, const char *flags, struct import_counts *out_counts,
                                   struct usher_error *err);
 /* Compares every key of the last pass. */
 USHER_MUST_CHECK bool import_verify(struct import *import, struct import_counts *out_counts, struct usher_error *err);
 /* Replaces all progress records with the completion record. *out_is_done is false if another run has the claim. */
-USHER_MUST_CHECK bool import_end(const struct import *import, const char *how, bool *out_is_done,
+USHER_MUST_CHECK bool import_end(const struct import *import, const char *flags, bool *out_is_done,
                                  struct usher_error *err);
 /* False: another run has the claim, or has ended the import. */
-bool import_is_ours(const struct import *import);
+bool import_holds_claim(const struct import *import);
 
 #endif

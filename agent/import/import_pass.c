@@ -10,8 +10,8 @@
 
 /* A key that differs from its progress record. */
 struct step {
-    const struct import_key *key;   /* NULL = deleted in v2 */
-    const struct import_note *note; /* NULL = none */
+    const struct import_key *key;       /* NULL = deleted in v2 */
+    const struct import_record *record; /* NULL = none */
     const struct import_name *name;
     uint64_t revision; /* in v3; 0 = absent */
     enum tri is_same;
@@ -24,7 +24,7 @@ struct steps {
 };
 
 /* --- Finding the differences --- */
-static bool add_step(struct steps *steps, const struct import_key *key, const struct import_note *note,
+static bool add_step(struct steps *steps, const struct import_key *key, const struct import_record *record,
                      struct usher_error *err)
 {
     struct step *grown = import_grow(steps->of, steps->count, &steps->capacity, sizeof *steps->of);
@@ -32,7 +32,8 @@ static bool add_step(struct steps *steps, const struct import_key *key, const st
     if (grown == NULL)
         return usher_error_set(err, "out of memory");
     steps->of = grown;
-    steps->of[steps->count++] = (struct step){.key = key, .note = note, .name = key != NULL ? &key->name : &note->name};
+    steps->of[steps->count++] =
+        (struct step){.key = key, .record = record, .name = key != NULL ? &key->name : &record->name};
     return true;
 }
 
@@ -40,18 +41,18 @@ static bool add_step(struct steps *steps, const struct import_key *key, const st
 static bool find_steps(const struct import *import, bool wants_all, struct steps *steps, struct usher_error *err)
 {
     const struct import_tree *tree = &import->tree;
-    const struct import_notes *notes = &import->notes;
+    const struct import_records *records = &import->records;
     size_t i = 0, k = 0;
 
-    while (i < tree->count || k < notes->count) {
+    while (i < tree->count || k < records->count) {
         const struct import_key *key = i < tree->count ? &tree->keys[i] : NULL;
-        const struct import_note *note = k < notes->count ? &notes->notes[k] : NULL;
-        int order = key == NULL ? 1 : note == NULL ? -1 : import_name_compare(&key->name, &note->name);
+        const struct import_record *record = k < records->count ? &records->records[k] : NULL;
+        int order = key == NULL ? 1 : record == NULL ? -1 : import_name_compare(&key->name, &record->name);
         i += order <= 0 ? 1 : 0;
         k += order >= 0 ? 1 : 0;
-        if (!wants_all && order == 0 && key->digest == note->digest)
+        if (!wants_all && order == 0 && key->digest == record->digest)
             continue;
-        if (!add_step(steps, order <= 0 ? key : NULL, order >= 0 ? note : NULL, err))
+        if (!add_step(steps, order <= 0 ? key : NULL, order >= 0 ? record : NULL, err))
             return false;
     }
     return true;
@@ -85,7 +86,7 @@ static bool read_revisions(const struct import *import, struct steps *steps, str
         json_t *reply = NULL;
         for (import_batch_reset(&batch); i < steps->count && !import_batch_is_full(&batch, 0); i++)
             import_get(&batch, steps->of[i].name);
-        is_read = import_run(import, &batch, &is_done, &reply, err) &&
+        is_read = import_commit(import, &batch, &is_done, &reply, err) &&
                   take_revisions(reply, &steps->of[first], i - first, err);
         json_decref(reply);
     }
@@ -99,7 +100,7 @@ static bool compare_one(const struct import *import, struct import_batch *batch,
     bool is_same = false;
 
     import_batch_reset(batch);
-    if (!import_if_value(batch, &import->tree, step->key, err) || !import_run(import, batch, &is_same, NULL, err))
+    if (!import_if_value(batch, &import->tree, step->key, err) || !import_commit(import, batch, &is_same, NULL, err))
         return false;
     step->is_same = is_same ? TRI_YES : TRI_NO;
     return true;
@@ -124,7 +125,7 @@ static bool compare_values(const struct import *import, struct steps *steps, boo
                 break;
             is_read = import_if_value(&batch, &import->tree, steps->of[i].key, err);
         }
-        is_read = is_read && (batch.count == 0 || import_run(import, &batch, &are_same, NULL, err));
+        is_read = is_read && (batch.count == 0 || import_commit(import, &batch, &are_same, NULL, err));
         for (size_t k = first; k < i && is_read; k++) {
             if (!wants(&steps->of[k]))
                 continue;
@@ -143,11 +144,11 @@ static enum import_action decide(const struct step *step)
 {
     struct import_facts facts = {
         .is_wanted = step->key != NULL,
-        .has_note = step->note != NULL,
-        .is_noted = step->key != NULL && step->note != NULL && step->key->digest == step->note->digest,
+        .has_note = step->record != NULL,
+        .is_noted = step->key != NULL && step->record != NULL && step->key->digest == step->record->digest,
         .is_there = step->revision > 0,
-        .is_changed = step->note != NULL && step->revision > step->note->revision,
-        .is_adopted = step->note != NULL && step->note->is_adopted,
+        .is_changed = step->record != NULL && step->revision > step->record->revision,
+        .is_adopted = step->record != NULL && step->record->is_adopted,
         .is_same = step->is_same,
     };
 
@@ -156,7 +157,7 @@ static enum import_action decide(const struct step *step)
 
 static bool is_undecided(const struct step *step) { return decide(step) == IMPORT_UNKNOWN; }
 
-static bool refuse_others(const struct steps *steps, struct usher_error *err)
+static bool refuse_conflicts(const struct steps *steps, struct usher_error *err)
 {
     struct import_name names[IMPORT_NAMES_SHOWN] = {{0}};
     size_t count = 0;
@@ -174,7 +175,7 @@ static bool refuse_others(const struct steps *steps, struct usher_error *err)
  * largest value fits. */
 static bool try_largest(const struct import *import, const struct steps *steps, struct usher_error *err)
 {
-    const struct import_name place = {IMPORT_PLACE, strlen(IMPORT_PLACE)};
+    const struct import_name claim_key = {IMPORT_STATE_KEY, strlen(IMPORT_STATE_KEY)};
     const struct import_key *largest = NULL;
     struct import_batch batch;
     bool is_done = false, fits;
@@ -186,9 +187,9 @@ static bool try_largest(const struct import *import, const struct steps *steps, 
     if (largest == NULL)
         return true;
     import_batch_init(&batch);
-    import_if_revision(&batch, false, &place, INT64_MAX);
-    import_put_note(&batch, &largest->name, "0123456789abcdef");
-    fits = import_put_key(&batch, &import->tree, largest, 0, err) && import_run(import, &batch, &is_done, NULL, err);
+    import_if_revision(&batch, false, &claim_key, INT64_MAX);
+    import_put_record(&batch, &largest->name, "0123456789abcdef");
+    fits = import_put_key(&batch, &import->tree, largest, 0, err) && import_commit(import, &batch, &is_done, NULL, err);
     import_batch_done(&batch);
     if (fits || (strstr(err->text, "too large") == NULL && strstr(err->text, "larger than max") == NULL))
         return fits;
@@ -196,7 +197,8 @@ static bool try_largest(const struct import *import, const struct steps *steps, 
 }
 
 /* A user who clears v2 before the import has completed must not lose the keys that were copied to v3. */
-static bool spare_most(const struct import *import, struct steps *steps, size_t *out_kept, struct usher_error *err)
+static bool guard_mass_deletion(const struct import *import, struct steps *steps, size_t *out_kept,
+                                struct usher_error *err)
 {
     struct import_name name = {0};
     size_t count = 0;
@@ -206,9 +208,9 @@ static bool spare_most(const struct import *import, struct steps *steps, size_t 
             name = *steps->of[i].name;
             count++;
         }
-    if (!import_is_clearance(count, import->notes.count))
+    if (!import_is_clearance(count, import->records.count))
         return true;
-    if (!import->order->settings->writers_moved)
+    if (!import->admin->settings->writers_moved)
         return import_refuse(REASON_IMPORT_MOST_GONE, &name, 1, err);
     for (size_t i = 0; i < steps->count; i++)
         if (steps->of[i].action == IMPORT_DELETE)
@@ -224,7 +226,8 @@ static bool plan(const struct import *import, struct steps *steps, size_t *out_k
         return false;
     for (size_t i = 0; i < steps->count; i++)
         steps->of[i].action = decide(&steps->of[i]);
-    return spare_most(import, steps, out_kept, err) && refuse_others(steps, err) && try_largest(import, steps, err);
+    return guard_mass_deletion(import, steps, out_kept, err) && refuse_conflicts(steps, err) &&
+           try_largest(import, steps, err);
 }
 
 /* --- Writing --- */
@@ -239,7 +242,7 @@ struct leases {
 static bool lease_for(const struct import *import, struct leases *leases, int64_t ttl_s, int64_t *out_id,
                       struct usher_error *err)
 {
-    const struct world *world = import->order->world;
+    const struct world *world = import->admin->world;
     int64_t passed_s = (world->now_ms(world->self) - import->tree.read_at_ms) / 1000;
     void *grown;
 
@@ -278,7 +281,7 @@ static bool add_to_batch(const struct import *import, struct import_batch *batch
     if (step->action == IMPORT_DELETE)
         import_delete(batch, false, step->name);
     if (step->key != NULL)
-        import_put_note(batch, step->name, text);
+        import_put_record(batch, step->name, text);
     else
         import_delete(batch, true, step->name);
     batch->count++;
@@ -286,19 +289,19 @@ static bool add_to_batch(const struct import *import, struct import_batch *batch
 }
 
 /* Writes the claim key. All other writes are conditional on its revision. */
-static bool claim(struct import *import, const char *how, bool *out_is_done, struct usher_error *err)
+static bool claim(struct import *import, const char *flags, bool *out_is_done, struct usher_error *err)
 {
     const struct import_pair key = {
-        .name = {IMPORT_PLACE, strlen(IMPORT_PLACE)}, .value = how, .value_bytes = strlen(how)};
+        .name = {IMPORT_STATE_KEY, strlen(IMPORT_STATE_KEY)}, .value = flags, .value_bytes = strlen(flags)};
     struct import_batch batch;
     json_t *reply = NULL;
     const char *revision;
     bool is_run;
 
     import_batch_init(&batch);
-    import_if_revision(&batch, false, &key.name, import->notes.begun);
+    import_if_revision(&batch, false, &key.name, import->records.claim_revision);
     import_put(&batch, &key, 0);
-    is_run = import_run(import, &batch, out_is_done, &reply, err);
+    is_run = import_commit(import, &batch, out_is_done, &reply, err);
     revision = json_string_value(json_object_get(json_object_get(reply, "header"), "revision"));
     if (is_run && *out_is_done && revision != NULL)
         import->claim = strtoull(revision, NULL, 10);
@@ -312,13 +315,13 @@ static void count_step(struct import_counts *counts, const struct step *step)
     counts->written += step->action == IMPORT_WRITE ? 1 : 0;
     counts->adopted += step->action == IMPORT_ADOPT ? 1 : 0;
     counts->deleted += step->action == IMPORT_DELETE ? 1 : 0;
-    counts->theirs_kept += step->action == IMPORT_FORGET && step->revision > 0 ? 1 : 0;
+    counts->kept_for_v3 += step->action == IMPORT_FORGET && step->revision > 0 ? 1 : 0;
 }
 
-static bool carry_out(struct import *import, const struct steps *steps, struct import_counts *counts,
-                      struct usher_error *err)
+static bool apply_steps(struct import *import, const struct steps *steps, struct import_counts *counts,
+                        struct usher_error *err)
 {
-    const struct import_name place = {IMPORT_PLACE, strlen(IMPORT_PLACE)};
+    const struct import_name claim_key = {IMPORT_STATE_KEY, strlen(IMPORT_STATE_KEY)};
     struct leases leases = {0};
     struct import_batch batch;
     bool is_done = true, is_run = true;
@@ -327,7 +330,7 @@ static bool carry_out(struct import *import, const struct steps *steps, struct i
     for (size_t i = 0; i < steps->count && is_run && is_done;) {
         size_t first = i;
         import_batch_reset(&batch);
-        import_if_revision(&batch, false, &place, import->claim);
+        import_if_revision(&batch, false, &claim_key, import->claim);
         for (; i < steps->count && is_run; i++) {
             const struct step *step = &steps->of[i];
             if (import_batch_is_full(&batch, step->key != NULL ? step->key->value_bytes : 0))
@@ -335,83 +338,83 @@ static bool carry_out(struct import *import, const struct steps *steps, struct i
             if (step->action != IMPORT_LEAVE)
                 is_run = add_to_batch(import, &batch, &leases, step, err);
         }
-        is_run = is_run && (batch.count == 0 || import_run(import, &batch, &is_done, NULL, err));
+        is_run = is_run && (batch.count == 0 || import_commit(import, &batch, &is_done, NULL, err));
         for (size_t k = first; k < i && is_run && is_done; k++)
             count_step(counts, &steps->of[k]);
     }
     import_batch_done(&batch);
     free(leases.of);
-    counts->is_disturbed = !is_done;
+    counts->has_conflict = !is_done;
     return is_run;
 }
 
 /* Returns true if this run may act on the progress records that it has read. */
-static bool may_go_on(struct import *import, const char *how, struct import_counts *counts, struct usher_error *err)
+static bool check_claim(struct import *import, const char *flags, struct import_counts *counts, struct usher_error *err)
 {
-    uint64_t begun = import->notes.begun;
+    uint64_t claim_revision = import->records.claim_revision;
     bool is_done = true;
 
-    if (begun != 0 && strcmp(import->notes.how, how) != 0) {
+    if (claim_revision != 0 && strcmp(import->records.flags, flags) != 0) {
         usher_error_set(err,
                         "an import with different flags is in progress; nothing was written" TEXT_SEEN
                         "etcd-usher import-v2%.1000s" TEXT_NEXT
                         "finish that import first, or resume it with the same flags",
-                        import->notes.how);
+                        import->records.flags);
         err->exit = USHER_EXIT_REFUSED;
         return false;
     }
-    counts->is_taken_over = import->claim != 0 && begun != import->claim;
-    if (import->claim != 0 || begun == 0 || import->order->settings->is_dry_run)
+    counts->is_taken_over = import->claim != 0 && claim_revision != import->claim;
+    if (import->claim != 0 || claim_revision == 0 || import->admin->settings->is_dry_run)
         return !counts->is_taken_over;
-    counts->is_disturbed = claim(import, how, &is_done, err); /* what was read before the claim may be outdated */
+    counts->has_conflict = claim(import, flags, &is_done, err); /* what was read before the claim may be outdated */
     return false;
 }
 
-static bool write_all(struct import *import, const char *how, const struct steps *steps, struct import_counts *counts,
+static bool write_all(struct import *import, const char *flags, const struct steps *steps, struct import_counts *counts,
                       struct usher_error *err)
 {
     bool is_claimed = true;
 
     if (steps->count == 0)
         return true;
-    if (import->claim == 0 && !claim(import, how, &is_claimed, err))
+    if (import->claim == 0 && !claim(import, flags, &is_claimed, err))
         return false;
-    counts->is_disturbed = !is_claimed;
-    return !is_claimed || carry_out(import, steps, counts, err);
+    counts->has_conflict = !is_claimed;
+    return !is_claimed || apply_steps(import, steps, counts, err);
 }
 
 /* While this run follows changes, only it writes progress records. So it can read them first, and need not copy the
  * unchanged values to disk in every pass. The final comparison needs all values. */
-static bool read_tree_and_notes(struct import *import, struct usher_error *err)
+static bool read_tree_and_records(struct import *import, struct usher_error *err)
 {
-    if (import->claim != 0 && !import->order->settings->writers_moved)
-        return import_read_notes(import, err) && import_read_tree(import, true, err);
-    return import_read_tree(import, false, err) && import_read_notes(import, err);
+    if (import->claim != 0 && !import->admin->settings->writers_moved)
+        return import_read_records(import, err) && import_read_tree(import, true, err);
+    return import_read_tree(import, false, err) && import_read_records(import, err);
 }
 
-bool import_pass(struct import *import, const char *how, struct import_counts *out_counts, struct usher_error *err)
+bool import_pass(struct import *import, const char *flags, struct import_counts *out_counts, struct usher_error *err)
 {
-    const struct world *world = import->order->world;
+    const struct world *world = import->admin->world;
     int64_t began_ms = world->now_ms(world->self);
     struct steps steps = {0};
     bool is_done;
 
     *out_counts = (struct import_counts){0};
-    if (!read_tree_and_notes(import, err))
+    if (!read_tree_and_records(import, err))
         return false;
     out_counts->wanted = import->tree.count;
-    if (import->claim == 0 && import->notes.begun == 0 && !import_read_completed(import, how, err))
+    if (import->claim == 0 && import->records.claim_revision == 0 && !import_read_completed(import, flags, err))
         return false;
     /* Without the progress records, a key that a v3 client deleted would look as if it had never been copied. */
     if (import->completed_index != 0)
         return true;
-    if (!may_go_on(import, how, out_counts, err))
-        return out_counts->is_disturbed || out_counts->is_taken_over;
+    if (!check_claim(import, flags, out_counts, err))
+        return out_counts->has_conflict || out_counts->is_taken_over;
     is_done = plan(import, &steps, &out_counts->kept, err);
-    for (size_t i = 0; i < steps.count && is_done && import->order->settings->is_dry_run; i++)
+    for (size_t i = 0; i < steps.count && is_done && import->admin->settings->is_dry_run; i++)
         count_step(out_counts, &steps.of[i]);
-    if (is_done && !import->order->settings->is_dry_run)
-        is_done = write_all(import, how, &steps, out_counts, err);
+    if (is_done && !import->admin->settings->is_dry_run)
+        is_done = write_all(import, flags, &steps, out_counts, err);
     free(steps.of);
     out_counts->took_ms = world->now_ms(world->self) - began_ms;
     return is_done;
@@ -419,23 +422,23 @@ bool import_pass(struct import *import, const char *how, struct import_counts *o
 
 /* --- Completion --- */
 static bool is_wanted(const struct step *step) { return step->key != NULL; }
-static bool is_other(const struct step *step) { return step->key != NULL && step->is_same == TRI_NO; }
+static bool is_different(const struct step *step) { return step->key != NULL && step->is_same == TRI_NO; }
 
 bool import_verify(struct import *import, struct import_counts *out_counts, struct usher_error *err)
 {
     struct steps steps = {0};
     struct import_name wrong[IMPORT_NAMES_SHOWN] = {{0}};
     size_t wrong_count = 0;
-    bool is_read = import_read_notes(import, err) && find_steps(import, true, &steps, err) &&
+    bool is_read = import_read_records(import, err) && find_steps(import, true, &steps, err) &&
                    compare_values(import, &steps, is_wanted, err) && read_revisions(import, &steps, err);
 
     *out_counts = (struct import_counts){.wanted = import->tree.count};
     for (size_t i = 0; i < steps.count && is_read; i++) {
         const struct step *step = &steps.of[i];
-        if (!is_other(step)) {
+        if (!is_different(step)) {
             out_counts->same += step->key != NULL ? 1 : 0;
-        } else if (step->note != NULL && (step->revision == 0 || step->revision > step->note->revision)) {
-            out_counts->theirs++;
+        } else if (step->record != NULL && (step->revision == 0 || step->revision > step->record->revision)) {
+            out_counts->changed_in_v3++;
         } else {
             if (wrong_count < sizeof wrong / sizeof wrong[0])
                 wrong[wrong_count] = *step->name;
@@ -447,36 +450,36 @@ bool import_verify(struct import *import, struct import_counts *out_counts, stru
     return is_read;
 }
 
-bool import_end(const struct import *import, const char *how, bool *out_is_done, struct usher_error *err)
+bool import_end(const struct import *import, const char *flags, bool *out_is_done, struct usher_error *err)
 {
-    const struct import_name place = {IMPORT_PLACE, strlen(IMPORT_PLACE)};
+    const struct import_name claim_key = {IMPORT_STATE_KEY, strlen(IMPORT_STATE_KEY)};
     const struct import_tree *tree = &import->tree;
     char key[IMPORT_COMPLETED_KEY_BYTES], index[24];
     struct import_batch batch;
     bool is_run;
 
-    import_completed_key(how, key);
+    import_completed_key(flags, key);
     snprintf(index, sizeof index, "%" PRIu64,
              tree->last_write_index > tree->index ? tree->last_write_index : tree->index);
     import_batch_init(&batch);
-    import_if_revision(&batch, false, &place, import->claim);
-    import_delete_notes(&batch);
+    import_if_revision(&batch, false, &claim_key, import->claim);
+    import_delete_records(&batch);
     import_put(&batch, &(struct import_pair){.name = {key, strlen(key)}, .value = index, .value_bytes = strlen(index)},
                0);
-    is_run = import_run(import, &batch, out_is_done, NULL, err);
+    is_run = import_commit(import, &batch, out_is_done, NULL, err);
     import_batch_done(&batch);
     return is_run;
 }
 
-bool import_is_ours(const struct import *import)
+bool import_holds_claim(const struct import *import)
 {
-    const struct import_name place = {IMPORT_PLACE, strlen(IMPORT_PLACE)};
+    const struct import_name claim_key = {IMPORT_STATE_KEY, strlen(IMPORT_STATE_KEY)};
     struct import_batch batch;
     bool is_ours = true;
 
     import_batch_init(&batch);
-    import_if_revision(&batch, false, &place, import->claim);
-    if (!import_run(import, &batch, &is_ours, NULL, &(struct usher_error){0}))
+    import_if_revision(&batch, false, &claim_key, import->claim);
+    if (!import_commit(import, &batch, &is_ours, NULL, &(struct usher_error){0}))
         is_ours = true; /* a failed call does not show that the claim was lost */
     import_batch_done(&batch);
     return is_ours;

@@ -8,14 +8,14 @@
 #include "usher/util/base64.h"
 #include "usher/util/text_parts.h"
 
-enum { PAGE = 1000, NAME_MOST_BYTES = 2 * 1024 * 1024 /* more than any key */ };
-static const char first_key[] = IMPORT_PLACE, behind_all[] = IMPORT_PLACE "0"; /* '0' follows '/' */
+enum { PAGE = 1000, NAME_MAX_BYTES = 2 * 1024 * 1024 /* more than any key */ };
+static const char first_key[] = IMPORT_STATE_KEY, range_end[] = IMPORT_STATE_KEY "0"; /* '0' follows '/' */
 
-void import_notes_done(struct import_notes *notes)
+void import_records_done(struct import_records *records)
 {
-    import_arena_done(&notes->names);
-    free(notes->notes);
-    *notes = (struct import_notes){0};
+    import_arena_done(&records->names);
+    free(records->records);
+    *records = (struct import_records){0};
 }
 
 /* Decodes base64 into a zero-terminated buffer that the caller frees. Returns NULL if it is invalid, or without
@@ -43,35 +43,38 @@ static uint64_t number_of(const json_t *object, const char *name)
     return text == NULL ? 0 : strtoull(text, NULL, 10);
 }
 
-static bool take(struct import_notes *notes, const char *key, size_t key_bytes, const char *value, uint64_t revision)
+static bool take(struct import_records *records, const char *key, size_t key_bytes, const char *value,
+                 uint64_t revision)
 {
     struct import_name name;
-    struct import_note *grown;
+    struct import_record *grown;
 
     if (strcmp(key, first_key) == 0) {
-        notes->begun = revision;
-        snprintf(notes->how, sizeof notes->how, "%s", value);
+        records->claim_revision = revision;
+        snprintf(records->flags, sizeof records->flags, "%s", value);
         return true;
     }
     if (key_bytes < sizeof first_key || key[sizeof first_key - 1] != '/')
         return false;
     name.bytes = key_bytes - sizeof first_key; /* without the slash too */
-    name.text = import_arena_allocate(&notes->names, name.bytes + 1);
-    grown = name.text == NULL ? NULL : import_grow(notes->notes, notes->count, &notes->capacity, sizeof *notes->notes);
+    name.text = import_arena_allocate(&records->names, name.bytes + 1);
+    grown = name.text == NULL
+                ? NULL
+                : import_grow(records->records, records->count, &records->capacity, sizeof *records->records);
     if (grown == NULL)
         return false;
-    notes->notes = grown;
+    records->records = grown;
     memcpy(name.text, key + sizeof first_key, name.bytes + 1);
-    notes->notes[notes->count++] = (struct import_note){.name = name,
-                                                        .digest = strtoull(value, NULL, 16),
-                                                        .revision = revision,
-                                                        .is_adopted = strstr(value, IMPORT_ADOPTED) != NULL};
-    import_usage_add(&notes->usage, name.bytes, 0);
+    records->records[records->count++] = (struct import_record){.name = name,
+                                                                .digest = strtoull(value, NULL, 16),
+                                                                .revision = revision,
+                                                                .is_adopted = strstr(value, IMPORT_ADOPTED) != NULL};
+    import_usage_add(&records->usage, name.bytes, 0);
     return true;
 }
 
 /* Returns false if an entry cannot be parsed. */
-static bool take_page(struct import_notes *notes, const json_t *page)
+static bool take_page(struct import_records *records, const json_t *page)
 {
     const json_t *entry;
     size_t i;
@@ -82,7 +85,7 @@ static bool take_page(struct import_notes *notes, const json_t *page)
         char *key = decode(json_object_get(entry, "key"), &key_bytes),
              *value = decode(json_object_get(entry, "value"), &value_bytes);
         bool is_taken =
-            key != NULL && value != NULL && take(notes, key, key_bytes, value, number_of(entry, "mod_revision"));
+            key != NULL && value != NULL && take(records, key, key_bytes, value, number_of(entry, "mod_revision"));
         free(key);
         free(value);
         if (!is_taken)
@@ -92,66 +95,66 @@ static bool take_page(struct import_notes *notes, const json_t *page)
 }
 
 /* Builds the range request for the page after the last known record. */
-static bool write_question(const struct import_notes *notes, struct bounded_text *out)
+static bool write_range_request(const struct import_records *records, struct bounded_text *out)
 {
-    const struct import_note *last = notes->count > 0 ? &notes->notes[notes->count - 1] : NULL;
+    const struct import_record *last = records->count > 0 ? &records->records[records->count - 1] : NULL;
     struct bounded_text from;
     bool is_written;
 
-    bounded_text_init(&from, NAME_MOST_BYTES);
+    bounded_text_init(&from, NAME_MAX_BYTES);
     is_written = bounded_text_add_c(&from, first_key) &&
                  (last == NULL ||
                   (bounded_text_add_c(&from, "/") && bounded_text_add(&from, last->name.text, last->name.bytes + 1))) &&
                  bounded_text_add_c(out, "{\"key\":\"") && base64_add(out, from.data, from.length_bytes) &&
-                 bounded_text_add_c(out, "\",\"range_end\":\"") && base64_add(out, behind_all, strlen(behind_all)) &&
+                 bounded_text_add_c(out, "\",\"range_end\":\"") && base64_add(out, range_end, strlen(range_end)) &&
                  bounded_text_printf(out, "\",\"limit\":\"%d\"}", PAGE);
     bounded_text_done(&from);
     return is_written;
 }
 
-bool import_read_notes(struct import *import, struct usher_error *err)
+bool import_read_records(struct import *import, struct usher_error *err)
 {
-    struct bounded_text question;
+    struct bounded_text request;
     bool has_more = true, is_read = true;
 
-    import_notes_done(&import->notes);
-    bounded_text_init(&question, 2 * (size_t)NAME_MOST_BYTES);
+    import_records_done(&import->records);
+    bounded_text_init(&request, 2 * (size_t)NAME_MAX_BYTES);
     while (has_more && is_read) {
         json_t *reply = NULL;
-        bounded_text_reset(&question);
-        is_read = (write_question(&import->notes, &question) || usher_error_set(err, "out of memory")) &&
-                  import_ask(import, "/v3/kv/range", bounded_text_c(&question), &reply, err) &&
-                  (take_page(&import->notes, json_object_get(reply, "kvs")) ||
-                   usher_error_set(err, "a key under the reserved prefix " IMPORT_PLACE
+        bounded_text_reset(&request);
+        is_read = (write_range_request(&import->records, &request) || usher_error_set(err, "out of memory")) &&
+                  import_request(import, "/v3/kv/range", bounded_text_c(&request), &reply, err) &&
+                  (take_page(&import->records, json_object_get(reply, "kvs")) ||
+                   usher_error_set(err, "a key under the reserved prefix " IMPORT_STATE_KEY
                                         " is not an import-v2 progress record" TEXT_NEXT
                                         "delete the keys under that prefix that import-v2 did not write")) &&
-                  import_usage_fits(&import->notes.usage, import->memory_limit_bytes, err);
+                  import_usage_fits(&import->records.usage, import->memory_limit_bytes, err);
         has_more = json_is_true(json_object_get(reply, "more"));
         json_decref(reply);
     }
-    bounded_text_done(&question);
+    bounded_text_done(&request);
     return is_read;
 }
 
-void import_completed_key(const char *how, char out[IMPORT_COMPLETED_KEY_BYTES])
+void import_completed_key(const char *flags, char out[IMPORT_COMPLETED_KEY_BYTES])
 {
-    snprintf(out, IMPORT_COMPLETED_KEY_BYTES, IMPORT_COMPLETED "/%016" PRIx64, import_digest(0, how, strlen(how)));
+    snprintf(out, IMPORT_COMPLETED_KEY_BYTES, IMPORT_COMPLETED "/%016" PRIx64, import_digest(0, flags, strlen(flags)));
 }
 
-bool import_read_completed(struct import *import, const char *how, struct usher_error *err)
+bool import_read_completed(struct import *import, const char *flags, struct usher_error *err)
 {
     char key[IMPORT_COMPLETED_KEY_BYTES];
-    struct bounded_text question;
+    struct bounded_text request;
     const json_t *entry;
     json_t *reply = NULL;
     bool is_read;
 
-    import_completed_key(how, key);
-    bounded_text_init(&question, 4 * sizeof key);
-    is_read = ((bounded_text_add_c(&question, "{\"key\":\"") && base64_add(&question, key, strlen(key)) &&
-                bounded_text_add_c(&question, "\"}")) ||
+    import_completed_key(flags, key);
+    bounded_text_init(&request, 4 * sizeof key);
+    is_read = ((bounded_text_add_c(&request, "{\"key\":\"") && base64_add(&request, key, strlen(key)) &&
+                bounded_text_add_c(&request, "\"}")) ||
                usher_error_set(err, "out of memory")) &&
-              import_ask(import, "/v3/kv/range", bounded_text_c(&question), &reply, err);
+              import_request(import, "/v3/kv/range", bounded_text_c(&request), &reply, err);
     entry = json_array_get(json_object_get(reply, "kvs"), 0);
     import->completed_index = 0;
     if (is_read && entry != NULL) {
@@ -163,15 +166,15 @@ bool import_read_completed(struct import *import, const char *how, struct usher_
         free(value);
     }
     json_decref(reply);
-    bounded_text_done(&question);
+    bounded_text_done(&request);
     return is_read;
 }
 
-void import_delete_notes(struct import_batch *batch)
+void import_delete_records(struct import_batch *batch)
 {
     (void)bounded_text_add_c(&batch->steps, "{\"request_delete_range\":{\"key\":\"");
     (void)base64_add(&batch->steps, first_key, strlen(first_key));
     (void)bounded_text_add_c(&batch->steps, "\",\"range_end\":\"");
-    (void)base64_add(&batch->steps, behind_all, strlen(behind_all));
+    (void)base64_add(&batch->steps, range_end, strlen(range_end));
     (void)bounded_text_add_c(&batch->steps, "\"}}");
 }

@@ -11,28 +11,28 @@
 enum { CALL_MS = 10 * 1000, BODY_BYTES = 32 * 1024 * 1024 };
 
 /* --- Comparisons and operations --- */
-static void add_name(struct bounded_text *text, bool is_note, const struct import_name *name)
+static void add_name(struct bounded_text *text, bool is_record, const struct import_name *name)
 {
-    struct bounded_text whole;
+    struct bounded_text full_name;
 
-    bounded_text_init(&whole, BODY_BYTES);
-    (void)bounded_text_add_c(&whole, is_note ? IMPORT_PLACE "/" : "");
-    if (bounded_text_add(&whole, name->text, name->bytes))
-        (void)base64_add(text, whole.data, whole.length_bytes); /* import_run() checks for overflow */
+    bounded_text_init(&full_name, BODY_BYTES);
+    (void)bounded_text_add_c(&full_name, is_record ? IMPORT_STATE_KEY "/" : "");
+    if (bounded_text_add(&full_name, name->text, name->bytes))
+        (void)base64_add(text, full_name.data, full_name.length_bytes); /* import_commit() checks for overflow */
     else
         text->overflowed = true;
-    bounded_text_done(&whole);
+    bounded_text_done(&full_name);
 }
 
-static void begin(struct bounded_text *list, const char *words)
+static void begin(struct bounded_text *list, const char *json)
 {
-    (void)bounded_text_printf(list, "%s%s", list->length_bytes > 0 ? "," : "", words);
+    (void)bounded_text_printf(list, "%s%s", list->length_bytes > 0 ? "," : "", json);
 }
 
-void import_if_revision(struct import_batch *batch, bool is_note, const struct import_name *name, uint64_t revision)
+void import_if_revision(struct import_batch *batch, bool is_record, const struct import_name *name, uint64_t revision)
 {
     begin(&batch->conditions, "{\"target\":\"MOD\",\"key\":\"");
-    add_name(&batch->conditions, is_note, name);
+    add_name(&batch->conditions, is_record, name);
     (void)bounded_text_printf(&batch->conditions, "\",\"mod_revision\":\"%" PRIu64 "\"}", revision);
 }
 
@@ -82,7 +82,7 @@ bool import_put_key(struct import_batch *batch, const struct import_tree *tree, 
     return true;
 }
 
-void import_put_note(struct import_batch *batch, const struct import_name *name, const char *text)
+void import_put_record(struct import_batch *batch, const struct import_name *name, const char *text)
 {
     begin(&batch->steps, "{\"request_put\":{\"key\":\"");
     add_name(&batch->steps, true, name);
@@ -91,10 +91,10 @@ void import_put_note(struct import_batch *batch, const struct import_name *name,
     (void)bounded_text_add_c(&batch->steps, "\"}}");
 }
 
-void import_delete(struct import_batch *batch, bool is_note, const struct import_name *name)
+void import_delete(struct import_batch *batch, bool is_record, const struct import_name *name)
 {
     begin(&batch->steps, "{\"request_delete_range\":{\"key\":\"");
-    add_name(&batch->steps, is_note, name);
+    add_name(&batch->steps, is_record, name);
     (void)bounded_text_add_c(&batch->steps, "\"}}");
 }
 
@@ -140,15 +140,15 @@ static bool refused(const struct plain_answer *answer, struct usher_error *err)
     return false;
 }
 
-bool import_ask(const struct import *import, const char *path, const char *body, json_t **out_reply,
-                struct usher_error *err)
+bool import_request(const struct import *import, const char *path, const char *body, json_t **out_reply,
+                    struct usher_error *err)
 {
-    const struct world *world = import->order->world;
+    const struct world *world = import->admin->world;
     struct plain_answer answer = {0};
     json_t *reply;
 
     world->ask(world->self, import->address, path, body,
-               deadline_earlier(import->order->ends_by, deadline_in_ms(CALL_MS)), &answer);
+               deadline_earlier(import->admin->deadline, deadline_in_ms(CALL_MS)), &answer);
     reply = answer.status == 200 ? json_loadb(bounded_text_c(&answer.text), answer.text.length_bytes, 0, NULL) : NULL;
     if (answer.status != 200)
         (void)refused(&answer, err);
@@ -163,21 +163,21 @@ bool import_ask(const struct import *import, const char *path, const char *body,
     return true;
 }
 
-bool import_run(const struct import *import, struct import_batch *batch, bool *out_is_done, json_t **out_reply_or_null,
-                struct usher_error *err)
+bool import_commit(const struct import *import, struct import_batch *batch, bool *out_is_done,
+                   json_t **out_reply_or_null, struct usher_error *err)
 {
     struct bounded_text body;
     json_t *reply = NULL;
-    bool is_whole, is_answered;
+    bool is_complete, is_answered;
 
     bounded_text_init(&body, 2 * (size_t)BODY_BYTES);
-    is_whole = bounded_text_add_c(&body, "{\"compare\":[") &&
-               bounded_text_add(&body, bounded_text_c(&batch->conditions), batch->conditions.length_bytes) &&
-               bounded_text_add_c(&body, "],\"success\":[") &&
-               bounded_text_add(&body, bounded_text_c(&batch->steps), batch->steps.length_bytes) &&
-               bounded_text_add_c(&body, "]}") && !batch->conditions.overflowed && !batch->steps.overflowed;
-    is_answered = is_whole ? import_ask(import, "/v3/kv/txn", bounded_text_c(&body), &reply, err)
-                           : usher_error_set(err, "not enough memory for one transaction");
+    is_complete = bounded_text_add_c(&body, "{\"compare\":[") &&
+                  bounded_text_add(&body, bounded_text_c(&batch->conditions), batch->conditions.length_bytes) &&
+                  bounded_text_add_c(&body, "],\"success\":[") &&
+                  bounded_text_add(&body, bounded_text_c(&batch->steps), batch->steps.length_bytes) &&
+                  bounded_text_add_c(&body, "]}") && !batch->conditions.overflowed && !batch->steps.overflowed;
+    is_answered = is_complete ? import_request(import, "/v3/kv/txn", bounded_text_c(&body), &reply, err)
+                              : usher_error_set(err, "not enough memory for one transaction");
     bounded_text_done(&body);
     if (!is_answered)
         return false;
@@ -194,7 +194,7 @@ bool import_grant(const struct import *import, int64_t ttl_s, int64_t *out_lease
     json_t *reply = NULL;
 
     snprintf(body, sizeof body, "{\"TTL\":\"%" PRId64 "\"}", ttl_s > 0 ? ttl_s : 1);
-    if (!import_ask(import, "/v3/lease/grant", body, &reply, err))
+    if (!import_request(import, "/v3/lease/grant", body, &reply, err))
         return false;
     *out_lease = strtoll(
         json_is_string(json_object_get(reply, "ID")) ? json_string_value(json_object_get(reply, "ID")) : "0", NULL, 10);

@@ -11,7 +11,13 @@
 #include "usher/util/child.h"
 #include "usher/util/text_parts.h"
 
-enum { PAIRS_BYTES = 1024 * 1024 * 1024, LOOK_MS = 20, LENGTH_BYTES = 8, SHOWN_BYTES = 500, LONG_MS = 10 * 1000 };
+enum {
+    PAIRS_BYTES = 1024 * 1024 * 1024,
+    POLL_MS = 20,
+    LENGTH_BYTES = 8,
+    SHOWN_BYTES = 500,
+    REPORT_AFTER_MS = 10 * 1000
+};
 
 /* --- Input --- */
 bool import_nodes_reserve(const struct import *import, struct import_nodes *list, size_t *out_index,
@@ -183,13 +189,13 @@ static bool read_pairs(struct import *import, const struct import_nodes *list, c
 }
 
 /* --- The process --- */
-static bool failed(const struct order *order, const struct child *child, struct usher_error *err)
+static bool failed(const struct order *admin, const struct child *child, struct usher_error *err)
 {
     size_t from = child->errors_bytes > SHOWN_BYTES ? child->errors_bytes - SHOWN_BYTES : 0;
 
-    if (order->world->is_stopping(order->world->self))
+    if (admin->world->is_stopping(admin->world->self))
         return usher_error_set(err, "the import was interrupted while the transformer ran; nothing was written");
-    if (deadline_is_over(order->ends_by)) {
+    if (deadline_is_over(admin->deadline)) {
         usher_error_set(err, "the transformer did not finish within --timeout; nothing was written");
         err->exit = USHER_EXIT_TIMEOUT;
         return false;
@@ -197,7 +203,7 @@ static bool failed(const struct order *order, const struct child *child, struct 
     usher_error_set(err,
                     "the transformer failed; nothing was written" TEXT_SEEN "%.200s %s%s" TEXT_NEXT
                     "fix the transformer, and run the same command again",
-                    order->settings->transformer,
+                    admin->settings->transformer,
                     child->errors_bytes > 0 ? "reported: " : "printed no error, or is not executable",
                     child->errors + from);
     err->exit = USHER_EXIT_REFUSED;
@@ -220,20 +226,20 @@ static bool output_fits(const struct import *import, struct transformer_files *f
 }
 
 /* Returns false if the output does not fit. The transformer has exited in either case. */
-static bool await_end(const struct import *import, struct child *child, struct transformer_files *files,
-                      struct usher_error *err)
+static bool await_exit(const struct import *import, struct child *child, struct transformer_files *files,
+                       struct usher_error *err)
 {
-    const struct order *order = import->order;
-    const struct world *world = order->world;
-    struct deadline late = deadline_in_ms(LONG_MS);
+    const struct order *admin = import->admin;
+    const struct world *world = admin->world;
+    struct deadline late = deadline_in_ms(REPORT_AFTER_MS);
     bool fits = true;
 
     while (fits && !child_has_ended(child) && !world->is_stopping(world->self) && files->output.bytes < PAIRS_BYTES) {
         if (deadline_is_over(late)) {
-            order_say(order, "waiting for the transformer to finish: %.200s", order->settings->transformer);
+            order_say(admin, "waiting for the transformer to finish: %.200s", admin->settings->transformer);
             late = deadline_never();
         }
-        (void)world->wait(world->self, deadline_in_ms(LOOK_MS));
+        (void)world->wait(world->self, deadline_in_ms(POLL_MS));
         fits = output_fits(import, files, err);
     }
     child_done(child);
@@ -242,20 +248,20 @@ static bool await_end(const struct import *import, struct child *child, struct t
 
 static bool run_program(const struct import *import, struct transformer_files *files, struct usher_error *err)
 {
-    const struct order *order = import->order;
+    const struct order *admin = import->admin;
     const struct child_files descriptors = {files->input.fd, files->output.fd};
     char program[PATH_BYTES];
-    char *const words[] = {program, NULL};
+    char *const argv[] = {program, NULL};
     struct child *child = calloc(1, sizeof *child);
-    bool did_well;
+    bool succeeded;
 
-    snprintf(program, sizeof program, "%s", order->settings->transformer);
+    snprintf(program, sizeof program, "%s", admin->settings->transformer);
     if (child == NULL)
         return usher_error_set(err, "out of memory");
-    did_well = child_start_on(child, program, words, environ, &descriptors, order->ends_by, err) &&
-               await_end(import, child, files, err) && (child_did_well(child) || failed(order, child, err));
+    succeeded = child_start_on(child, program, argv, environ, &descriptors, admin->deadline, err) &&
+                await_exit(import, child, files, err) && (child_did_well(child) || failed(admin, child, err));
     free(child);
-    return did_well;
+    return succeeded;
 }
 
 /* A transformer that fails silently also produces no keys, and all keys from its earlier runs would then be deleted in

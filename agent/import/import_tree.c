@@ -13,7 +13,7 @@ enum { INDEX_MS = 10 * 1000, TREE_MS = 5 * 60 * 1000, SHOWN_NAME_BYTES = 201 };
 /* --- Requests --- */
 /* A v2 error looks like {"errorCode":300,"message":"Raft Internal Error","cause":"etcdserver: request timed
  * out","index":7}. */
-static bool not_read(const struct plain_answer *answer, const json_t *reply, struct usher_error *err)
+static bool read_failed(const struct plain_answer *answer, const json_t *reply, struct usher_error *err)
 {
     const char *message = json_string_value(json_object_get(reply, "message")),
                *cause = json_string_value(json_object_get(reply, "cause"));
@@ -35,20 +35,20 @@ static bool not_read(const struct plain_answer *answer, const json_t *reply, str
 /* Requests a key that does not exist: the "Key not found" error also contains the index. */
 bool import_read_index(const struct import *import, uint64_t *out_index, struct usher_error *err)
 {
-    const struct world *world = import->order->world;
+    const struct world *world = import->admin->world;
     struct plain_answer answer = {0};
     json_t *reply;
     bool is_read;
 
     world->ask(world->self, import->address, "/v2/keys/_etcd-usher-asks-for-the-index?quorum=true", NULL,
-               deadline_earlier(import->order->ends_by, deadline_in_ms(INDEX_MS)), &answer);
+               deadline_earlier(import->admin->deadline, deadline_in_ms(INDEX_MS)), &answer);
     reply = answer.status == 0 ? NULL : json_loadb(bounded_text_c(&answer.text), answer.text.length_bytes, 0, NULL);
     is_read = json_integer_value(json_object_get(reply, "errorCode")) == 100 &&
               json_is_integer(json_object_get(reply, "index"));
     if (is_read)
         *out_index = (uint64_t)json_integer_value(json_object_get(reply, "index"));
     else
-        (void)not_read(&answer, reply, err);
+        (void)read_failed(&answer, reply, err);
     json_decref(reply);
     bounded_text_done(&answer.text);
     return is_read;
@@ -120,7 +120,7 @@ static bool take_node(struct reading *reading, const json_t *json, const struct 
     const struct import_pair pair = pair_of(json);
     size_t index = was_entered ? reading->directories[reading->depth + 1].index : 0;
 
-    if (node->ttl_s < 0 || !import_is_below(&pair.name, import->order->settings->prefix))
+    if (node->ttl_s < 0 || !import_is_below(&pair.name, import->admin->settings->prefix))
         return true;
     if (has_lost_bytes(pair.name.text, pair.name.bytes) || has_lost_bytes(pair.value, pair.value_bytes)) {
         if (reading->lost_count < IMPORT_NAMES_SHOWN)
@@ -208,7 +208,7 @@ static bool check_response(const struct reading *reading, const struct plain_ans
         return state == V2_STREAM_COMPLETE ||
                usher_error_set(err, "the response of the v2 API is malformed, or nested too deeply");
     reply = answer->status != 0 ? json_loadb(bounded_text_c(&answer->text), answer->text.length_bytes, 0, NULL) : NULL;
-    (void)not_read(answer, reply, err);
+    (void)read_failed(answer, reply, err);
     json_decref(reply);
     return false;
 }
@@ -221,30 +221,30 @@ static bool read_keys(struct reading *reading, struct usher_error *err)
     static const char path[] = "/v2/keys/?recursive=true&sorted=true",
                       quorum_path[] = "/v2/keys/?recursive=true&sorted=true&quorum=true";
     struct import *import = reading->import;
-    const struct world *world = import->order->world;
+    const struct world *world = import->admin->world;
     struct plain_answer answer = {.take_piece = take_piece, .self = reading->stream};
     bool is_read;
 
     import->tree.read_at_ms = world->now_ms(world->self);
-    world->ask(world->self, import->address, import->order->settings->writers_moved ? quorum_path : path, NULL,
-               deadline_earlier(import->order->ends_by, deadline_in_ms(TREE_MS)), &answer);
+    world->ask(world->self, import->address, import->admin->settings->writers_moved ? quorum_path : path, NULL,
+               deadline_earlier(import->admin->deadline, deadline_in_ms(TREE_MS)), &answer);
     is_read = check_response(reading, &answer, err);
     bounded_text_done(&answer.text);
     return is_read && finish_keys(reading, err);
 }
 
-bool import_read_tree(struct import *import, bool omits_noted, struct usher_error *err)
+bool import_read_tree(struct import *import, bool omits_unchanged, struct usher_error *err)
 {
     struct reading *reading = calloc(1, sizeof *reading);
     bool is_read;
 
     import_tree_done(&import->tree);
-    import->tree.omits_noted = omits_noted;
+    import->tree.omits_unchanged = omits_unchanged;
     if (reading == NULL)
         return usher_error_set(err, "out of memory");
     reading->import = import;
     reading->err = err;
-    reading->has_transformer = import->order->settings->transformer[0] != '\0';
+    reading->has_transformer = import->admin->settings->transformer[0] != '\0';
     reading->stream = v2_stream_new(&(struct v2_visitor){enter, visit, reading},
                                     import_largest_node_bytes(import->memory_limit_bytes));
     is_read = (reading->stream != NULL || usher_error_set(err, "out of memory")) &&

@@ -11,25 +11,25 @@
 /* FRESH_MS leaves time to log in again: adding the role invalidates JWT tokens, and logins are seconds apart. */
 enum { TTL_S = 30, TTL_MS = TTL_S * 1000, FRESH_MS = 20 * 1000, CALL_MS = 5000, BACK_OFF_MS = 300, BODY_BYTES = 128 };
 
-static int64_t now_ms(const struct order *order) { return order->world->now_ms(order->world->self); }
+static int64_t now_ms(const struct order *admin) { return admin->world->now_ms(admin->world->self); }
 
-static void note_leader(struct maintenance_lock *lock, const struct order *order)
+static void note_leader(struct maintenance_lock *lock, const struct order *admin)
 {
-    const char *address = usher_address_of(&order->usher, order->facts.leader);
+    const char *address = usher_address_of(&admin->usher, admin->facts.leader);
 
     if (address != NULL)
         snprintf(lock->address, sizeof lock->address, "%s", address);
 }
 
 /* Returns the response, which the caller releases, or NULL with the error's text in out->message. */
-static json_t *call(const struct maintenance_lock *lock, const struct order *order, const char *path, const char *body,
+static json_t *call(const struct maintenance_lock *lock, const struct order *admin, const char *path, const char *body,
                     struct etcd_answer *out)
 {
     struct plain_answer answer = {0};
     json_t *response;
     const char *error;
 
-    order->world->ask(order->world->self, lock->address, path, body, deadline_in_ms(CALL_MS), &answer);
+    admin->world->ask(admin->world->self, lock->address, path, body, deadline_in_ms(CALL_MS), &answer);
     response = json_loads(bounded_text_c(&answer.text), 0, NULL);
     /* Old versions of etcd answer auth requests without a header. */
     if (answer.status != 200 || !json_is_object(response)) {
@@ -44,10 +44,10 @@ static json_t *call(const struct maintenance_lock *lock, const struct order *ord
     return response;
 }
 
-static bool change(const struct maintenance_lock *lock, const struct order *order, const char *path, const char *body,
+static bool change(const struct maintenance_lock *lock, const struct order *admin, const char *path, const char *body,
                    struct etcd_answer *out)
 {
-    json_t *response = call(lock, order, path, body, out);
+    json_t *response = call(lock, admin, path, body, out);
     bool is_done = response != NULL;
 
     json_decref(response);
@@ -61,23 +61,23 @@ static bool is_taken(struct etcd_answer *out)
     return false;
 }
 
-static void delete_role(const struct maintenance_lock *lock, const struct order *order, const char *role)
+static void delete_role(const struct maintenance_lock *lock, const struct order *admin, const char *role)
 {
     struct etcd_answer ignored;
     char body[BODY_BYTES];
 
     snprintf(body, sizeof body, "{\"role\":\"%s\"}", role);
-    (void)change(lock, order, "/v3/auth/role/delete", body, &ignored);
+    (void)change(lock, admin, "/v3/auth/role/delete", body, &ignored);
 }
 
 /* A role does not expire, and clocks differ, so the run that has waited for it for the whole TTL deletes it. */
-static void expire_role(struct maintenance_lock *lock, const struct order *order, const char *role)
+static void expire_role(struct maintenance_lock *lock, const struct order *admin, const char *role)
 {
     if (strcmp(role, lock->other_role) != 0) {
         snprintf(lock->other_role, sizeof lock->other_role, "%s", role);
-        lock->other_since_ms = now_ms(order);
-    } else if (now_ms(order) - lock->other_since_ms >= TTL_MS) {
-        delete_role(lock, order, role);
+        lock->other_since_ms = now_ms(admin);
+    } else if (now_ms(admin) - lock->other_since_ms >= TTL_MS) {
+        delete_role(lock, admin, role);
     }
 }
 
@@ -89,16 +89,16 @@ static bool is_lock_role(const char *role)
            strspn(role + length, "0123456789abcdef") == 16;
 }
 
-static bool has_no_other_role(struct maintenance_lock *lock, const struct order *order, struct etcd_answer *out)
+static bool has_no_other_role(struct maintenance_lock *lock, const struct order *admin, struct etcd_answer *out)
 {
-    json_t *response = call(lock, order, "/v3/auth/role/list", "{}", out);
+    json_t *response = call(lock, admin, "/v3/auth/role/list", "{}", out);
     const json_t *roles = json_object_get(response, "roles");
     bool is_free = response != NULL;
 
     for (size_t i = 0; i < json_array_size(roles) && is_free; i++) {
         const char *role = json_string_value(json_array_get(roles, i));
         if (is_lock_role(role) && strcmp(role, lock->role) != 0) {
-            expire_role(lock, order, role);
+            expire_role(lock, admin, role);
             is_free = is_taken(out);
         }
     }
@@ -108,9 +108,9 @@ static bool has_no_other_role(struct maintenance_lock *lock, const struct order 
 
 /* etcd reports a missing lease as TTL -1, and up to 3.2 as an error. During a CORRUPT alarm it cannot revoke an expired
  * lease, whose TTL becomes negative. */
-static bool has_no_lease(const struct maintenance_lock *lock, const struct order *order, struct etcd_answer *out)
+static bool has_no_lease(const struct maintenance_lock *lock, const struct order *admin, struct etcd_answer *out)
 {
-    json_t *response = call(lock, order, "/v3/kv/lease/timetolive", "{\"ID\":\"" LEASE_ID "\"}", out);
+    json_t *response = call(lock, admin, "/v3/kv/lease/timetolive", "{\"ID\":\"" LEASE_ID "\"}", out);
     const char *ttl = json_string_value(json_object_get(response, "TTL"));
     bool is_free = response == NULL ? strstr(out->message, "lease not found") != NULL
                                     : ttl == NULL || ttl[0] == '-' || ttl[0] == '0' || is_taken(out);
@@ -119,58 +119,58 @@ static bool has_no_lease(const struct maintenance_lock *lock, const struct order
     return is_free;
 }
 
-static bool acquire_role(struct maintenance_lock *lock, const struct order *order, struct etcd_answer *out)
+static bool acquire_role(struct maintenance_lock *lock, const struct order *admin, struct etcd_answer *out)
 {
-    const struct world *world = order->world;
+    const struct world *world = admin->world;
     char body[BODY_BYTES];
 
-    if (!has_no_other_role(lock, order, out) || !has_no_lease(lock, order, out))
+    if (!has_no_other_role(lock, admin, out) || !has_no_lease(lock, admin, out))
         return false;
     snprintf(lock->role, sizeof lock->role, ROLE_PREFIX "%016" PRIx64, world->random(world->self));
     snprintf(body, sizeof body, "{\"name\":\"%s\"}", lock->role);
-    if (change(lock, order, "/v3/auth/role/add", body, out) && has_no_other_role(lock, order, out) &&
-        has_no_lease(lock, order, out))
+    if (change(lock, admin, "/v3/auth/role/add", body, out) && has_no_other_role(lock, admin, out) &&
+        has_no_lease(lock, admin, out))
         return true;
-    maintenance_lock_release(lock, order);
+    maintenance_lock_release(lock, admin);
     /* Both runs may have yielded. */
     (void)world->wait(world->self, deadline_in_ms((int64_t)(world->random(world->self) % BACK_OFF_MS)));
     return false;
 }
 
-void maintenance_lock_acquire(struct maintenance_lock *lock, const struct order *order, struct etcd_answer *out)
+void maintenance_lock_acquire(struct maintenance_lock *lock, const struct order *admin, struct etcd_answer *out)
 {
     char body[BODY_BYTES];
 
-    maintenance_lock_release(lock, order);
-    lock->since_ms = now_ms(order);
+    maintenance_lock_release(lock, admin);
+    lock->since_ms = now_ms(admin);
     snprintf(body, sizeof body, "{\"ID\":\"" LEASE_ID "\",\"TTL\":\"%d\"}", TTL_S);
-    lock->has_lease = change(lock, order, "/v3/lease/grant", body, out);
+    lock->has_lease = change(lock, admin, "/v3/lease/grant", body, out);
     if (lock->has_lease)
-        lock->is_held = has_no_other_role(lock, order, out);
+        lock->is_held = has_no_other_role(lock, admin, out);
     else if (strstr(out->message, "database space exceeded") != NULL || strstr(out->message, "corrupt cluster") != NULL)
-        lock->is_held = acquire_role(lock, order, out);
+        lock->is_held = acquire_role(lock, admin, out);
     else if (strstr(out->message, "lease already exists") != NULL)
         lock->is_held = is_taken(out);
     out->outcome = lock->is_held ? CALL_OK : CALL_REFUSED;
     if (!lock->is_held)
-        maintenance_lock_release(lock, order);
+        maintenance_lock_release(lock, admin);
 }
 
-bool maintenance_lock_is_fresh(const struct maintenance_lock *lock, const struct order *order)
+bool maintenance_lock_is_fresh(const struct maintenance_lock *lock, const struct order *admin)
 {
-    return lock->is_held && now_ms(order) - lock->since_ms < FRESH_MS;
+    return lock->is_held && now_ms(admin) - lock->since_ms < FRESH_MS;
 }
 
-void maintenance_lock_release(struct maintenance_lock *lock, const struct order *order)
+void maintenance_lock_release(struct maintenance_lock *lock, const struct order *admin)
 {
     struct etcd_answer ignored;
 
-    note_leader(lock, order);
+    note_leader(lock, admin);
     /* Later, the lease may be another run's. */
-    if (lock->has_lease && now_ms(order) - lock->since_ms < TTL_MS - CALL_MS)
-        (void)change(lock, order, "/v3/kv/lease/revoke", "{\"ID\":\"" LEASE_ID "\"}", &ignored);
+    if (lock->has_lease && now_ms(admin) - lock->since_ms < TTL_MS - CALL_MS)
+        (void)change(lock, admin, "/v3/kv/lease/revoke", "{\"ID\":\"" LEASE_ID "\"}", &ignored);
     if (lock->role[0] != '\0')
-        delete_role(lock, order, lock->role);
+        delete_role(lock, admin, lock->role);
     lock->is_held = lock->has_lease = false;
     lock->role[0] = '\0';
 }

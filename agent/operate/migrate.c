@@ -12,48 +12,54 @@
 #include "usher/join/observe.h"
 #include "usher/util/foreign_text.h"
 
-enum { PLAN_STEPS_MAX = 80, SIDE_MAX = 99, LOGIN_POLLS_MAX = 20, LOGIN_POLL_MS = 500, LOGIN_WAIT_MS = 15 * 1000 };
+enum {
+    PLAN_STEPS_MAX = 80,
+    SITE_REPLICAS_MAX = 99,
+    LOGIN_POLLS_MAX = 20,
+    LOGIN_POLL_MS = 500,
+    LOGIN_WAIT_MS = 15 * 1000
+};
 
 /* Parses "REPLICAS:FULL_SIZE:agent" or "REPLICAS:FULL_SIZE:plain". */
-static bool read_side(const char *text, struct move_side *out)
+static bool parse_site(const char *text, struct move_side *out)
 {
     char *end;
 
     out->replicas = strtol(text, &end, 10);
-    if (end == text || *end != ':' || out->replicas < 0 || out->replicas > SIDE_MAX)
+    if (end == text || *end != ':' || out->replicas < 0 || out->replicas > SITE_REPLICAS_MAX)
         return false;
     text = end + 1;
     out->whole = strtol(text, &end, 10);
-    if (end == text || *end != ':' || out->whole < 0 || out->whole > SIDE_MAX)
+    if (end == text || *end != ':' || out->whole < 0 || out->whole > SITE_REPLICAS_MAX)
         return false;
     out->has_agent = strcmp(end, ":agent") == 0;
     return out->has_agent || strcmp(end, ":plain") == 0;
 }
 
-static bool read_word(const char *word, struct move_facts *out)
+static bool parse_argument(const char *argument, struct move_facts *out)
 {
-    if (strncmp(word, "source=", 7) == 0)
-        return read_side(word + 7, &out->source);
-    if (strncmp(word, "target=", 7) == 0)
-        return read_side(word + 7, &out->target);
-    if (strncmp(word, "ready=", 6) == 0) {
-        out->kept_pods = word + 6;
+    if (strncmp(argument, "source=", 7) == 0)
+        return parse_site(argument + 7, &out->source);
+    if (strncmp(argument, "target=", 7) == 0)
+        return parse_site(argument + 7, &out->target);
+    if (strncmp(argument, "ready=", 6) == 0) {
+        out->kept_pods = argument + 6;
         return true;
     }
-    if (strcmp(word, "prepared") == 0)
+    if (strcmp(argument, "prepared") == 0)
         return out->is_prepared = true;
-    if (strcmp(word, "clients-moved") == 0)
+    if (strcmp(argument, "clients-moved") == 0)
         return out->clients_have_moved = true;
-    if (strcmp(word, "back") == 0)
+    if (strcmp(argument, "back") == 0)
         return out->we_are_source = true;
     return false;
 }
 
-static bool read_words(const struct settings *settings, struct move_facts *out, struct usher_error *err)
+static bool parse_arguments(const struct settings *settings, struct move_facts *out, struct usher_error *err)
 {
     out->source = out->target = (struct move_side){.replicas = -1};
     for (size_t i = 0; i < settings->word_count; i++)
-        if (!read_word(settings->words[i], out)) {
+        if (!parse_argument(settings->words[i], out)) {
             usher_error_set(err, "invalid argument \"%.100s\"; %s", settings->words[i], MOVE_WORDS);
             err->exit = USHER_EXIT_USAGE;
             return false;
@@ -62,27 +68,27 @@ static bool read_words(const struct settings *settings, struct move_facts *out, 
 }
 
 /* A member that exists only in a dry run's plan has no real ID and no URL. */
-static bool names_member(const struct order *order, struct member_id id)
+static bool names_member(const struct order *admin, struct member_id id)
 {
-    const struct member *member = member_list_find(&order->usher.view.list, id);
+    const struct member *member = member_list_find(&admin->usher.view.list, id);
 
     return member_id_is_known(id) && (member == NULL || member->peer_urls.count > 0);
 }
 
-static void describe(const struct order *order, const struct move_facts *facts, const struct move_decision *decision,
+static void describe(const struct order *admin, const struct move_facts *facts, const struct move_decision *decision,
                      char *out, size_t bytes)
 {
     const struct move_counts counts = move_count(facts);
     char member[ORDER_TEXT_BYTES];
 
-    if (order->settings->is_dry_run && decision->reason == REASON_ORDER_NO_QUORUM && facts->target.replicas == 0 &&
+    if (admin->settings->is_dry_run && decision->reason == REASON_ORDER_NO_QUORUM && facts->target.replicas == 0 &&
         !facts->we_are_source)
         snprintf(out, bytes,
                  "not checked: the old side, which this pod cannot reach (a dry run creates no DNS names). The plan "
                  "assumes %lld healthy "
                  "members there",
                  (long long)facts->source.replicas);
-    else if (order->settings->is_dry_run && decision->step == MOVE_WAIT && decision->reason != REASON_MOVE_JOINING)
+    else if (admin->settings->is_dry_run && decision->step == MOVE_WAIT && decision->reason != REASON_MOVE_JOINING)
         snprintf(out, bytes, "%s. The rest of the plan assumes that this is resolved",
                  reason_sentence(decision->reason));
     else if (decision->reason == REASON_ORDER_NO_QUORUM) /* its usual message says that nothing was changed */
@@ -90,9 +96,9 @@ static void describe(const struct order *order, const struct move_facts *facts, 
     else if (decision->step == MOVE_REFUSE || decision->reason == REASON_MOVE_SOURCE_AWAY ||
              decision->reason == REASON_MOVE_NOT_HEALTHY)
         snprintf(out, bytes, "%s. Next: %s", reason_sentence(decision->reason), reason_remedy(decision->reason));
-    else if (names_member(order, decision->member))
+    else if (names_member(admin, decision->member))
         snprintf(out, bytes, "%s: %s", reason_sentence(decision->reason),
-                 order_describe(order, decision->member, member));
+                 order_describe(admin, decision->member, member));
     else if (decision->reason == REASON_MOVE_JOINING)
         snprintf(out, bytes, "the new side has %zu of %lld voters; learners catching up: %zu", counts.target_voters,
                  (long long)facts->target.whole, counts.target_learners);
@@ -101,7 +107,7 @@ static void describe(const struct order *order, const struct move_facts *facts, 
 }
 
 /* The reasons' messages call the site that is being left "old". In a rollback, the user knows that site as "new". */
-static void swap_side_names(char *text)
+static void swap_site_names(char *text)
 {
     for (char *side = strstr(text, " side"); side != NULL; side = strstr(side + 1, " side"))
         if (side - text >= 3 && (strncmp(side - 3, "old", 3) == 0 || strncmp(side - 3, "new", 3) == 0))
@@ -109,106 +115,106 @@ static void swap_side_names(char *text)
 }
 
 /* All three are null unless a linearizable read succeeded. */
-static json_t *quorum_json(const struct order *order)
+static json_t *quorum_json(const struct order *admin)
 {
-    const struct member_list *list = &order->usher.view.list;
+    const struct member_list *list = &admin->usher.view.list;
     json_int_t voters = (json_int_t)member_list_voter_count(list), needed = (json_int_t)quorum_size((size_t)voters),
                healthy = 0;
 
-    if (order->usher.view.live != LIVE_REACHABLE)
+    if (admin->usher.view.live != LIVE_REACHABLE)
         return json_pack("{s:n, s:n, s:n}", "voters", "healthy_voters", "fault_tolerance");
     for (size_t i = 0; i < list->count; i++)
-        healthy += !list->members[i].is_learner && order->facts.health.is_healthy[i] ? 1 : 0;
+        healthy += !list->members[i].is_learner && admin->facts.health.is_healthy[i] ? 1 : 0;
     return json_pack("{s:I, s:I, s:I}", "voters", voters, "healthy_voters", healthy, "fault_tolerance",
                      healthy > needed ? healthy - needed : 0);
 }
 
-static void print_json(const struct order *order, const struct move_decision *decision, const char *member,
+static void print_json(const struct order *admin, const struct move_decision *decision, const char *member,
                        const char *text)
 {
     json_t *step = json_pack("{s:s, s:I, s:s?, s:s, s:o}", "step", move_step_name(decision->step), "number",
                              (json_int_t)decision->number, "member", member[0] != '-' ? member : NULL, "reason",
                              reason_name(decision->reason), "message", foreign_text(text));
-    char *line = json_object_update_new(step, quorum_json(order)) == 0 ? json_dumps(step, JSON_COMPACT) : NULL;
+    char *line = json_object_update_new(step, quorum_json(admin)) == 0 ? json_dumps(step, JSON_COMPACT) : NULL;
 
     if (line != NULL)
-        order->say(order->say_self, line);
+        admin->say(admin->say_self, line);
     free(line);
     json_decref(step);
 }
 
-static void print(const struct order *order, const struct move_facts *facts, const struct move_decision *decision)
+static void print(const struct order *admin, const struct move_facts *facts, const struct move_decision *decision)
 {
     char text[2 * ORDER_TEXT_BYTES], member[ID_TEXT_BYTES] = "-";
 
-    describe(order, facts, decision, text, sizeof text);
-    if (names_member(order, decision->member))
+    describe(admin, facts, decision, text, sizeof text);
+    if (names_member(admin, decision->member))
         id_to_hex(decision->member.value, member);
     /* Plugins that read the text do this themselves. */
-    if (order->settings->output == STATUS_OUTPUT_JSON && facts->we_are_source)
-        swap_side_names(text);
-    if (order->settings->output == STATUS_OUTPUT_JSON)
-        print_json(order, decision, member, text);
+    if (admin->settings->output == STATUS_OUTPUT_JSON && facts->we_are_source)
+        swap_site_names(text);
+    if (admin->settings->output == STATUS_OUTPUT_JSON)
+        print_json(admin, decision, member, text);
     else
-        order_say(order, "%s %lld %s %s %s", move_step_name(decision->step), (long long)decision->number, member,
+        order_say(admin, "%s %lld %s %s %s", move_step_name(decision->step), (long long)decision->number, member,
                   reason_name(decision->reason), text);
 }
 
 /* A missing response does not prove that a member is dead: only this pod may be unable to reach it. */
-static void find_dead(const struct order *order, struct move_facts *facts)
+static void find_dead(const struct order *admin, struct move_facts *facts)
 {
-    const struct member_list *list = &order->usher.view.list;
-    bool is_silent[MEMBERS_MAX] = {false}, is_dead[MEMBERS_MAX] = {false};
+    const struct member_list *list = &admin->usher.view.list;
+    bool is_unresponsive[MEMBERS_MAX] = {false}, is_dead[MEMBERS_MAX] = {false};
 
     facts->dead_count = 0;
     for (size_t i = 0; i < list->count; i++)
-        is_silent[i] = !order->facts.health.is_healthy[i] &&
-                       set_record_has_id(facts->record, list->members[i].id) == facts->we_are_source;
-    order_find_dead(order, is_silent, is_dead);
+        is_unresponsive[i] = !admin->facts.health.is_healthy[i] &&
+                             set_record_has_id(facts->record, list->members[i].id) == facts->we_are_source;
+    order_find_dead(admin, is_unresponsive, is_dead);
     for (size_t i = 0; i < list->count; i++)
         if (is_dead[i])
             facts->dead[facts->dead_count++] = list->members[i].id;
 }
 
 /* Each step runs in a new process. If one gave up on a slow login, the next would have to start that login again. */
-static void poll_logged_in(struct order *order)
+static void poll_logged_in(struct order *admin)
 {
     const struct deadline by = deadline_in_ms(LOGIN_WAIT_MS);
 
-    order_look(order);
-    for (int i = 0; i < LOGIN_POLLS_MAX && order->usher.view.access == REASON_ACCESS_LOGIN && !deadline_is_over(by);
+    order_look(admin);
+    for (int i = 0; i < LOGIN_POLLS_MAX && admin->usher.view.access == REASON_ACCESS_LOGIN && !deadline_is_over(by);
          i++) {
-        if (order->world->wait(order->world->self, deadline_in_ms(LOGIN_POLL_MS)))
+        if (admin->world->wait(admin->world->self, deadline_in_ms(LOGIN_POLL_MS)))
             return;
-        order_look(order);
+        order_look(admin);
     }
 }
 
-enum usher_exit move_next(struct order *order, struct usher_error *err)
+enum usher_exit move_next(struct order *admin, struct usher_error *err)
 {
-    struct move_facts facts = {.seen = &order->facts, .record = &order->usher.record};
+    struct move_facts facts = {.seen = &admin->facts, .record = &admin->usher.record};
     struct move_decision decision;
     enum reason previous = REASON_UNKNOWN;
-    bool tells_network = order->settings->word_count == 1 && strcmp(order->settings->words[0], "network") == 0;
+    bool reports_network = admin->settings->word_count == 1 && strcmp(admin->settings->words[0], "network") == 0;
 
-    if (!tells_network && !read_words(order->settings, &facts, err))
+    if (!reports_network && !parse_arguments(admin->settings, &facts, err))
         return err->exit;
-    observe_record(&order->usher);
-    poll_logged_in(order);
-    if (tells_network) {
-        (void)order_say_network(order);
+    observe_record(&admin->usher);
+    poll_logged_in(admin);
+    if (reports_network) {
+        (void)order_say_network(admin);
         return USHER_EXIT_DONE;
     }
     decision = move_decide(&facts);
     if (decision.reason == REASON_MOVE_LEAVING || decision.reason == REASON_MOVE_NOT_HEALTHY)
-        find_dead(order, &facts);
+        find_dead(admin, &facts);
     for (int i = 0; i < PLAN_STEPS_MAX; i++) {
         decision = move_decide(&facts);
         if (decision.step == MOVE_WAIT && decision.reason == previous) /* the plan cannot get past this wait */
             break;
         previous = decision.reason;
-        print(order, &facts, &decision);
-        if (!order->settings->is_dry_run || !move_pretend(order, &facts, &decision))
+        print(admin, &facts, &decision);
+        if (!admin->settings->is_dry_run || !move_pretend(admin, &facts, &decision))
             break;
     }
     return USHER_EXIT_DONE;

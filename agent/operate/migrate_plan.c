@@ -4,33 +4,33 @@
 enum { NEW_IDS = 0x7f000000 };
 
 /* Removes the last members of the site that is being left, until `number` remain. */
-static void let_leave(struct order *order, const struct move_facts *facts, size_t number)
+static void simulate_leave(struct order *admin, const struct move_facts *facts, size_t number)
 {
-    const struct member_list *list = &order->usher.view.list;
+    const struct member_list *list = &admin->usher.view.list;
 
     for (size_t i = list->count; i-- > 0 && move_count(facts).source > number;)
         if (set_record_has_id(facts->record, list->members[i].id) == facts->we_are_source)
-            order_pretend_gone(order, list->members[i].id);
+            order_pretend_gone(admin, list->members[i].id);
 }
 
 /* Marks members of the site that is being left as dead, as if their pods were deleted, until the wait ends. */
-static void let_one_die(struct order *order, struct move_facts *facts)
+static void simulate_dead_members(struct order *admin, struct move_facts *facts)
 {
-    const struct member_list *list = &order->usher.view.list;
+    const struct member_list *list = &admin->usher.view.list;
 
     facts->kept_pods = NULL;
     for (size_t i = list->count; i-- > 0 && move_decide(facts).step == MOVE_WAIT;)
         if (set_record_has_id(facts->record, list->members[i].id) == facts->we_are_source) {
-            order->facts.health.is_healthy[i] = false;
+            admin->facts.health.is_healthy[i] = false;
             facts->dead[facts->dead_count++] = list->members[i].id;
         }
 }
 
 /* Adds a healthy voter that exists only in the plan. */
-static bool add_voter(struct order *order, bool is_in_our_record)
+static bool add_voter(struct order *admin, bool is_in_our_record)
 {
-    struct cluster_view *view = &order->usher.view;
-    struct set_record *record = &order->usher.record;
+    struct cluster_view *view = &admin->usher.view;
+    struct set_record *record = &admin->usher.record;
     const struct member_id id = {NEW_IDS + view->list.count};
 
     if (view->list.count >= MEMBERS_MAX || view->endpoint_count >= ENDPOINTS_MAX || record->slot_count >= SLOTS_MAX)
@@ -38,10 +38,10 @@ static bool add_voter(struct order *order, bool is_in_our_record)
     view->endpoints[view->endpoint_count++] = (struct endpoint_view){.state = ENDPOINT_SERVING,
                                                                      .cluster = view->cluster,
                                                                      .member = id,
-                                                                     .leader = order->facts.leader,
+                                                                     .leader = admin->facts.leader,
                                                                      .raft_index = UINT64_MAX / 2,
                                                                      .raft_applied_index = UINT64_MAX / 2};
-    order->facts.health.is_healthy[view->list.count] = true;
+    admin->facts.health.is_healthy[view->list.count] = true;
     view->list.members[view->list.count++] = (struct member){.id = id};
     if (is_in_our_record)
         record->slots[record->slot_count++].id = id;
@@ -49,74 +49,74 @@ static bool add_voter(struct order *order, bool is_in_our_record)
 }
 
 /* Adds a voter to the site that stays, by promoting a learner or adding a member. */
-static bool let_join(struct order *order, const struct move_facts *facts)
+static bool simulate_join(struct order *admin, const struct move_facts *facts)
 {
-    struct member_list *list = &order->usher.view.list;
+    struct member_list *list = &admin->usher.view.list;
 
     for (size_t i = 0; i < list->count; i++)
         if (list->members[i].is_learner &&
             set_record_has_id(facts->record, list->members[i].id) != facts->we_are_source) {
             list->members[i].is_learner = false;
-            order->facts.health.is_healthy[i] = true;
+            admin->facts.health.is_healthy[i] = true;
             return true;
         }
-    return add_voter(order, !facts->we_are_source);
+    return add_voter(admin, !facts->we_are_source);
 }
 
 /* Replaces what was observed by one healthy voter for each replica of the two StatefulSets, so that the plan continues
  * after a wait. */
-static bool assume_healthy_cluster(struct order *order, struct move_facts *facts)
+static bool assume_healthy_cluster(struct order *admin, struct move_facts *facts)
 {
-    struct cluster_view *view = &order->usher.view;
-    bool target_leads = member_list_find(&view->list, order->facts.leader) != NULL &&
-                        set_record_has_id(facts->record, order->facts.leader) != facts->we_are_source;
+    struct cluster_view *view = &admin->usher.view;
+    bool target_leads = member_list_find(&view->list, admin->facts.leader) != NULL &&
+                        set_record_has_id(facts->record, admin->facts.leader) != facts->we_are_source;
 
     view->live = LIVE_REACHABLE;
     view->access = REASON_UNKNOWN;
-    view->cluster = order->facts.cluster = (struct cluster_id){NEW_IDS};
-    view->list.count = view->endpoint_count = order->usher.record.slot_count = facts->dead_count = 0;
-    order->usher.record.state = RECORD_CLUSTER;
-    order->facts.leader.value =
+    view->cluster = admin->facts.cluster = (struct cluster_id){NEW_IDS};
+    view->list.count = view->endpoint_count = admin->usher.record.slot_count = facts->dead_count = 0;
+    admin->usher.record.state = RECORD_CLUSTER;
+    admin->facts.leader.value =
         NEW_IDS + (uint64_t)(target_leads && facts->target.replicas > 0 ? facts->source.replicas : 0);
     for (int64_t i = 0; i < facts->source.replicas + facts->target.replicas; i++)
-        if (!add_voter(order, (i < facts->source.replicas) == facts->we_are_source))
+        if (!add_voter(admin, (i < facts->source.replicas) == facts->we_are_source))
             return false;
     return view->list.count > 0;
 }
 
-static bool let_all_join(struct order *order, const struct move_facts *facts)
+static bool simulate_all_joins(struct order *admin, const struct move_facts *facts)
 {
     while (move_count(facts).target_voters < (size_t)facts->target.replicas)
-        if (!let_join(order, facts))
+        if (!simulate_join(admin, facts))
             return false;
     return true;
 }
 
-bool move_pretend(struct order *order, struct move_facts *facts, const struct move_decision *decision)
+bool move_pretend(struct order *admin, struct move_facts *facts, const struct move_decision *decision)
 {
     switch (decision->step) {
     case MOVE_PREPARE:
         return facts->is_prepared = true;
     case MOVE_SCALE_TARGET:
         facts->target.replicas = decision->number;
-        return let_all_join(order, facts);
+        return simulate_all_joins(admin, facts);
     case MOVE_WAIT:
-        return decision->reason == REASON_MOVE_JOINING ? let_all_join(order, facts)
-                                                       : assume_healthy_cluster(order, facts);
+        return decision->reason == REASON_MOVE_JOINING ? simulate_all_joins(admin, facts)
+                                                       : assume_healthy_cluster(admin, facts);
     case MOVE_HANDOVER:
-        order_pretend_leader(order, decision->member);
+        order_pretend_leader(admin, decision->member);
         return true;
     case MOVE_CLIENTS:
         return facts->clients_have_moved = true;
     case MOVE_RETIRE:
-        order_pretend_gone(order, decision->member);
+        order_pretend_gone(admin, decision->member);
         return true;
     case MOVE_SCALE_SOURCE:
         facts->source.replicas = decision->number;
         if (facts->source.has_agent)
-            let_leave(order, facts, (size_t)decision->number);
+            simulate_leave(admin, facts, (size_t)decision->number);
         else
-            let_one_die(order, facts);
+            simulate_dead_members(admin, facts);
         return true;
     case MOVE_DONE:
     case MOVE_REFUSE:

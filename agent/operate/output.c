@@ -10,9 +10,9 @@
 #include "usher/operate/admin.h"
 #include "usher/util/bounded_text.h"
 
-enum { LONG_MS = 20 * 1000 };
+enum { NETWORK_REPORT_AFTER_MS = 20 * 1000 };
 
-void order_say(const struct order *order, const char *format, ...)
+void order_say(const struct order *admin, const char *format, ...)
 {
     char line[2 * ORDER_TEXT_BYTES];
     va_list arguments;
@@ -20,28 +20,28 @@ void order_say(const struct order *order, const char *format, ...)
     va_start(arguments, format);
     vsnprintf(line, sizeof line, format, arguments);
     va_end(arguments);
-    order->say(order->say_self, line);
+    admin->say(admin->say_self, line);
 }
 
-const char *order_describe(const struct order *order, struct member_id id, char out[ORDER_TEXT_BYTES])
+const char *order_describe(const struct order *admin, struct member_id id, char out[ORDER_TEXT_BYTES])
 {
-    const struct member *member = member_list_find(&order->usher.view.list, id);
+    const struct member *member = member_list_find(&admin->usher.view.list, id);
     char hex[ID_TEXT_BYTES];
 
     id_to_hex(id.value, hex);
     if (member == NULL)
         snprintf(out, ORDER_TEXT_BYTES, "member %s", hex);
     else
-        snprintf(out, ORDER_TEXT_BYTES, "%s (%s, %s)", usher_name_of(&order->usher, member), hex,
+        snprintf(out, ORDER_TEXT_BYTES, "%s (%s, %s)", usher_name_of(&admin->usher, member), hex,
                  member->client_urls.count > 0 ? member->client_urls.url[0]
                  : member->peer_urls.count > 0 ? member->peer_urls.url[0]
                                                : "no URL");
     return out;
 }
 
-void order_describe_silence(const struct order *order, char out[ORDER_TEXT_BYTES])
+void order_describe_silence(const struct order *admin, char out[ORDER_TEXT_BYTES])
 {
-    const struct cluster_view *view = &order->usher.view;
+    const struct cluster_view *view = &admin->usher.view;
     struct bounded_text text;
 
     bounded_text_init(&text, ORDER_TEXT_BYTES);
@@ -52,60 +52,60 @@ void order_describe_silence(const struct order *order, char out[ORDER_TEXT_BYTES
 }
 
 /* --- Disconnected members, according to the voters' peer metrics --- */
-static size_t say_who_does_not_reach(const struct order *order, const struct member *to, struct gauge_asked *asked)
+static size_t print_disconnected_voters(const struct order *admin, const struct member *to, struct gauge_asked *asked)
 {
-    const struct cluster_view *view = &order->usher.view;
-    char whom[ORDER_TEXT_BYTES];
-    size_t said = 0;
+    const struct cluster_view *view = &admin->usher.view;
+    char member_text[ORDER_TEXT_BYTES];
+    size_t line_count = 0;
 
     memset(asked, 0, sizeof *asked);
     gauge_choose(asked, view, to->id);
-    order->world->gauges(order->world->self, asked->addresses, asked->count, to->id, deadline_in_ms(GAUGE_READ_MS),
+    admin->world->gauges(admin->world->self, asked->addresses, asked->count, to->id, deadline_in_ms(GAUGE_READ_MS),
                          asked->readings);
     for (size_t i = 0; i < asked->count; i++) {
         if (!asked->readings[i].was_read || asked->readings[i].shows_connected)
             continue;
-        order_say(order, "%s has no peer connection to %s", order_describe(order, asked->voters[i], whom),
+        order_say(admin, "%s has no peer connection to %s", order_describe(admin, asked->voters[i], member_text),
                   to->peer_urls.count > 0 ? to->peer_urls.url[0] : "a member without a URL");
-        said++;
+        line_count++;
     }
-    return said;
+    return line_count;
 }
 
-bool order_say_network(const struct order *order)
+bool order_say_network(const struct order *admin)
 {
-    const struct cluster_view *view = &order->usher.view;
+    const struct cluster_view *view = &admin->usher.view;
     struct gauge_asked *asked = calloc(1, sizeof *asked);
-    char whom[ORDER_TEXT_BYTES];
-    size_t said = 0;
+    char member_text[ORDER_TEXT_BYTES];
+    size_t line_count = 0;
 
     for (size_t i = 0; i < view->list.count && asked != NULL; i++) {
         const struct member *to = &view->list.members[i];
-        said += say_who_does_not_reach(order, to, asked);
+        line_count += print_disconnected_voters(admin, to, asked);
         if (to->is_learner || cluster_view_who_answers_as(view, view->cluster, to->id) != NULL)
             continue;
         /* The leader may still receive traffic from it. */
-        order_say(order, "this pod gets no response from %s", order_describe(order, to->id, whom));
-        said++;
+        order_say(admin, "this pod gets no response from %s", order_describe(admin, to->id, member_text));
+        line_count++;
     }
     free(asked);
-    return said > 0;
+    return line_count > 0;
 }
 
-void order_linger(struct order *order, enum reason reason)
+void order_linger(struct order *admin, enum reason reason)
 {
-    int64_t now_ms = order->world->now_ms(order->world->self);
+    int64_t now_ms = admin->world->now_ms(admin->world->self);
 
-    if (order->waits_for != reason) {
-        order->waits_for = reason;
-        order->waits_since_ms = now_ms;
-        order->was_told_network = false;
+    if (admin->waiting_for != reason) {
+        admin->waiting_for = reason;
+        admin->waiting_since_ms = now_ms;
+        admin->has_reported_network = false;
     }
-    if (order->was_told_network || now_ms - order->waits_since_ms < LONG_MS)
+    if (admin->has_reported_network || now_ms - admin->waiting_since_ms < NETWORK_REPORT_AFTER_MS)
         return;
-    order->was_told_network = true;
-    if (order_say_network(order))
-        order_say(order, "Check that these URLs resolve and are reachable from there. Between two Kubernetes clusters, "
+    admin->has_reported_network = true;
+    if (order_say_network(admin))
+        order_say(admin, "Check that these URLs resolve and are reachable from there. Between two Kubernetes clusters, "
                          "`kubectl usher "
                          "hosts` lists the names and addresses that each one needs");
 }

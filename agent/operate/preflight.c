@@ -12,23 +12,23 @@
 #include "usher/join/plan.h"
 #include "usher/util/certificate.h"
 
-enum { ASK_MS = 3000, ROUND_TRIP_MS = 2000, ROUND_TRIPS = 7, CALLERS_EVERY_MS = 200 };
+enum { REQUEST_MS = 3000, ROUND_TRIP_MS = 2000, ROUND_TRIPS = 7, CALLERS_EVERY_MS = 200 };
 
 /* --- The local etcd --- */
 /* Reads the flags of the running etcd; --etcd-flags overrides them. */
-static void learn_our_flags(struct preflight *preflight)
+static void read_local_flags(struct preflight *preflight)
 {
     const struct world *world = preflight->order.world;
-    const char *said = preflight->order.settings->etcd_flags;
+    const char *given_flags = preflight->order.settings->etcd_flags;
     struct etcd_flags *flags = &preflight->facts.flags;
 
     if (world->own_flags != NULL)
-        world->own_flags(world->self, deadline_in_ms(ASK_MS), flags);
-    if (said[0] == '\0')
+        world->own_flags(world->self, deadline_in_ms(REQUEST_MS), flags);
+    if (given_flags[0] == '\0')
         return;
     flags->is_whole = true;
     flags->has_file = false;
-    etcd_flags_take_text(flags, said);
+    etcd_flags_take_text(flags, given_flags);
 }
 
 void preflight_init(struct preflight *preflight, const struct settings *settings, const struct world *world,
@@ -64,7 +64,7 @@ static void check_peer_file(struct preflight *preflight, enum etcd_flag flag)
     snprintf(peer->problem, sizeof peer->problem, "cannot read %.160s: %.60s", path, strerror(errno));
 }
 
-static void look_at_certificates(struct preflight *preflight)
+static void read_certificates(struct preflight *preflight)
 {
     const struct settings *settings = preflight->order.settings;
     static const enum etcd_flag flags[CERTIFICATES] = {FLAG_PEER_CERTIFICATE, FLAG_SERVER_CERTIFICATE};
@@ -83,7 +83,7 @@ static void look_at_certificates(struct preflight *preflight)
 
 /* --- Reachability of the local peer port --- */
 /* Uses plain HTTP even if etcd will use TLS, because the expected response is from preflight's own listener. */
-static void as_plain(const char *url, char out[URL_BYTES])
+static void to_plain_http(const char *url, char out[URL_BYTES])
 {
     const char *rest = strstr(url, "://");
     snprintf(out, URL_BYTES, "http%.*s", URL_BYTES - 5, rest != NULL ? rest : "");
@@ -99,7 +99,7 @@ static bool is_planned(const struct settings *settings)
 }
 
 /* Listens on the peer port. Skipped if the URL does not resolve or leads to a member, which other checks report. */
-static void hold_port(struct preflight *preflight)
+static void listen_on_peer_port(struct preflight *preflight)
 {
     const struct settings *settings = preflight->order.settings;
     const struct world *world = preflight->order.world;
@@ -121,8 +121,8 @@ static void hold_port(struct preflight *preflight)
         snprintf(preflight->own_port_text, PROBLEM_BYTES, "%.250s", err.text);
         return;
     }
-    as_plain(url, plain);
-    world->ask_ports(world->self, &asked, 1, NULL, deadline_in_ms(ASK_MS), &answer);
+    to_plain_http(url, plain);
+    world->ask_ports(world->self, &asked, 1, NULL, deadline_in_ms(REQUEST_MS), &answer);
     preflight->facts.own_port = answer.word <= PORT_SILENT ? OWN_PORT_SILENT
                                 : answer.word == PORT_PREFLIGHT && strcmp(answer.text, preflight->greeting) == 0
                                     ? OWN_PORT_LEADS_HERE
@@ -241,12 +241,12 @@ static void ask_peers(struct preflight *preflight)
     if (world->ask_ports == NULL || asked.count == 0)
         return;
     world->ask_ports(world->self, asked.url, asked.count, files.certificate[0] != '\0' ? &files : NULL,
-                     deadline_in_ms(ASK_MS), answers);
+                     deadline_in_ms(REQUEST_MS), answers);
     for (size_t i = 0; i < asked.count; i++)
         preflight->facts.members[asked.member[i]].peer = answers[i].word;
 }
 
-static int by_size(const void *a, const void *b)
+static int compare_int64(const void *a, const void *b)
 {
     int64_t first = *(const int64_t *)a, second = *(const int64_t *)b;
     return first < second ? -1 : first > second ? 1 : 0;
@@ -254,8 +254,8 @@ static int by_size(const void *a, const void *b)
 
 /* Requests the version, which etcd serves from memory, so that only the network is measured and not the disk. A member
  * that does not respond is dropped from later rounds. */
-static void ask_round(struct preflight *preflight, struct asked *asked, int64_t (*took_ms)[ROUND_TRIPS],
-                      size_t counts[MEMBERS_MAX], bool counts_too)
+static void measure_round(struct preflight *preflight, struct asked *asked, int64_t (*took_ms)[ROUND_TRIPS],
+                          size_t counts[MEMBERS_MAX], bool is_counted)
 {
     const struct world *world = preflight->order.world;
     struct port_answer answers[MEMBERS_MAX];
@@ -267,7 +267,7 @@ static void ask_round(struct preflight *preflight, struct asked *asked, int64_t 
         if (answers[i].word != PORT_ETCD)
             continue;
         preflight->facts.members[member].clock_off_ms = answers[i].clock_off_ms;
-        if (counts_too)
+        if (is_counted)
             took_ms[member][counts[member]++] = answers[i].took_ms;
         asked->member[left] = member;
         asked->url[left++] = asked->url[i];
@@ -276,17 +276,17 @@ static void ask_round(struct preflight *preflight, struct asked *asked, int64_t 
 }
 
 /* Takes the median of several round trips. The first one also opens the connection, and is not counted. */
-static void measure(struct preflight *preflight, struct asked asked)
+static void measure_round_trips(struct preflight *preflight, struct asked asked)
 {
     int64_t took_ms[MEMBERS_MAX][ROUND_TRIPS];
     size_t counts[MEMBERS_MAX] = {0};
 
     for (int round = 0; round <= ROUND_TRIPS && asked.count > 0; round++)
-        ask_round(preflight, &asked, took_ms, counts, round > 0);
+        measure_round(preflight, &asked, took_ms, counts, round > 0);
     for (size_t i = 0; i < MEMBERS_MAX; i++) {
         if (counts[i] == 0)
             continue;
-        qsort(took_ms[i], counts[i], sizeof took_ms[i][0], by_size);
+        qsort(took_ms[i], counts[i], sizeof took_ms[i][0], compare_int64);
         preflight->facts.members[i].round_trip_ms = took_ms[i][counts[i] / 2] + 1;
     }
 }
@@ -298,7 +298,7 @@ static void ask_agents(struct preflight *preflight)
 
     if (usher->world->agents == NULL || usher->view.live != LIVE_REACHABLE)
         return;
-    usher->world->agents(usher->world->self, &usher->view.list, deadline_in_ms(ASK_MS), has);
+    usher->world->agents(usher->world->self, &usher->view.list, deadline_in_ms(REQUEST_MS), has);
     for (size_t i = 0; i < usher->view.list.count; i++)
         preflight->facts.members[i].has_agent = has[i];
 }
@@ -310,8 +310,8 @@ static void ask_clients(struct preflight *preflight)
     struct started_how *how = calloc(MEMBERS_MAX, sizeof *how);
 
     if (how != NULL && world->ask_ports != NULL && asked.count > 0) {
-        measure(preflight, asked);
-        world->ask_flags(world->self, asked.url, asked.count, deadline_in_ms(ASK_MS), how);
+        measure_round_trips(preflight, asked);
+        world->ask_flags(world->self, asked.url, asked.count, deadline_in_ms(REQUEST_MS), how);
         for (size_t i = 0; i < asked.count; i++)
             preflight->facts.members[asked.member[i]].how = how[i];
     }
@@ -319,7 +319,7 @@ static void ask_clients(struct preflight *preflight)
 }
 
 /* --- Running the checks --- */
-static void find_ourselves(struct preflight *preflight)
+static void find_local_member(struct preflight *preflight)
 {
     const struct usher *usher = &preflight->order.usher;
     struct member_id id = preflight->facts.decision.action == JOIN_START_JOINING ? preflight->facts.decision.target
@@ -331,7 +331,7 @@ static void find_ourselves(struct preflight *preflight)
 
 /* Polls the configured endpoints, the local etcd if it runs, and the client URLs of all known members. The configured
  * endpoints stay included, because the advertised URLs may be unreachable from here, which must be reported. */
-static void ask_everybody(struct preflight *preflight, bool first_barrier_is_enough)
+static void poll_all_endpoints(struct preflight *preflight, bool first_barrier_is_enough)
 {
     struct usher *usher = &preflight->order.usher;
     bool is_member = usher->facts.etcd_lives_here == TRI_YES && usher->facts.wal.state == WAL_IDS;
@@ -349,8 +349,8 @@ static void ask_everybody(struct preflight *preflight, bool first_barrier_is_eno
             memcpy(known[count], usher->view.list.members[i].client_urls.url[k], URL_BYTES);
             observe_add_address(&request, known[count++], false);
         }
-    if (!usher->world->look(usher->world->self, &request, deadline_in_ms(first_barrier_is_enough ? LOOK_MS : ASK_MS),
-                            &usher->view, &err))
+    if (!usher->world->look(usher->world->self, &request,
+                            deadline_in_ms(first_barrier_is_enough ? LOOK_MS : REQUEST_MS), &usher->view, &err))
         usher->view.live = LIVE_UNKNOWN;
     leave_believe_voters(&usher->view, (struct member_id){0});
 }
@@ -363,35 +363,35 @@ static bool is_on_another_volume(const struct world *world)
     struct usher_error err = {0};
 
     if (world->read_pod != NULL)
-        world->read_pod(world->self, NULL, deadline_in_ms(ASK_MS), &pod, &err);
+        world->read_pod(world->self, NULL, deadline_in_ms(REQUEST_MS), &pod, &err);
     return pod.answer == API_NOT_FOUND;
 }
 
-static void look(struct preflight *preflight)
+static void collect_facts(struct preflight *preflight)
 {
     struct usher *usher = &preflight->order.usher;
 
-    learn_our_flags(preflight);
+    read_local_flags(preflight);
     observe_join(usher);
     preflight->facts.decision = join_decide(&usher->facts);
     if (usher->facts.etcd_lives_here == TRI_YES) /* observe_join() did not poll the cluster */
-        ask_everybody(preflight, true);
+        poll_all_endpoints(preflight, true);
     if (usher->view.live == LIVE_REACHABLE)
-        ask_everybody(preflight, false);
+        poll_all_endpoints(preflight, false);
     observe_member_versions(usher);
     observe_v2_keys(usher);
-    find_ourselves(preflight);
+    find_local_member(preflight);
     if (is_on_another_volume(usher->world))
         usher->facts.free_bytes = -1;
     usher->facts.ways = (struct way_facts){0};
-    observe_reach(usher, deadline_in_ms(ASK_MS));
+    observe_reach(usher, deadline_in_ms(REQUEST_MS));
     if (usher->view.live == LIVE_REACHABLE)
-        usher->facts.ways.holder = observe_url_holder(usher, preflight->facts.ours, deadline_in_ms(ASK_MS));
+        usher->facts.ways.holder = observe_url_holder(usher, preflight->facts.ours, deadline_in_ms(REQUEST_MS));
     ask_peers(preflight);
     ask_clients(preflight);
     ask_agents(preflight);
-    look_at_certificates(preflight);
-    hold_port(preflight);
+    read_certificates(preflight);
+    listen_on_peer_port(preflight);
 }
 
 static void try_urls(struct preflight *preflight)
@@ -403,12 +403,12 @@ static void try_urls(struct preflight *preflight)
     char plain[MEMBER_URLS_MAX][URL_BYTES];
 
     for (size_t i = 0; i < urls->count; i++) {
-        as_plain(urls->url[i], plain[i]);
+        to_plain_http(urls->url[i], plain[i]);
         asked[i] = plain[i];
     }
     preflight->reach.count = urls->count;
-    world->reach(world->self, asked, urls->count, deadline_in_ms(ASK_MS), preflight->reach.reach);
-    world->ask_ports(world->self, asked, urls->count, NULL, deadline_in_ms(ASK_MS), answers);
+    world->reach(world->self, asked, urls->count, deadline_in_ms(REQUEST_MS), preflight->reach.reach);
+    world->ask_ports(world->self, asked, urls->count, NULL, deadline_in_ms(REQUEST_MS), answers);
     for (size_t i = 0; i < urls->count; i++)
         preflight->reach.word[i] = answers[i].word;
 }
@@ -437,7 +437,7 @@ enum usher_exit preflight_run(struct preflight *preflight, struct usher_error *e
         try_urls(preflight);
         preflight->finding_count = preflight_judge_reach(&preflight->reach, preflight->findings);
     } else {
-        look(preflight);
+        collect_facts(preflight);
         if (world->is_stopping(world->self) || deadline_is_over(end)) {
             usher_error_set(err, "preflight timed out or was interrupted before all checks had run");
             return err->exit = USHER_EXIT_TIMEOUT;

@@ -8,19 +8,19 @@
 
 #include "preflight_fields.h"
 
-static void say_whom(struct writer *to)
+static void write_members(struct writer *to)
 {
     const struct member *member;
     char text[ORDER_TEXT_BYTES];
 
-    for (size_t at = 0; (member = preflight_next(to, &at)) != NULL;)
-        preflight_add_one(to, order_describe(&to->preflight->order, member->id, text));
+    for (size_t at = 0; (member = preflight_next_member(to, &at)) != NULL;)
+        preflight_add_item(to, order_describe(&to->preflight->order, member->id, text));
 }
 
-static void say_id(struct writer *to)
+static void write_id(struct writer *to)
 {
     size_t at = 0;
-    const struct member *member = preflight_next(to, &at);
+    const struct member *member = preflight_next_member(to, &at);
     char hex[ID_TEXT_BYTES];
 
     id_to_hex(member != NULL ? member->id.value : 0, hex);
@@ -30,26 +30,26 @@ static void say_id(struct writer *to)
 static void add_urls(struct writer *to, const struct url_list *urls)
 {
     for (size_t i = 0; i < urls->count && to->count < MEMBER_URLS_MAX; i++) /* as many as --reach takes */
-        preflight_add_one(to, urls->url[i]);
+        preflight_add_item(to, urls->url[i]);
 }
 
-static void say_peer_urls(struct writer *to)
+static void write_peer_urls(struct writer *to)
 {
     const struct member *member;
 
-    for (size_t at = 0; (member = preflight_next(to, &at)) != NULL;)
+    for (size_t at = 0; (member = preflight_next_member(to, &at)) != NULL;)
         add_urls(to, &member->peer_urls);
 }
 
-static void say_client_urls(struct writer *to)
+static void write_client_urls(struct writer *to)
 {
     const struct member *member;
 
-    for (size_t at = 0; (member = preflight_next(to, &at)) != NULL;)
+    for (size_t at = 0; (member = preflight_next_member(to, &at)) != NULL;)
         add_urls(to, &member->client_urls);
 }
 
-static void say_own_peer_urls(struct writer *to) { add_urls(to, &settings_of(to)->join.peer_urls); }
+static void write_own_peer_urls(struct writer *to) { add_urls(to, &settings_of(to)->join.peer_urls); }
 
 /* Adds the local peer URLs that have this reachability. */
 static void add_own(struct writer *to, enum reach reach)
@@ -58,18 +58,18 @@ static void add_own(struct writer *to, enum reach reach)
 
     for (size_t i = 0; i < urls->count; i++)
         if (to->preflight->facts.join->ways.ours[i] == reach)
-            preflight_add_one(to, urls->url[i]);
+            preflight_add_item(to, urls->url[i]);
 }
 
-static void say_own_names(struct writer *to) { add_own(to, REACH_NO_NAME); }
+static void write_own_names(struct writer *to) { add_own(to, REACH_NO_NAME); }
 
-static void say_unclear_urls(struct writer *to)
+static void write_unclear_urls(struct writer *to)
 {
     add_own(to, REACH_UNKNOWN);
-    say_peer_urls(to);
+    write_peer_urls(to);
 }
 
-static void say_own_hosts(struct writer *to)
+static void write_own_hosts(struct writer *to)
 {
     const struct url_list *lists[] = {&settings_of(to)->join.peer_urls, &settings_of(to)->client_urls};
 
@@ -78,7 +78,7 @@ static void say_own_hosts(struct writer *to)
             const char *host = strstr(lists[i]->url[k], "://") + 3;
             char text[URL_BYTES];
             snprintf(text, sizeof text, "%.*s", (int)strcspn(host, ":/"), host);
-            preflight_add_one(to, text);
+            preflight_add_item(to, text);
         }
 }
 
@@ -88,52 +88,52 @@ static void add_endpoint(struct writer *to, const struct endpoint_view *endpoint
     char hex[ID_TEXT_BYTES];
 
     id_to_hex(endpoint->cluster.value, hex);
-    preflight_add_one(to, endpoint->address);
+    preflight_add_item(to, endpoint->address);
     if (endpoint->problem[0] != '\0' || !cluster_id_is_known(endpoint->cluster))
         (void)bounded_text_printf(to->out, ": %s", endpoint->problem[0] != '\0' ? endpoint->problem : "no response");
     else
         (void)bounded_text_printf(to->out, " belongs to cluster %s", hex);
 }
 
-static void say_endpoints(struct writer *to)
+static void write_endpoints(struct writer *to)
 {
     for (size_t i = 0; i < view_of(to)->endpoint_count; i++)
         add_endpoint(to, &view_of(to)->endpoints[i]);
 }
 
-static void say_vacant_endpoints(struct writer *to)
+static void write_vacant_endpoints(struct writer *to)
 {
     for (size_t i = 0; i < view_of(to)->endpoint_count; i++)
         if (preflight_is_vacant(&to->preflight->facts, &view_of(to)->endpoints[i]))
             add_endpoint(to, &view_of(to)->endpoints[i]);
 }
 
-static void say_endpoints_of_cluster(struct writer *to)
+static void write_endpoints_of_cluster(struct writer *to)
 {
     for (size_t i = 0; i < view_of(to)->endpoint_count; i++)
         if (cluster_id_equals(view_of(to)->endpoints[i].cluster, view_of(to)->cluster))
-            preflight_add_one(to, view_of(to)->endpoints[i].address);
+            preflight_add_item(to, view_of(to)->endpoints[i].address);
 }
 
-static void say_endpoint(struct writer *to)
+static void write_endpoint(struct writer *to)
 {
     const char *address = usher_some_voter(&to->preflight->order.usher, (struct member_id){0});
     preflight_add(to, address != NULL ? address : "URL");
 }
 
-static void say_our_version(struct writer *to) { preflight_add(to, to->preflight->facts.join->etcd_version); }
+static void write_our_version(struct writer *to) { preflight_add(to, to->preflight->facts.join->etcd_version); }
 
-static void say_downgrade_to(struct writer *to) { preflight_add(to, to->preflight->facts.join->downgrade_to); }
+static void write_downgrade_to(struct writer *to) { preflight_add(to, to->preflight->facts.join->downgrade_to); }
 
 static void add_version(struct writer *to, struct etcd_version version)
 {
     char text[VERSION_BYTES];
 
     version_text(version, text, sizeof text);
-    preflight_add_one(to, text[0] != '\0' ? text : "VERSION");
+    preflight_add_item(to, text[0] != '\0' ? text : "VERSION");
 }
 
-static void say_their_version(struct writer *to)
+static void write_their_version(struct writer *to)
 {
     struct version_range range;
 
@@ -141,7 +141,7 @@ static void say_their_version(struct writer *to)
     add_version(to, range.lowest);
 }
 
-static void say_their_versions(struct writer *to)
+static void write_their_versions(struct writer *to)
 {
     struct version_range range;
 
@@ -164,52 +164,52 @@ static void add_fault(struct writer *to, const char *version)
                                   remedy != NULL ? "; " : "", remedy != NULL ? remedy + strlen(TEXT_NEXT) : "");
 }
 
-static void say_known_bad(struct writer *to)
+static void write_known_bad(struct writer *to)
 {
     const struct member *member;
 
-    for (size_t at = 0; (member = preflight_next(to, &at)) != NULL;)
+    for (size_t at = 0; (member = preflight_next_member(to, &at)) != NULL;)
         add_fault(to, member->version);
     add_fault(to, to->preflight->facts.join->etcd_version);
 }
 
-static void say_alarms(struct writer *to)
+static void write_alarms(struct writer *to)
 {
     const struct cluster_view *view = view_of(to);
     char text[ORDER_TEXT_BYTES];
 
     for (size_t i = 0; i < view->endpoint_count && to->count == 0; i++) {
-        const struct endpoint_view *told = &view->endpoints[i];
-        for (size_t k = 0; k < told->no_space.count; k++) {
-            preflight_add_one(to, "NOSPACE alarm on ");
-            preflight_add(to, order_describe(&to->preflight->order, told->no_space.members[k], text));
+        const struct endpoint_view *endpoint = &view->endpoints[i];
+        for (size_t k = 0; k < endpoint->no_space.count; k++) {
+            preflight_add_item(to, "NOSPACE alarm on ");
+            preflight_add(to, order_describe(&to->preflight->order, endpoint->no_space.members[k], text));
         }
-        if (told->is_corrupt) {
-            preflight_add_one(to, "CORRUPT alarm");
-            if (member_id_is_known(told->corrupt_member)) {
+        if (endpoint->is_corrupt) {
+            preflight_add_item(to, "CORRUPT alarm");
+            if (member_id_is_known(endpoint->corrupt_member)) {
                 preflight_add(to, " on ");
-                preflight_add(to, order_describe(&to->preflight->order, told->corrupt_member, text));
+                preflight_add(to, order_describe(&to->preflight->order, endpoint->corrupt_member, text));
             }
         }
     }
 }
 
-static void say_make_room(struct writer *to)
+static void write_defrag_commands(struct writer *to)
 {
     (void)bounded_text_add_c(to->out, "export ETCDCTL_ENDPOINTS=");
-    say_endpoints_of_cluster(to);
+    write_endpoints_of_cluster(to);
     (void)bounded_text_add_c(to->out,
                              "; etcdctl compact \"$(etcdctl get x -w fields | sed -n 's/^\"Revision\" : //p')\"; "
                              "etcdctl defrag --command-timeout=10m; etcdctl alarm disarm");
 }
 
-static void say_ours(struct writer *to)
+static void write_local_member(struct writer *to)
 {
     char text[ORDER_TEXT_BYTES];
     preflight_add(to, order_describe(&to->preflight->order, to->preflight->facts.ours, text));
 }
 
-static void say_disk(struct writer *to)
+static void write_disk(struct writer *to)
 {
     const struct usher *usher = &to->preflight->order.usher;
 
@@ -224,7 +224,7 @@ static void say_disk(struct writer *to)
 }
 
 /* --- Reachability and certificates --- */
-static void say_holder(struct writer *to)
+static void write_holder(struct writer *to)
 {
     const struct url_holder *found = &to->preflight->facts.join->ways.holder;
     char text[ORDER_TEXT_BYTES];
@@ -234,18 +234,18 @@ static void say_holder(struct writer *to)
                               order_describe(&to->preflight->order, found->member, text));
 }
 
-static void say_own_port(struct writer *to) { preflight_add(to, to->preflight->own_port_text); }
+static void write_own_port(struct writer *to) { preflight_add(to, to->preflight->own_port_text); }
 
-static void say_callers(struct writer *to)
+static void write_callers(struct writer *to)
 {
     for (size_t i = 0; i < to->preflight->facts.caller_count; i++)
-        preflight_add_one(to, to->preflight->callers[i]);
+        preflight_add_item(to, to->preflight->callers[i]);
     if (to->count == 0)
         preflight_add(to, settings_of(to)->listen_for_ms > 0 ? "No connection arrived while the port was open"
                                                              : "This can only be tested from the source");
 }
 
-static void say_certificates(struct writer *to)
+static void write_certificates(struct writer *to)
 {
     static const enum etcd_flag flags[CERTIFICATES] = {FLAG_PEER_CERTIFICATE, FLAG_SERVER_CERTIFICATE};
     char dates[CERTIFICATE_DATES_BYTES];
@@ -254,7 +254,7 @@ static void say_certificates(struct writer *to)
         const struct certificate_facts *one = &to->preflight->facts.certificates[i];
         if ((to->finding->about >> i & 1U) == 0)
             continue;
-        preflight_add_one(to, to->preflight->facts.flags.value[flags[i]]);
+        preflight_add_item(to, to->preflight->facts.flags.value[flags[i]]);
         if (one->state == CERTIFICATE_UNREADABLE)
             (void)bounded_text_printf(to->out, ": %s", one->problem);
         else if (certificate_is_in_time(&one->times, "it", dates))
@@ -264,44 +264,44 @@ static void say_certificates(struct writer *to)
     }
 }
 
-static void say_urls(struct writer *to)
+static void write_urls(struct writer *to)
 {
     for (size_t i = 0; i < settings_of(to)->reach_urls.count; i++)
         if ((to->finding->about >> i & 1U) != 0)
-            preflight_add_one(to, settings_of(to)->reach_urls.url[i]);
+            preflight_add_item(to, settings_of(to)->reach_urls.url[i]);
 }
 
-static const struct preflight_word words[] = {
-    WORD("alarms", say_alarms),
-    WORD("callers", say_callers),
-    WORD("certificates", say_certificates),
-    WORD("client-urls", say_client_urls),
-    WORD("disk", say_disk),
-    WORD("downgrade-to", say_downgrade_to),
-    WORD("endpoint", say_endpoint),
-    WORD("endpoints", say_endpoints),
-    WORD("endpoints-of-cluster", say_endpoints_of_cluster),
-    WORD("holder", say_holder),
-    WORD("id", say_id),
-    WORD("known-bad", say_known_bad),
-    WORD("make-room", say_make_room),
-    WORD("our-version", say_our_version),
-    WORD("ours", say_ours),
-    WORD("own-hosts", say_own_hosts),
-    WORD("own-names", say_own_names),
-    WORD("own-peer-urls", say_own_peer_urls),
-    WORD("own-port", say_own_port),
-    WORD("peer-urls", say_peer_urls),
-    WORD("their-version", say_their_version),
-    WORD("their-versions", say_their_versions),
-    WORD("unclear-urls", say_unclear_urls),
-    WORD("urls", say_urls),
-    WORD("vacant-endpoints", say_vacant_endpoints),
-    WORD("whom", say_whom),
+static const struct preflight_placeholder placeholders[] = {
+    PLACEHOLDER("alarms", write_alarms),
+    PLACEHOLDER("callers", write_callers),
+    PLACEHOLDER("certificates", write_certificates),
+    PLACEHOLDER("client-urls", write_client_urls),
+    PLACEHOLDER("disk", write_disk),
+    PLACEHOLDER("downgrade-to", write_downgrade_to),
+    PLACEHOLDER("endpoint", write_endpoint),
+    PLACEHOLDER("endpoints", write_endpoints),
+    PLACEHOLDER("endpoints-of-cluster", write_endpoints_of_cluster),
+    PLACEHOLDER("holder", write_holder),
+    PLACEHOLDER("id", write_id),
+    PLACEHOLDER("known-bad", write_known_bad),
+    PLACEHOLDER("make-room", write_defrag_commands),
+    PLACEHOLDER("our-version", write_our_version),
+    PLACEHOLDER("ours", write_local_member),
+    PLACEHOLDER("own-hosts", write_own_hosts),
+    PLACEHOLDER("own-names", write_own_names),
+    PLACEHOLDER("own-peer-urls", write_own_peer_urls),
+    PLACEHOLDER("own-port", write_own_port),
+    PLACEHOLDER("peer-urls", write_peer_urls),
+    PLACEHOLDER("their-version", write_their_version),
+    PLACEHOLDER("their-versions", write_their_versions),
+    PLACEHOLDER("unclear-urls", write_unclear_urls),
+    PLACEHOLDER("urls", write_urls),
+    PLACEHOLDER("vacant-endpoints", write_vacant_endpoints),
+    PLACEHOLDER("whom", write_members),
     {NULL, NULL},
 };
 
-static const struct preflight_word *word_at(const struct preflight_word *word, const char *text)
+static const struct preflight_placeholder *placeholder_at(const struct preflight_placeholder *word, const char *text)
 {
     while (word->word != NULL && strncmp(text, word->word, strlen(word->word)) != 0)
         word++;
@@ -313,11 +313,11 @@ void preflight_fill(const struct preflight *preflight, const struct finding *fin
 {
     while (*text != '\0') {
         size_t plain = strcspn(text, "{");
-        const struct preflight_word *word = word_at(words, text + plain);
+        const struct preflight_placeholder *word = placeholder_at(placeholders, text + plain);
         (void)bounded_text_add(out, text, plain);
         text += plain;
         if (word == NULL)
-            word = word_at(preflight_limit_words, text);
+            word = placeholder_at(preflight_limit_placeholders, text);
         if (word != NULL) {
             struct writer to = {preflight, finding, out, for_shell, 0};
             word->write(&to);

@@ -15,15 +15,15 @@ struct writer {
     size_t count;   /* list items written so far */
 };
 
-struct preflight_word {
+struct preflight_placeholder {
     const char *word; /* with its braces; NULL ends a table */
     void (*write)(struct writer *to);
 };
-#define WORD(name, function)                                                                                           \
+#define PLACEHOLDER(name, function)                                                                                    \
     {                                                                                                                  \
         "{" name "}", function                                                                                         \
     }
-extern const struct preflight_word preflight_limit_words[];
+extern const struct preflight_placeholder preflight_limit_placeholders[];
 
 static inline const struct cluster_view *view_of(const struct writer *to) { return &to->preflight->order.usher.view; }
 static inline const struct settings *settings_of(const struct writer *to) { return to->preflight->order.settings; }
@@ -31,10 +31,10 @@ static inline const struct settings *settings_of(const struct writer *to) { retu
 /* Appends untrusted text. In a shell command, any character that is not part of a name, address, number or path becomes
  * '?'. */
 void preflight_add(struct writer *to, const char *text);
-void preflight_add_one(struct writer *to, const char *text); /* appends a list item */
-void preflight_add_size(struct writer *to, int64_t bytes);   /* < 0 = unknown */
+void preflight_add_item(struct writer *to, const char *text); /* appends a list item */
+void preflight_add_size(struct writer *to, int64_t bytes);    /* < 0 = unknown */
 
 /* Iterates over the members that the finding is about. Start with *at = 0. Returns NULL at the end. */
-const struct member *preflight_next(const struct writer *to, size_t *at);
+const struct member *preflight_next_member(const struct writer *to, size_t *at);
 
 #endif

@@ -3,15 +3,18 @@
 
 #include "preflight_fields.h"
 
-static const struct preflight_member *told_of(const struct writer *to, size_t at)
+static const struct preflight_member *member_facts(const struct writer *to, size_t at)
 {
     return &to->preflight->facts.members[at - 1];
 }
-static void say_database(struct writer *to) { preflight_add_size(to, join_size_to_come(view_of(to))); }
-static void say_room(struct writer *to) { preflight_add_size(to, join_room_for_database(to->preflight->facts.join)); }
+static void write_database(struct writer *to) { preflight_add_size(to, join_size_to_come(view_of(to))); }
+static void write_needed_space(struct writer *to)
+{
+    preflight_add_size(to, join_room_for_database(to->preflight->facts.join));
+}
 
 /* Twice the current database size, plus two WAL segments. */
-static void say_volume(struct writer *to)
+static void write_volume(struct writer *to)
 {
     const long long log_bytes = 2 * 64 * 1000 * 1000, gibibyte = 1LL << 30,
                     database_bytes = join_size_to_come(view_of(to));
@@ -19,14 +22,14 @@ static void say_volume(struct writer *to)
     (void)bounded_text_printf(to->out, "%lldGi", (2 * database_bytes + log_bytes) / gibibyte + 1);
 }
 
-static void say_quota(struct writer *to)
+static void write_quota(struct writer *to)
 {
     preflight_add_size(to, preflight_quota(&to->preflight->facts));
     if (to->preflight->facts.flags.value[FLAG_QUOTA][0] == '\0')
         preflight_add(to, " (etcd's default, because no quota was specified)");
 }
 
-static void say_their_quota(struct writer *to)
+static void write_their_quota(struct writer *to)
 {
     int64_t largest_bytes = 0;
 
@@ -39,21 +42,21 @@ static void say_their_quota(struct writer *to)
         preflight_add(to, "BYTES");
 }
 
-static void say_quotas(struct writer *to)
+static void write_quotas(struct writer *to)
 {
     const struct member *member;
 
-    for (size_t at = 0; (member = preflight_next(to, &at)) != NULL;) {
+    for (size_t at = 0; (member = preflight_next_member(to, &at)) != NULL;) {
         const struct endpoint_view *answer = cluster_view_who_answers_as(view_of(to), view_of(to)->cluster, member->id);
-        preflight_add_one(to, member->name);
+        preflight_add_item(to, member->name);
         preflight_add(to, " uses ");
         preflight_add_size(to, answer != NULL ? answer->db_size_bytes : -1);
         preflight_add(to, " of ");
-        preflight_add_size(to, told_of(to, at)->how.quota_bytes);
+        preflight_add_size(to, member_facts(to, at)->how.quota_bytes);
     }
 }
 
-static void say_round_trips(struct writer *to)
+static void write_round_trips(struct writer *to)
 {
     size_t from, other;
     int64_t longest_ms = preflight_round_trip(&to->preflight->facts, &from, &other);
@@ -61,19 +64,19 @@ static void say_round_trips(struct writer *to)
     for (size_t i = 0; i < view_of(to)->list.count; i++)
         if (to->preflight->facts.members[i].round_trip_ms > 0 &&
             !member_id_equals(view_of(to)->list.members[i].id, to->preflight->facts.ours)) {
-            preflight_add_one(to, view_of(to)->list.members[i].name);
+            preflight_add_item(to, view_of(to)->list.members[i].name);
             (void)bounded_text_printf(to->out, " has a round-trip time of %lld ms",
                                       (long long)to->preflight->facts.members[i].round_trip_ms);
         }
     if (from == other)
         return;
-    preflight_add_one(to, view_of(to)->list.members[from].name);
+    preflight_add_item(to, view_of(to)->list.members[from].name);
     preflight_add(to, " and ");
     preflight_add(to, view_of(to)->list.members[other].name);
     (void)bounded_text_printf(to->out, " have a round-trip time of %lld ms between them", (long long)longest_ms);
 }
 
-static void say_timing(struct writer *to)
+static void write_timing(struct writer *to)
 {
     struct preflight_timing timing = preflight_timing(&to->preflight->facts);
 
@@ -81,7 +84,7 @@ static void say_timing(struct writer *to)
                               (long long)timing.heartbeat_ms);
 }
 
-static void say_better_timing(struct writer *to)
+static void write_better_timing(struct writer *to)
 {
     size_t from, other;
     struct preflight_timing timing = preflight_timing_for(preflight_round_trip(&to->preflight->facts, &from, &other));
@@ -90,31 +93,31 @@ static void say_better_timing(struct writer *to)
                               (long long)timing.heartbeat_ms, (long long)timing.election_ms);
 }
 
-static void say_clocks(struct writer *to)
+static void write_clocks(struct writer *to)
 {
     const struct member *member;
 
-    for (size_t at = 0; (member = preflight_next(to, &at)) != NULL;) {
-        int64_t off_ms = told_of(to, at)->clock_off_ms;
-        preflight_add_one(to, member->name);
+    for (size_t at = 0; (member = preflight_next_member(to, &at)) != NULL;) {
+        int64_t off_ms = member_facts(to, at)->clock_off_ms;
+        preflight_add_item(to, member->name);
         (void)bounded_text_printf(to->out, "'s clock is %.1f s %s the local clock",
                                   (double)(off_ms > 0 ? off_ms : -off_ms) / 1000, off_ms > 0 ? "ahead of" : "behind");
     }
 }
 
-static void say_other_flags(struct writer *to)
+static void write_other_flags(struct writer *to)
 {
     const struct preflight_facts *facts = &to->preflight->facts;
     const struct member *member;
 
-    for (size_t at = 0; (member = preflight_next(to, &at)) != NULL;)
+    for (size_t at = 0; (member = preflight_next_member(to, &at)) != NULL;)
         for (int i = 0; i < FLAGS_SHARED; i++) {
             enum etcd_flag flag = (enum etcd_flag)i;
             if (!preflight_flag_differs(facts, at - 1, flag))
                 continue;
-            preflight_add_one(to, member->name);
+            preflight_add_item(to, member->name);
             (void)bounded_text_printf(to->out, " has --%s=%s, but this pod has %s", etcd_flag_name(flag),
-                                      etcd_flags_value(&told_of(to, at)->how.flags, flag),
+                                      etcd_flags_value(&member_facts(to, at)->how.flags, flag),
                                       etcd_flags_value(&facts->flags, flag));
         }
 }
@@ -129,13 +132,13 @@ static bool shows_a_shared_flag(const struct etcd_flags *flags)
 
 /* Writes the quota and the non-default flags of the first member that exposes its flags. In a shell command, timeouts
  * that are too short are replaced by recommended ones. */
-static void say_their_flags(struct writer *to)
+static void write_their_flags(struct writer *to)
 {
     size_t at = 0;
     bool is_short = to->for_shell && preflight_timing_is_short(&to->preflight->facts);
 
     (void)bounded_text_add_c(to->out, "--quota-backend-bytes=");
-    say_their_quota(to);
+    write_their_quota(to);
     while (at < view_of(to)->list.count && !shows_a_shared_flag(&to->preflight->facts.members[at].how.flags))
         at++;
     for (int i = 0; at < view_of(to)->list.count && i < FLAGS_SHARED; i++) {
@@ -148,31 +151,31 @@ static void say_their_flags(struct writer *to)
     }
     if (is_short) {
         (void)bounded_text_add_c(to->out, " ");
-        say_better_timing(to);
+        write_better_timing(to);
     }
 }
 
-static void say_shared_flags(struct writer *to)
+static void write_shared_flags(struct writer *to)
 {
     for (int i = 0; i < FLAGS_SHARED; i++) {
-        preflight_add_one(to, "--");
+        preflight_add_item(to, "--");
         preflight_add(to, etcd_flag_name((enum etcd_flag)i));
     }
 }
 
-const struct preflight_word preflight_limit_words[] = {
-    WORD("better-timing", say_better_timing),
-    WORD("clocks", say_clocks),
-    WORD("database", say_database),
-    WORD("other-flags", say_other_flags),
-    WORD("quota", say_quota),
-    WORD("quotas", say_quotas),
-    WORD("room", say_room),
-    WORD("round-trips", say_round_trips),
-    WORD("shared-flags", say_shared_flags),
-    WORD("their-flags", say_their_flags),
-    WORD("their-quota", say_their_quota),
-    WORD("timing", say_timing),
-    WORD("volume", say_volume),
+const struct preflight_placeholder preflight_limit_placeholders[] = {
+    PLACEHOLDER("better-timing", write_better_timing),
+    PLACEHOLDER("clocks", write_clocks),
+    PLACEHOLDER("database", write_database),
+    PLACEHOLDER("other-flags", write_other_flags),
+    PLACEHOLDER("quota", write_quota),
+    PLACEHOLDER("quotas", write_quotas),
+    PLACEHOLDER("room", write_needed_space),
+    PLACEHOLDER("round-trips", write_round_trips),
+    PLACEHOLDER("shared-flags", write_shared_flags),
+    PLACEHOLDER("their-flags", write_their_flags),
+    PLACEHOLDER("their-quota", write_their_quota),
+    PLACEHOLDER("timing", write_timing),
+    PLACEHOLDER("volume", write_volume),
     {NULL, NULL},
 };

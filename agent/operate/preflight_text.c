@@ -12,7 +12,7 @@ void preflight_add(struct writer *to, const char *text)
     }
 }
 
-void preflight_add_one(struct writer *to, const char *text)
+void preflight_add_item(struct writer *to, const char *text)
 {
     if (to->count++ > 0)
         (void)bounded_text_add_c(to->out, to->for_shell ? "," : ", ");
@@ -33,7 +33,7 @@ void preflight_add_size(struct writer *to, int64_t bytes)
         (void)bounded_text_printf(to->out, "%.1f %s", size, units[unit]);
 }
 
-const struct member *preflight_next(const struct writer *to, size_t *at)
+const struct member *preflight_next_member(const struct writer *to, size_t *at)
 {
     while (*at < view_of(to)->list.count)
         if ((to->finding->about >> (*at)++ & 1U) != 0)

@@ -13,7 +13,7 @@
 #include "usher/util/text_parts.h"
 
 /* An agent reports its volume after 10 s without a quorum, in its next iteration. */
-enum { PATIENCE_MS = LAST_DATA_AFTER_MS + 8000, AGAIN_MS = 1000, CELL_BYTES = 24 };
+enum { REPORT_WAIT_MS = LAST_DATA_AFTER_MS + 8000, RETRY_MS = 1000, CELL_BYTES = 24 };
 
 struct rescue {
     struct rescue_facts facts;
@@ -21,12 +21,12 @@ struct rescue {
     struct usher_error *err; /* for an invalid --gone */
 };
 
-static bool give_up(struct rescue *rescue, const char *word)
+static bool mark_gone(struct rescue *rescue, const char *name_or_id)
 {
     struct member_list *list = &rescue->facts.list;
     struct member_id id = {0};
 
-    if (order_find_member(list, word, &id) == 1) {
+    if (order_find_member(list, name_or_id, &id) == 1) {
         rescue->facts.is_given_up[member_list_find(list, id) - list->members] = true;
         return true;
     }
@@ -34,22 +34,22 @@ static bool give_up(struct rescue *rescue, const char *word)
         return true;
     usher_error_set(rescue->err,
                     "--gone: \"%.100s\" matches no member of this cluster, or more than one. Use an ID from the table",
-                    word);
+                    name_or_id);
     rescue->err->exit = USHER_EXIT_USAGE;
     return false;
 }
 
-static struct order_decision decide(struct order *order, struct rescue *rescue)
+static struct order_decision decide(struct order *admin, struct rescue *rescue)
 {
-    order_look(order);
-    observe_record(&order->usher);
-    observe_volumes(&order->usher, &rescue->asked);
-    rescue_gather(rescue->asked.volumes, rescue->asked.count, &order->usher.record, &rescue->facts);
-    rescue->facts.live = order->usher.view.live;
+    order_look(admin);
+    observe_record(&admin->usher);
+    observe_volumes(&admin->usher, &rescue->asked);
+    rescue_gather(rescue->asked.volumes, rescue->asked.count, &admin->usher.record, &rescue->facts);
+    rescue->facts.live = admin->usher.view.live;
     if (rescue->facts.live != LIVE_REACHABLE)
-        order->usher.view.list = rescue->facts.list; /* the shared output functions describe members from this list */
-    for (size_t i = 0; i < order->settings->gone_count; i++)
-        if (!give_up(rescue, order->settings->gone[i]))
+        admin->usher.view.list = rescue->facts.list; /* the shared output functions describe members from this list */
+    for (size_t i = 0; i < admin->settings->gone_count; i++)
+        if (!mark_gone(rescue, admin->settings->gone[i]))
             return (struct order_decision){.action = ORDER_REFUSE};
     return rescue_decide(&rescue->facts);
 }
@@ -64,22 +64,22 @@ static bool is_settled(const struct rescue *rescue, const struct order_decision 
 }
 
 /* Waits for the agents that have not reported yet. */
-static struct order_decision await(struct order *order, struct rescue *rescue)
+static struct order_decision await(struct order *admin, struct rescue *rescue)
 {
-    const struct world *world = order->world;
-    struct deadline by = deadline_in_ms(order->settings->timeout_ms > 0 ? order->settings->timeout_ms : PATIENCE_MS);
-    bool was_told = false;
+    const struct world *world = admin->world;
+    struct deadline by = deadline_in_ms(admin->settings->timeout_ms > 0 ? admin->settings->timeout_ms : REPORT_WAIT_MS);
+    bool was_printed = false;
 
     for (;;) {
-        struct order_decision decision = decide(order, rescue);
+        struct order_decision decision = decide(admin, rescue);
         if (is_settled(rescue, &decision) || decision.reason == REASON_UNKNOWN ||
             rescue->facts.live == LIVE_REACHABLE || deadline_is_over(by) || world->is_stopping(world->self))
             return decision;
-        if (!was_told)
-            order_say(order, "the cluster has no quorum, or is unreachable; waiting for the agents to report what "
+        if (!was_printed)
+            order_say(admin, "the cluster has no quorum, or is unreachable; waiting for the agents to report what "
                              "their volumes hold");
-        was_told = true;
-        (void)world->wait(world->self, deadline_earlier(by, deadline_in_ms(AGAIN_MS)));
+        was_printed = true;
+        (void)world->wait(world->self, deadline_earlier(by, deadline_in_ms(RETRY_MS)));
     }
 }
 
@@ -90,7 +90,7 @@ static const char *number_text(uint64_t number, char out[CELL_BYTES])
     return out;
 }
 
-static void tell_member(const struct order *order, const struct rescue_facts *facts, size_t index)
+static void print_member(const struct order *admin, const struct rescue_facts *facts, size_t index)
 {
     static const struct terminal plain = {0};
     static const char *const fates[] = {[VOLUME_SILENT] = "no response",
@@ -104,67 +104,67 @@ static void tell_member(const struct order *order, const struct rescue_facts *fa
 
     terminal_text_clean(&plain, member->name[0] != '\0' ? member->name : member->peer_urls.url[0], name, sizeof name);
     id_to_hex(member->id.value, id);
-    order_say(order, "%-20s  %-16s  %-7s  %-12s  %12s  %12s", name, id, role,
+    order_say(admin, "%-20s  %-16s  %-7s  %-12s  %12s  %12s", name, id, role,
               is_given_up ? "marked gone" : fates[facts->fates[index]], number_text(facts->applied[index], applied),
               number_text(facts->revisions[index], revision));
 }
 
 /* Sorted by name, like all member tables. */
-static void tell_members(const struct order *order, const struct rescue_facts *facts)
+static void print_members(const struct order *admin, const struct rescue_facts *facts)
 {
     const struct member_list *list = &facts->list;
-    bool was_told[MEMBERS_MAX] = {false};
+    bool was_printed[MEMBERS_MAX] = {false};
 
     if (list->count > 0)
-        order_say(order, "%-20s  %-16s  %-7s  %-12s  %12s  %12s", "MEMBER", "ID", "ROLE", "VOLUME", "RAFT INDEX",
+        order_say(admin, "%-20s  %-16s  %-7s  %-12s  %12s  %12s", "MEMBER", "ID", "ROLE", "VOLUME", "RAFT INDEX",
                   "REVISION");
-    for (size_t told = 0; told < list->count; told++) {
+    for (size_t printed = 0; printed < list->count; printed++) {
         size_t next = list->count;
         for (size_t i = 0; i < list->count; i++)
-            if (!was_told[i] && (next == list->count || strcmp(list->members[i].name, list->members[next].name) < 0))
+            if (!was_printed[i] && (next == list->count || strcmp(list->members[i].name, list->members[next].name) < 0))
                 next = i;
-        tell_member(order, facts, next);
-        was_told[next] = true;
+        print_member(admin, facts, next);
+        was_printed[next] = true;
     }
 }
 
-static void tell_last_snapshot(const struct order *order)
+static void print_last_snapshot(const struct order *admin)
 {
-    const struct taken_snapshot *last = &order->usher.record.snapshot;
+    const struct taken_snapshot *last = &admin->usher.record.snapshot;
 
     if (last->at_s > 0)
-        order_say(order, "The last scheduled snapshot has revision %llu: %s", (unsigned long long)last->revision,
+        order_say(admin, "The last scheduled snapshot has revision %llu: %s", (unsigned long long)last->revision,
                   last->place);
 }
 
-static enum usher_exit run(struct order *order, struct usher_error *err)
+static enum usher_exit run(struct order *admin, struct usher_error *err)
 {
     struct rescue *rescue = calloc(1, sizeof *rescue);
     enum usher_exit result = USHER_EXIT_REFUSED;
-    struct result_line line = result_line_begin(order, false);
+    struct result_line line = result_line_begin(admin, false);
     const struct member *listed;
     struct order_decision decision;
-    char whom[ORDER_TEXT_BYTES];
+    char member_text[ORDER_TEXT_BYTES];
 
     if (rescue == NULL) {
         usher_error_set(err, "out of memory");
         return USHER_EXIT_FAILED;
     }
     rescue->err = err;
-    decision = await(order, rescue);
+    decision = await(admin, rescue);
     if (rescue->facts.live != LIVE_REACHABLE) {
-        tell_members(order, &rescue->facts);
-        tell_last_snapshot(order);
+        print_members(admin, &rescue->facts);
+        print_last_snapshot(admin);
     }
     if (decision.reason == REASON_UNKNOWN) {
         result = err->exit;
     } else if (decision.action == ORDER_READ) {
         /* Installed kubectl plugins match this sentence. */
-        order_say(order, "%s: its volume has the newest data that is left" TEXT_NEXT "%s",
-                  order_describe(order, decision.target, whom), reason_remedy(decision.reason));
+        order_say(admin, "%s: its volume has the newest data that is left" TEXT_NEXT "%s",
+                  order_describe(admin, decision.target, member_text), reason_remedy(decision.reason));
         result = USHER_EXIT_DONE;
     } else {
-        (void)order_explain(order, &decision, USHER_EXIT_REFUSED, err);
+        (void)order_explain(admin, &decision, USHER_EXIT_REFUSED, err);
     }
     listed = member_list_find(&rescue->facts.list, decision.target);
     result_line_print(&line, result, decision.reason, err,

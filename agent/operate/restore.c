@@ -19,7 +19,7 @@
 #include "usher/util/text_parts.h"
 
 /* An agent reports its volume after LAST_DATA_AFTER_MS without a quorum, in its next iteration. */
-enum { PATIENCE_MS = LAST_DATA_AFTER_MS + 8000, AGAIN_MS = 500 };
+enum { REPORT_WAIT_MS = LAST_DATA_AFTER_MS + 8000, RETRY_MS = 500 };
 
 static enum usher_exit end_with(const struct restore_run *run, struct restore_decision decision, enum usher_exit exit,
                                 struct usher_error *err)
@@ -41,7 +41,7 @@ static enum usher_exit end_with_error(const struct restore_run *run, enum reason
 
 static bool is_interrupted(const struct restore_run *run, struct usher_error *err)
 {
-    const struct world *world = run->order->world;
+    const struct world *world = run->admin->world;
 
     return world->is_stopping(world->self) &&
            !usher_error_set(err, "interrupted before the restore was requested: nothing was changed");
@@ -50,7 +50,7 @@ static bool is_interrupted(const struct restore_run *run, struct usher_error *er
 /* --- The request --- */
 static bool edit_record(struct restore_run *run, const struct restore_request *request)
 {
-    struct set_record *record = apply_record_edit(&run->order->usher);
+    struct set_record *record = apply_record_edit(&run->admin->usher);
 
     return record->state == RECORD_CLUSTER ? set_record_request_restore(record, request)
                                            : set_record_supersede_restore(record, request);
@@ -60,7 +60,7 @@ static bool edit_record(struct restore_run *run, const struct restore_request *r
  * then to follow the request. */
 static bool write_request(struct restore_run *run, struct usher_error *err)
 {
-    struct usher *usher = &run->order->usher;
+    struct usher *usher = &run->admin->usher;
     struct restore_request *request = malloc(sizeof *request);
     bool is_written;
 
@@ -82,17 +82,17 @@ static bool write_request(struct restore_run *run, struct usher_error *err)
 
 static bool is_confirmed(const struct restore_run *run)
 {
-    const struct order *order = run->order;
+    const struct order *admin = run->admin;
 
-    return !order->settings->is_dry_run &&
-           (order->settings->restore.is_confirmed ||
-            (order->ask != NULL && run->print == NULL && order->ask(order->say_self, "Type \"yes\" to restore now: ")));
+    return !admin->settings->is_dry_run &&
+           (admin->settings->restore.is_confirmed ||
+            (admin->ask != NULL && run->print == NULL && admin->ask(admin->say_self, "Type \"yes\" to restore now: ")));
 }
 
 static enum usher_exit end_unconfirmed(const struct restore_run *run, const struct restore_decision *decision,
                                        struct usher_error *err)
 {
-    if (run->order->settings->is_dry_run)
+    if (run->admin->settings->is_dry_run)
         return restore_finish(run, decision, "all checks passed. This was a dry run: nothing was changed",
                               USHER_EXIT_DONE, err);
     if (run->print != NULL)
@@ -104,7 +104,7 @@ static enum usher_exit end_unconfirmed(const struct restore_run *run, const stru
 /* The plugin asks for confirmation between two runs. The second must request exactly what the first has shown. */
 static bool is_as_expected(const struct restore_run *run, struct usher_error *err)
 {
-    const char *expected = run->order->settings->restore.expected;
+    const char *expected = run->admin->settings->restore.expected;
     char actual[RESTORE_PLAN_ID_BYTES];
 
     restore_plan_id(run, actual);
@@ -120,12 +120,12 @@ static bool is_as_expected(const struct restore_run *run, struct usher_error *er
 /* Observes, waits and stages until a decision needs neither. False: err says what went wrong. */
 static bool settle(struct restore_run *run, struct restore_decision *out, struct usher_error *err)
 {
-    const struct world *world = run->order->world;
-    struct deadline patience = deadline_in_ms(PATIENCE_MS);
-    bool has_said = false;
+    const struct world *world = run->admin->world;
+    struct deadline report_deadline = deadline_in_ms(REPORT_WAIT_MS);
+    bool has_printed = false;
 
     for (;;) {
-        run->facts.is_patience_over |= deadline_is_over(patience);
+        run->facts.is_patience_over |= deadline_is_over(report_deadline);
         if (!restore_observe(run, err) || is_interrupted(run, err))
             return false;
         *out = restore_decide(&run->facts);
@@ -133,13 +133,13 @@ static bool settle(struct restore_run *run, struct restore_decision *out, struct
             return false;
         if (out->step != STEP_STAGE && out->step != STEP_WAIT)
             return true;
-        if (out->step == STEP_WAIT && !has_said)
-            order_say(run->order, "waiting up to %d s for %s", PATIENCE_MS / 1000,
+        if (out->step == STEP_WAIT && !has_printed)
+            order_say(run->admin, "waiting up to %d s for %s", REPORT_WAIT_MS / 1000,
                       out->reason == REASON_RECORD_NOT_READABLE ? "the set record"
                                                                 : "all members to report their volumes");
-        has_said |= out->step == STEP_WAIT;
+        has_printed |= out->step == STEP_WAIT;
         if (out->step == STEP_WAIT)
-            (void)world->wait(world->self, deadline_in_ms(AGAIN_MS));
+            (void)world->wait(world->self, deadline_in_ms(RETRY_MS));
     }
 }
 
@@ -158,7 +158,7 @@ static enum usher_exit end_refused(struct restore_run *run, struct restore_decis
 /* True: there is a request to follow. False: the run ends with err->exit. */
 static bool check_and_request(struct restore_run *run, struct usher_error *err)
 {
-    const struct set_record *record = &run->order->usher.record;
+    const struct set_record *record = &run->admin->usher.record;
     struct restore_decision decision;
     struct usher_error write_problem = {0};
     bool was_confirmed = false, had_quorum = false;
@@ -210,21 +210,21 @@ static bool check_and_request(struct restore_run *run, struct usher_error *err)
  * the lock, or -1. */
 static int lock_staging(const struct restore_run *run, struct usher_error *err)
 {
-    const struct world *world = run->order->world;
+    const struct world *world = run->admin->world;
     char path[PATH_BYTES + 32];
     int fd;
 
-    snprintf(path, sizeof path, "%s/restore.lock", run->order->settings->plan_dir);
+    snprintf(path, sizeof path, "%s/restore.lock", run->admin->settings->plan_dir);
     fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
     if (fd < 0) {
         usher_error_errno(err, errno, "cannot open %s: run this command with the settings and the user of the agent",
                           path);
         return -1;
     }
-    for (bool has_said = false; flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK; has_said = true) {
-        if (!has_said)
-            order_say(run->order, "waiting for another `etcd-usher restore` on this member to finish its checks");
-        (void)world->wait(world->self, deadline_in_ms(AGAIN_MS));
+    for (bool has_printed = false; flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK; has_printed = true) {
+        if (!has_printed)
+            order_say(run->admin, "waiting for another `etcd-usher restore` on this member to finish its checks");
+        (void)world->wait(world->self, deadline_in_ms(RETRY_MS));
         if (is_interrupted(run, err)) {
             close(fd);
             return -1;
@@ -236,7 +236,7 @@ static int lock_staging(const struct restore_run *run, struct usher_error *err)
 /* If the set record is unreadable it may contain this run's request, so the file is kept. */
 static void discard_unless_requested(struct restore_run *run)
 {
-    struct usher *usher = &run->order->usher;
+    struct usher *usher = &run->admin->usher;
     char path[STAGED_PATH_BYTES];
 
     observe_record(usher);
@@ -260,7 +260,7 @@ static bool is_agents_user(const struct settings *settings, struct usher_error *
 
 static enum usher_exit restore(struct restore_run *run, struct usher_error *err)
 {
-    const struct world *world = run->order->world;
+    const struct world *world = run->admin->world;
     int lock = restore_open_source(run, err) ? lock_staging(run, err) : -1;
     bool is_requested;
 
@@ -276,7 +276,7 @@ static enum usher_exit restore(struct restore_run *run, struct usher_error *err)
 
 static enum usher_exit cancel(struct restore_run *run, struct usher_error *err)
 {
-    struct usher *usher = &run->order->usher;
+    struct usher *usher = &run->admin->usher;
     struct usher_error write_problem = {0};
 
     for (unsigned tries = 0; tries < RESTORE_WRITE_TRIES; tries++) {
@@ -305,9 +305,9 @@ static enum usher_exit cancel(struct restore_run *run, struct usher_error *err)
                           USHER_EXIT_FAILED, err);
 }
 
-static enum usher_exit run_restore(struct order *order, struct usher_error *err)
+static enum usher_exit run_restore(struct order *admin, struct usher_error *err)
 {
-    const struct settings *settings = order->settings;
+    const struct settings *settings = admin->settings;
     struct restore_run *run = calloc(1, sizeof *run);
     enum usher_exit result;
 
@@ -315,8 +315,8 @@ static enum usher_exit run_restore(struct order *order, struct usher_error *err)
         usher_error_set(err, "out of memory");
         return USHER_EXIT_FAILED;
     }
-    run->order = order;
-    run->print = result_line_begin(order, false).print;
+    run->admin = admin;
+    run->print = result_line_begin(admin, false).print;
     run->facts.allows_older = settings->restore.allows_older;
     run->facts.is_again = settings->restore.is_again;
     run->facts.mode = settings->word_count > 0  ? RESTORE_FROM_SNAPSHOT

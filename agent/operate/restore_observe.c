@@ -13,20 +13,20 @@
 
 void restore_observe_cluster(struct restore_run *run)
 {
-    struct order *order = run->order;
-    struct cluster_id recorded = order->usher.record.cluster;
+    struct order *admin = run->admin;
+    struct cluster_id recorded = admin->usher.record.cluster;
 
     /* The members that earlier polls found are of another cluster. */
-    if (!cluster_id_equals(order->facts.cluster, recorded))
-        order->known_count = 0;
-    order->facts.cluster = recorded;
-    order_look(order);
+    if (!cluster_id_equals(admin->facts.cluster, recorded))
+        admin->known_count = 0;
+    admin->facts.cluster = recorded;
+    order_look(admin);
 }
 
 void restore_observe_set(const struct restore_run *run, struct stateful_set_facts *out)
 {
-    const struct world *world = run->order->world;
-    const struct stateful_set_facts named = stateful_set_named(run->order->settings->join.slot_name);
+    const struct world *world = run->admin->world;
+    const struct stateful_set_facts named = stateful_set_named(run->admin->settings->join.slot_name);
 
     *out = named;
     out->answer = API_UNKNOWN;
@@ -43,7 +43,7 @@ static void observe_wanted_pods(struct restore_run *run)
 
     restore_observe_set(run, &set);
     wanted->is_unknown =
-        set.answer == API_UNKNOWN && wanted->count == 0 && set.name[0] != '\0' && run->order->world->read_set != NULL;
+        set.answer == API_UNKNOWN && wanted->count == 0 && set.name[0] != '\0' && run->admin->world->read_set != NULL;
     if (set.answer != API_FOUND)
         return;
     for (wanted->count = 0; (int64_t)wanted->count < set.replicas && wanted->count < MEMBERS_MAX; wanted->count++)
@@ -55,8 +55,8 @@ static void observe_wanted_pods(struct restore_run *run)
 /* In an init container no agent answers on the network, yet this very container will follow the request. */
 static void add_own_answer(struct restore_run *run)
 {
-    const struct settings *settings = run->order->settings;
-    const struct join_facts *local = &run->order->usher.facts;
+    const struct settings *settings = run->admin->settings;
+    const struct join_facts *local = &run->admin->usher.facts;
     struct asked_volumes *asked = &run->asked;
     struct told_volume *own = &asked->volumes[asked->count];
 
@@ -79,9 +79,9 @@ static void add_own_answer(struct restore_run *run)
 
 /* The Kubernetes API is reached by another route than the pods, so it also knows about pods behind a network
  * partition. */
-static void ask_about_silent_pods(struct restore_run *run)
+static void check_unresponsive_pods(struct restore_run *run)
 {
-    const struct world *world = run->order->world;
+    const struct world *world = run->admin->world;
     struct restore_members *members = &run->facts.members;
 
     for (size_t i = 0; world->read_pod != NULL && i < members->list.count; i++) {
@@ -99,15 +99,15 @@ static void ask_about_silent_pods(struct restore_run *run)
 /* Would the pod `slot` of our StatefulSet have this client URL, and does that pod exist? */
 static bool is_our_pod(const struct restore_run *run, const char *slot, const char *client_url)
 {
-    const struct settings *settings = run->order->settings;
-    const struct world *world = run->order->world;
+    const struct settings *settings = run->admin->settings;
+    const struct world *world = run->admin->world;
     const struct stateful_set_facts set = stateful_set_named(settings->join.slot_name);
-    const struct seat_book book = {.set = &set, .peer_urls = &settings->client_urls};
+    const struct seat_book owners = {.set = &set, .peer_urls = &settings->client_urls};
     struct member by_url = {.peer_urls.count = 1};
     struct pod_facts pod;
 
     snprintf(by_url.peer_urls.url[0], URL_BYTES, "%s", client_url);
-    if (world->read_pod == NULL || !seat_may_be_ours(&book, &by_url))
+    if (world->read_pod == NULL || !seat_may_be_ours(&owners, &by_url))
         return false;
     world->read_pod(world->self, slot, deadline_in_ms(API_READ_MS), &pod, NULL);
     return pod.answer == API_FOUND;
@@ -116,7 +116,7 @@ static bool is_our_pod(const struct restore_run *run, const char *slot, const ch
 /* Only for members that the record does not name, since each takes a call to the API server. */
 static void recognize_our_pods(const struct restore_run *run, bool out[ASKED_VOLUMES_MAX])
 {
-    const struct usher *usher = &run->order->usher;
+    const struct usher *usher = &run->admin->usher;
 
     for (size_t i = 0; i < run->asked.count; i++) {
         const struct told_volume *volume = &run->asked.volumes[i];
@@ -126,17 +126,17 @@ static void recognize_our_pods(const struct restore_run *run, bool out[ASKED_VOL
     }
 }
 
-static bool mark_gone(struct restore_run *run, const char *word, struct usher_error *err)
+static bool mark_gone(struct restore_run *run, const char *name_or_id, struct usher_error *err)
 {
     struct restore_members *members = &run->facts.members;
     struct rescue_facts *volumes = &run->facts.volumes;
-    const struct set_record *record = &run->order->usher.record;
+    const struct set_record *record = &run->admin->usher.record;
     const struct member *listed;
-    size_t ours = restore_members_find(members, word);
+    size_t ours = restore_members_find(members, name_or_id);
     struct member_id id = ours < members->list.count ? members->list.members[ours].id : (struct member_id){0};
 
     /* Our own pod comes first: at another site, its name may be a host name. */
-    if (!member_id_is_known(id) && order_find_member(&members->list, word, &id) != 1) {
+    if (!member_id_is_known(id) && order_find_member(&members->list, name_or_id, &id) != 1) {
         /* After a restore the lost members are in no list, and the same command must still be accepted. */
         if (members->list.count == 0 || set_record_is_restoring(record) ||
             (set_record_restore_phase(record) != RESTORE_PHASE_NONE && run->facts.live_revision > 0))
@@ -144,7 +144,7 @@ static bool mark_gone(struct restore_run *run, const char *word, struct usher_er
         usher_error_set(
             err,
             "--gone: \"%.100s\" matches no member of this cluster, or more than one. Use a pod name, a URL or an ID",
-            word);
+            name_or_id);
         err->exit = USHER_EXIT_USAGE;
         return false;
     }
@@ -157,7 +157,7 @@ static bool mark_gone(struct restore_run *run, const char *word, struct usher_er
 
 static void observe_files(struct restore_run *run)
 {
-    struct usher *usher = &run->order->usher;
+    struct usher *usher = &run->admin->usher;
     char path[STAGED_PATH_BYTES];
 
     observe_disk(usher);
@@ -173,7 +173,7 @@ static void observe_files(struct restore_run *run)
 
 bool restore_observe(struct restore_run *run, struct usher_error *err)
 {
-    struct usher *usher = &run->order->usher;
+    struct usher *usher = &run->admin->usher;
     struct restore_facts *facts = &run->facts;
     bool our_pods[ASKED_VOLUMES_MAX] = {false};
     struct agent_answers answers = {.urls = run->asked.urls, .volumes = run->asked.volumes, .is_our_pod = our_pods};
@@ -194,7 +194,7 @@ bool restore_observe(struct restore_run *run, struct usher_error *err)
     restore_sources_gather(&facts->volumes, &usher->record, &facts->sources);
     for (size_t i = 0; i < run->backup_count; i++)
         restore_sources_add(&facts->sources, &run->backups[i]);
-    ask_about_silent_pods(run);
+    check_unresponsive_pods(run);
     for (size_t i = 0; i < usher->settings->gone_count; i++)
         if (!mark_gone(run, usher->settings->gone[i], err))
             return false;

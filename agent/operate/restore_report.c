@@ -21,7 +21,7 @@ static void report_row(const struct restore_run *run, bool is_chosen, const char
     char age[24], clean[PLACE_TEXT_BYTES];
 
     terminal_text_clean(&plain, name, clean, sizeof clean);
-    order_say(run->order, "%c %-8s  %12" PRIu64 "  %7s  %s", is_chosen ? '>' : ' ', kind, revision,
+    order_say(run->admin, "%c %-8s  %12" PRIu64 "  %7s  %s", is_chosen ? '>' : ' ', kind, revision,
               restore_age_text(at_s, age), clean);
 }
 
@@ -30,7 +30,7 @@ static bool is_chosen(const struct restore_run *run, const struct restore_source
     const struct restore_source *chosen = &run->facts.chosen;
 
     return run->facts.is_staged && source->is_volume == chosen->is_volume &&
-           strcmp(source->name, chosen->is_volume ? run->order->settings->join.slot_name : chosen->name) == 0;
+           strcmp(source->name, chosen->is_volume ? run->admin->settings->join.slot_name : chosen->name) == 0;
 }
 
 void restore_report_sources(const struct restore_run *run)
@@ -40,9 +40,9 @@ void restore_report_sources(const struct restore_run *run)
 
     if (facts->mode == RESTORE_BY_JOINING || (facts->sources.count == 0 && !facts->is_staged))
         return;
-    order_say(run->order, "  %-8s  %12s  %7s  %s", "SOURCE", "REVISION", "AGE", "NAME");
+    order_say(run->admin, "  %-8s  %12s  %7s  %s", "SOURCE", "REVISION", "AGE", "NAME");
     if (facts->live_revision > 0)
-        order_say(run->order, "  %-8s  %12" PRIu64 "  %7s  %s", "cluster", facts->live_revision, "now",
+        order_say(run->admin, "  %-8s  %12" PRIu64 "  %7s  %s", "cluster", facts->live_revision, "now",
                   "the running cluster");
     for (size_t i = 0; i < facts->sources.count; i++) {
         const struct restore_source *source = &facts->sources.list[i];
@@ -58,7 +58,7 @@ void restore_report_sources(const struct restore_run *run)
 
 static void report_warnings(const struct restore_run *run)
 {
-    const struct settings *settings = run->order->settings;
+    const struct settings *settings = run->admin->settings;
     const struct join_facts *local = run->facts.local;
     const struct restore_source *newer = restore_newer_source(&run->facts);
     struct etcd_version version = version_parse(local->etcd_version);
@@ -66,49 +66,49 @@ static void report_warnings(const struct restore_run *run)
 
     if (newer != NULL) {
         restore_describe_source(newer, source, sizeof source);
-        order_say(run->order, "warning: %s is newer than the chosen source", source);
+        order_say(run->admin, "warning: %s is newer than the chosen source", source);
     }
     if (cluster_id_differs(run->facts.chosen.cluster, restore_target_cluster(local->record)))
-        order_say(run->order, "warning: this snapshot is from cluster %" PRIx64 ", %s", run->facts.chosen.cluster.value,
+        order_say(run->admin, "warning: this snapshot is from cluster %" PRIx64 ", %s", run->facts.chosen.cluster.value,
                   set_record_forgot(local->record, run->facts.chosen.cluster) ? "which ran here before"
                                                                               : "which never ran here");
     if (local->snapshot.has_auth == TRI_YES && local->has_credentials == TRI_UNKNOWN)
-        order_say(run->order, "warning: not checked whether the agent's etcd user exists in this snapshot");
+        order_say(run->admin, "warning: not checked whether the agent's etcd user exists in this snapshot");
     if (local->snapshot.has_auth == TRI_NO && settings->tls.user[0] != '\0')
-        order_say(run->order, "warning: authentication is disabled in this snapshot: the restored cluster accepts "
+        order_say(run->admin, "warning: authentication is disabled in this snapshot: the restored cluster accepts "
                               "anonymous clients until "
                               "you run `etcdctl auth enable`");
     if (settings->restore_bump == 0 || (version_is_known(version) && !etcd_has(version, ETCD_RAISES_REVISIONS)))
-        order_say(run->order,
+        order_say(run->admin,
                   "warning: the revision will decrease (%s): restart all clients that watch keys after the restore",
                   settings->restore_bump == 0 ? "--restore-bump is 0" : "a revision bump needs etcd 3.5.10 or later");
     if (local->quota_bytes == 0 || local->restore_tool == RESTORE_TOOL_UNKNOWN)
-        order_say(run->order, "warning: not checked, because etcd's container has not reported it: %s",
+        order_say(run->admin, "warning: not checked, because etcd's container has not reported it: %s",
                   local->quota_bytes == 0 ? "etcd's quota" : "whether etcd's image has etcdutl");
 }
 
 void restore_report_plan(const struct restore_run *run)
 {
-    const struct settings *settings = run->order->settings;
+    const struct settings *settings = run->admin->settings;
     char cluster[ID_TEXT_BYTES];
 
     id_to_hex(restore_target_cluster(run->facts.local->record).value, cluster);
     if (run->facts.mode == RESTORE_BY_JOINING) {
         order_say(
-            run->order,
+            run->admin,
             "All members of this site will stop, leave cluster %s, and join the cluster that another site restores.",
             cluster);
     } else {
         report_warnings(run);
-        order_say(run->order,
+        order_say(run->admin,
                   "All members will stop, and %s will replace cluster %s with the data at revision %" PRIu64
                   ". All later writes will be lost. Clients are not served until the new cluster is up.",
                   settings->join.slot_name, cluster, run->facts.chosen.revision);
     }
-    order_say(run->order, "The old data stays on each volume, in usher-archive-*-replaced-*.");
+    order_say(run->admin, "The old data stays on each volume, in usher-archive-*-replaced-*.");
     if (cluster_id_is_known(settings->join.expected_cluster))
         order_say(
-            run->order,
+            run->admin,
             "warning: the cluster ID changes: update --expect-cluster-id afterwards. Until then, a member starts only "
             "while it can read the set record");
 }
@@ -128,10 +128,10 @@ static void add_member(struct bounded_text *text, const struct restore_members *
 }
 
 static void add_members(struct bounded_text *text, const struct restore_facts *facts,
-                        bool (*is_so)(const struct restore_facts *facts, size_t index), const char *separator)
+                        bool (*matches)(const struct restore_facts *facts, size_t index), const char *separator)
 {
     for (size_t i = 0, count = 0; i < facts->members.list.count; i++)
-        if (is_so(facts, i)) {
+        if (matches(facts, i)) {
             bounded_text_add_c(text, count++ > 0 ? separator : "");
             add_member(text, &facts->members, i);
         }
@@ -176,7 +176,7 @@ static void add_newest_source(struct bounded_text *text, const struct restore_ru
         return;
     restore_describe_source(newest, source, sizeof source);
     bounded_text_printf(text, TEXT_SEEN "the newest is %s, which ", source);
-    restore_add_command(text, run->order->settings, newest);
+    restore_add_command(text, run->admin->settings, newest);
     bounded_text_add_c(text, newest->is_volume && strstr(newest->name, "://") != NULL
                                  ? " restores when run at that site"
                                  : " restores");
@@ -184,7 +184,7 @@ static void add_newest_source(struct bounded_text *text, const struct restore_ru
 
 static void add_result(struct bounded_text *text, const struct restore_run *run)
 {
-    const struct usher *usher = &run->order->usher;
+    const struct usher *usher = &run->admin->usher;
     const struct restore_request *request = &usher->record.restore;
     char cluster[ID_TEXT_BYTES], old[ID_TEXT_BYTES], age[24];
     size_t voters = member_list_voter_count(&usher->view.list);
@@ -211,8 +211,8 @@ static void add_result(struct bounded_text *text, const struct restore_run *run)
 static void add_progress(struct bounded_text *text, const struct restore_run *run,
                          const struct restore_decision *decision)
 {
-    const struct usher *usher = &run->order->usher;
-    char silence[ORDER_TEXT_BYTES];
+    const struct usher *usher = &run->admin->usher;
+    char endpoints[ORDER_TEXT_BYTES];
 
     if (decision->reason == REASON_RESTORE_STOPPING && set_record_restore_awaited(&usher->record) != NULL) {
         bounded_text_printf(text, TEXT_SEEN "%s has not confirmed that its etcd has stopped", decision->slot);
@@ -224,16 +224,16 @@ static void add_progress(struct bounded_text *text, const struct restore_run *ru
     } else if (run->write_problem[0] != '\0') {
         bounded_text_printf(text, TEXT_SEEN "a write was not accepted: %s", run->write_problem);
     } else {
-        order_describe_silence(run->order, silence);
-        bounded_text_printf(text, TEXT_SEEN "no linearizable read succeeds%s%s", silence[0] != '\0' ? ": " : "",
-                            silence);
+        order_describe_silence(run->admin, endpoints);
+        bounded_text_printf(text, TEXT_SEEN "no linearizable read succeeds%s%s", endpoints[0] != '\0' ? ": " : "",
+                            endpoints);
     }
 }
 
 static void add_evidence(struct bounded_text *text, const struct restore_run *run,
                          const struct restore_decision *decision)
 {
-    const struct usher *usher = &run->order->usher;
+    const struct usher *usher = &run->admin->usher;
     const struct restore_request *request = &usher->record.restore;
     char detail[RESTORE_WORDS_BYTES], age[24];
 
@@ -301,7 +301,7 @@ static const char unread_set[] =
 /* While a restore takes its usual time, there is nothing for the user to do. */
 static bool is_ordinary_wait(const struct restore_run *run, const struct restore_decision *decision)
 {
-    return decision->step == STEP_WAIT && time(NULL) - run->order->usher.record.restore.at_s < USUAL_RESTORE_S;
+    return decision->step == STEP_WAIT && time(NULL) - run->admin->usher.record.restore.at_s < USUAL_RESTORE_S;
 }
 
 void restore_explain(const struct restore_run *run, const struct restore_decision *decision, char out[ERROR_TEXT_BYTES])
@@ -347,7 +347,7 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
 /* --- The result --- */
 void restore_plan_id(const struct restore_run *run, char out[RESTORE_PLAN_ID_BYTES])
 {
-    const struct usher *usher = &run->order->usher;
+    const struct usher *usher = &run->admin->usher;
 
     snprintf(out, RESTORE_PLAN_ID_BYTES, "%" PRIx64 "-%.16s-%s", restore_target_cluster(&usher->record).value,
              usher->facts.snapshot.sha256, run->facts.live_revision > 0 ? "quorum" : "outage");
@@ -365,7 +365,7 @@ static const char *step_name(enum restore_step step)
 /* The message comes last: it is the only field that can hold arbitrary text. */
 static void print_json(const struct restore_run *run, const struct restore_decision *decision, const char *text)
 {
-    const struct usher *usher = &run->order->usher;
+    const struct usher *usher = &run->admin->usher;
     bool has_request = set_record_restore_phase(&usher->record) != RESTORE_PHASE_NONE;
     char cluster[ID_TEXT_BYTES], plan[RESTORE_PLAN_ID_BYTES], *line;
     json_t *result;
@@ -381,7 +381,7 @@ static void print_json(const struct restore_run *run, const struct restore_decis
         (json_int_t)cluster_view_revision(&usher->view, usher->record.cluster), "message", foreign_text(text));
     line = json_dumps(result, JSON_COMPACT);
     if (line != NULL)
-        run->print(run->order->say_self, line);
+        run->print(run->admin->say_self, line);
     free(line);
     json_decref(result);
 }
@@ -392,7 +392,7 @@ enum usher_exit restore_finish(const struct restore_run *run, const struct resto
     if (run->print != NULL)
         print_json(run, decision, text);
     if (exit == USHER_EXIT_DONE)
-        order_say(run->order, "%s", text);
+        order_say(run->admin, "%s", text);
     else if (text != err->text)
         usher_error_set(err, "%s", text);
     return err->exit = exit;

@@ -15,7 +15,7 @@ enum { LIST_MS = 30 * 1000 };
 
 static struct store_limits limits_of(const struct restore_run *run, int64_t limit_ms)
 {
-    const struct world *world = run->order->world;
+    const struct world *world = run->admin->world;
 
     return (struct store_limits){.deadline = limit_ms > 0 ? deadline_in_ms(limit_ms) : deadline_never(),
                                  .is_over = world->is_stopping,
@@ -36,16 +36,16 @@ static bool name_source(struct restore_run *run, const char *location, struct us
     return true;
 }
 
-static bool open_store(struct restore_run *run, const char *word, struct usher_error *err)
+static bool open_store(struct restore_run *run, const char *argument, struct usher_error *err)
 {
-    const struct store_limits limits = limits_of(run, run->order->settings->timeout_ms);
+    const struct store_limits limits = limits_of(run, run->admin->settings->timeout_ms);
     char text[STORE_TEXT_BYTES], newest[STORE_TEXT_BYTES], *path = NULL;
 
-    if (!store_place_is_meant(word) && (path = realpath(word, NULL)) == NULL)
-        return usher_error_errno(err, errno, "cannot read %s", word);
-    snprintf(text, sizeof text, "%s%s", path != NULL ? "file:" : "", path != NULL ? path : word);
+    if (!store_place_is_meant(argument) && (path = realpath(argument, NULL)) == NULL)
+        return usher_error_errno(err, errno, "cannot read %s", argument);
+    snprintf(text, sizeof text, "%s%s", path != NULL ? "file:" : "", path != NULL ? path : argument);
     free(path);
-    if (!store_open(text, run->order->settings, environ, &run->store, err) ||
+    if (!store_open(text, run->admin->settings, environ, &run->store, err) ||
         !store_find_newest(run->store, &limits, newest, err))
         return false;
     store_place_write(store_place(run->store), run->folder);
@@ -56,7 +56,7 @@ static bool open_store(struct restore_run *run, const char *word, struct usher_e
 
 bool restore_open_source(struct restore_run *run, struct usher_error *err)
 {
-    const struct settings *settings = run->order->settings;
+    const struct settings *settings = run->admin->settings;
     struct restore_source *chosen = &run->facts.chosen;
 
     if (run->facts.mode == RESTORE_FROM_VOLUME) {
@@ -85,7 +85,7 @@ static bool copy_volume(const struct restore_run *run, const char *path, struct 
     struct whole_file file = {.fd = -1, .directory = -1};
     const struct volume_taker taker = {&file, take_piece};
     bool is_copied = whole_file_begin(&file, path, err) &&
-                     volume_copy(run->order->settings->data_dir, &taker, deadline, err) && whole_file_keep(&file, err);
+                     volume_copy(run->admin->settings->data_dir, &taker, deadline, err) && whole_file_keep(&file, err);
 
     whole_file_drop(&file);
     return is_copied;
@@ -109,14 +109,14 @@ static void add_backup(struct restore_run *run, const struct store_entry *entry)
 static void list_location(struct restore_run *run, struct store *store, const char *location)
 {
     const struct store_limits limits = limits_of(run, LIST_MS);
-    struct cluster_id ours = restore_target_cluster(&run->order->usher.record);
+    struct cluster_id ours = restore_target_cluster(&run->admin->usher.record);
     const struct store_entry *newest = NULL, *highest = NULL;
     struct store_entry *entries = NULL;
     struct usher_error err = {0};
     size_t count = 0;
 
     if (!store_list(store, &limits, &entries, &count, &err))
-        order_say(run->order, "warning: not checked whether %s holds a newer snapshot: %.1500s", location, err.text);
+        order_say(run->admin, "warning: not checked whether %s holds a newer snapshot: %.1500s", location, err.text);
     for (size_t i = 0; i < count; i++) {
         if (strcmp(entries[i].location, run->facts.chosen.name) == 0)
             run->facts.chosen.at_s = entries[i].time_s;
@@ -133,7 +133,7 @@ static void list_location(struct restore_run *run, struct store *store, const ch
 
 void restore_list_backups(struct restore_run *run)
 {
-    const struct settings *settings = run->order->settings;
+    const struct settings *settings = run->admin->settings;
     struct usher_error err = {0};
     struct store *scheduled = NULL;
     char text[STORE_TEXT_BYTES];
@@ -145,7 +145,7 @@ void restore_list_backups(struct restore_run *run)
         return;
     if (!store_open(settings->snapshot_to, settings, environ, &scheduled, &err)) {
         if (strcmp(settings->snapshot_to, run->folder) != 0)
-            order_say(run->order, "warning: not checked whether %s holds a newer snapshot: %.1500s",
+            order_say(run->admin, "warning: not checked whether %s holds a newer snapshot: %.1500s",
                       settings->snapshot_to, err.text);
         return;
     }
@@ -167,12 +167,12 @@ static bool fetch(struct restore_run *run, const struct store_limits *limits, co
 
 bool restore_stage(struct restore_run *run, struct usher_error *err)
 {
-    const struct settings *settings = run->order->settings;
+    const struct settings *settings = run->admin->settings;
     const struct store_limits limits = limits_of(run, settings->timeout_ms);
     char path[STAGED_PATH_BYTES];
 
     /* Removes the files of runs that were killed. */
-    snapshot_file_discard_staged(settings->data_dir, run->order->usher.record.restore.id);
+    snapshot_file_discard_staged(settings->data_dir, run->admin->usher.record.restore.id);
     snapshot_file_staged_path(settings->data_dir, run->id, path);
     if (!fetch(run, &limits, path, err))
         return false;

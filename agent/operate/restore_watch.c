@@ -10,11 +10,11 @@
 #include "usher/join/observe.h"
 
 /* PAUSE_AFTER_MS: where the other site's cluster serves already, the members find it within this time. */
-enum { AGAIN_MS = 250, JSON_WAIT_MS = 3000, PAUSE_AFTER_MS = 10 * 1000, WRITE_MS = 5000 };
+enum { RETRY_MS = 250, JSON_WAIT_MS = 3000, PAUSE_AFTER_MS = 10 * 1000, WRITE_MS = 5000 };
 
 static void find_unwanted(struct restore_run *run)
 {
-    const struct restore_request *request = &run->order->usher.record.restore;
+    const struct restore_request *request = &run->admin->usher.record.restore;
     struct stateful_set_facts set;
 
     restore_observe_set(run, &set);
@@ -29,10 +29,10 @@ static void find_unwanted(struct restore_run *run)
  * cluster yet. */
 static bool agent_answers(struct restore_run *run, const char *slot)
 {
-    const struct set_record *record = &run->order->usher.record;
+    const struct set_record *record = &run->admin->usher.record;
     struct member_id id = set_record_slot(record, slot);
 
-    observe_volumes(&run->order->usher, &run->asked);
+    observe_volumes(&run->admin->usher, &run->asked);
     for (size_t i = 0; i < run->asked.count; i++) {
         const struct told_volume *volume = &run->asked.volumes[i];
         if (volume->has_agent && strcmp(volume->slot, slot) == 0 &&
@@ -46,7 +46,7 @@ static bool agent_answers(struct restore_run *run, const char *slot)
 /* --gone also applies to a request that was made without it, but never to a member whose agent answers. */
 static void note_lost(struct restore_run *run)
 {
-    struct usher *usher = &run->order->usher;
+    struct usher *usher = &run->admin->usher;
 
     for (size_t i = 0; i < usher->settings->gone_count && !usher->settings->is_dry_run; i++) {
         if (!set_record_note_lost(apply_record_edit(usher), usher->settings->gone[i]))
@@ -61,13 +61,13 @@ static void note_lost(struct restore_run *run)
  * trace. */
 static enum tri probe_write(struct restore_run *run)
 {
-    const struct world *world = run->order->world;
-    const char *address = usher_some_voter(&run->order->usher, (struct member_id){0});
+    const struct world *world = run->admin->world;
+    const char *address = usher_some_voter(&run->admin->usher, (struct member_id){0});
     struct etcd_answer answer = {0};
 
     if (address != NULL)
         world->recount(world->self, address, deadline_in_ms(WRITE_MS), &answer);
-    if (answer.outcome == CALL_OK && cluster_id_equals(answer.cluster, run->order->usher.record.cluster))
+    if (answer.outcome == CALL_OK && cluster_id_equals(answer.cluster, run->admin->usher.record.cluster))
         return TRI_YES;
     snprintf(run->write_problem, sizeof run->write_problem, "%.200s",
              answer.message[0] != '\0' ? answer.message : "no response");
@@ -76,7 +76,7 @@ static enum tri probe_write(struct restore_run *run)
 
 static struct restore_decision decide(struct restore_run *run)
 {
-    struct usher *usher = &run->order->usher;
+    struct usher *usher = &run->admin->usher;
     struct restore_progress *progress = &run->progress;
     struct restore_decision decision;
     enum restore_phase phase;
@@ -89,7 +89,7 @@ static struct restore_decision decide(struct restore_run *run)
     run->write_problem[0] = '\0';
     if (phase == RESTORE_PHASE_JOINING || phase == RESTORE_PHASE_COMPLETE) {
         restore_observe_cluster(run);
-        progress->health = run->order->facts.health;
+        progress->health = run->admin->facts.health;
         find_unwanted(run);
     }
     decision = restore_follow(progress);
@@ -103,7 +103,7 @@ static struct restore_decision decide(struct restore_run *run)
  * next run verifies again. */
 static void note_verified(struct restore_run *run)
 {
-    struct usher *usher = &run->order->usher;
+    struct usher *usher = &run->admin->usher;
 
     run->verified = usher->record;
     for (unsigned tries = 0; tries < RESTORE_WRITE_TRIES && !usher->settings->is_dry_run; tries++) {
@@ -122,13 +122,13 @@ static void note_verified(struct restore_run *run)
 
 enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err)
 {
-    const struct world *world = run->order->world;
-    const struct settings *settings = run->order->settings;
+    const struct world *world = run->admin->world;
+    const struct settings *settings = run->admin->settings;
     struct deadline by = settings->timeout_ms > 0 ? deadline_in_ms(settings->timeout_ms) : deadline_never();
     struct deadline report_by =
         run->print != NULL || settings->is_dry_run ? deadline_in_ms(JSON_WAIT_MS) : deadline_never();
     struct deadline pause_at = deadline_in_ms(PAUSE_AFTER_MS);
-    char text[ERROR_TEXT_BYTES], said[ERROR_TEXT_BYTES] = "";
+    char text[ERROR_TEXT_BYTES], last_text[ERROR_TEXT_BYTES] = "";
 
     for (;;) {
         struct restore_decision decision = decide(run);
@@ -142,17 +142,17 @@ enum usher_exit restore_watch(struct restore_run *run, struct usher_error *err)
         if (decision.step == STEP_DONE || deadline_is_over(decision.step == STEP_PAUSE ? pause_at : report_by))
             return restore_finish(run, &decision, text, USHER_EXIT_DONE, err);
         if (deadline_is_over(by) || world->is_stopping(world->self)) {
-            snprintf(said, sizeof said,
+            snprintf(last_text, sizeof last_text,
                      "no longer waiting; the restore continues, and `etcd-usher restore` follows it again. Its state: "
                      "%.3000s",
                      text);
             decision.step = STEP_WAIT;
-            return restore_finish(run, &decision, said, deadline_is_over(by) ? USHER_EXIT_TIMEOUT : USHER_EXIT_FAILED,
-                                  err);
+            return restore_finish(run, &decision, last_text,
+                                  deadline_is_over(by) ? USHER_EXIT_TIMEOUT : USHER_EXIT_FAILED, err);
         }
-        if (run->print == NULL && decision.step == STEP_WAIT && strcmp(text, said) != 0)
-            order_say(run->order, "%s", text);
-        memcpy(said, text, sizeof said);
-        (void)world->wait(world->self, deadline_in_ms(AGAIN_MS));
+        if (run->print == NULL && decision.step == STEP_WAIT && strcmp(text, last_text) != 0)
+            order_say(run->admin, "%s", text);
+        memcpy(last_text, text, sizeof last_text);
+        (void)world->wait(world->self, deadline_in_ms(RETRY_MS));
     }
 }

@@ -5,20 +5,20 @@
 
 #include "usher/util/foreign_text.h"
 
-static void say_on_standard_error(void *self, const char *line)
+static void print_to_stderr(void *self, const char *line)
 {
     (void)self;
     fprintf(stderr, "%s\n", line);
 }
 
-struct result_line result_line_begin(struct order *order, bool output_carries_data)
+struct result_line result_line_begin(struct order *admin, bool output_carries_data)
 {
-    struct result_line line = {.self = order->say_self};
+    struct result_line line = {.self = admin->say_self};
 
-    if (order->settings->output == STATUS_OUTPUT_JSON)
-        line.print = output_carries_data ? say_on_standard_error : order->say;
+    if (admin->settings->output == STATUS_OUTPUT_JSON)
+        line.print = output_carries_data ? print_to_stderr : admin->say;
     if (line.print != NULL || output_carries_data)
-        order->say = say_on_standard_error;
+        admin->say = print_to_stderr;
     return line;
 }
 

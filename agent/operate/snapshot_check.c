@@ -11,17 +11,17 @@
 #include "usher/store/result_json.h"
 
 /* Converts a local path, absolute or relative, into a backup location. */
-static bool find_place(const char *word, char out[STORE_TEXT_BYTES], struct usher_error *err)
+static bool resolve_location(const char *argument, char out[STORE_TEXT_BYTES], struct usher_error *err)
 {
     char *path;
 
-    if (store_place_is_meant(word)) {
-        snprintf(out, STORE_TEXT_BYTES, "%s", word);
+    if (store_place_is_meant(argument)) {
+        snprintf(out, STORE_TEXT_BYTES, "%s", argument);
         return true;
     }
-    path = realpath(word, NULL);
+    path = realpath(argument, NULL);
     if (path == NULL)
-        return usher_error_errno(err, errno, "cannot read %s", word);
+        return usher_error_errno(err, errno, "cannot read %s", argument);
     snprintf(out, STORE_TEXT_BYTES, "file:%s", path);
     free(path);
     return true;
@@ -35,17 +35,17 @@ const char *snapshot_size_text(uint64_t bytes, char out[32])
     return out;
 }
 
-bool snapshot_open_location(const struct order *order, struct store **out_store, struct store_limits *out_limits,
+bool snapshot_open_location(const struct order *admin, struct store **out_store, struct store_limits *out_limits,
                             enum reason *out_failure, struct usher_error *err)
 {
-    const struct settings *settings = order->settings;
-    char place[STORE_TEXT_BYTES];
+    const struct settings *settings = admin->settings;
+    char location[STORE_TEXT_BYTES];
 
     *out_limits = (struct store_limits){.deadline = settings->timeout_ms > 0 ? deadline_in_ms(settings->timeout_ms)
                                                                              : deadline_never(),
-                                        .is_over = order->world->is_stopping,
-                                        .self = order->world->self};
-    if (find_place(settings->words[0], place, err) && store_open(place, settings, environ, out_store, err))
+                                        .is_over = admin->world->is_stopping,
+                                        .self = admin->world->self};
+    if (resolve_location(settings->words[0], location, err) && store_open(location, settings, environ, out_store, err))
         return true;
     *out_failure = !store_place_is_meant(settings->words[0]) && access(settings->words[0], F_OK) != 0 && errno == ENOENT
                        ? REASON_STORE_NOT_FOUND
@@ -54,45 +54,45 @@ bool snapshot_open_location(const struct order *order, struct store **out_store,
 }
 
 /* Installed kubectl plugins match " is whole: N kB, " and the warning about free space. */
-static void tell(const struct order *order, const char *place, const struct store_result *result,
-                 const char *space_warning)
+static void print_result(const struct order *admin, const char *location, const struct store_result *result,
+                         const char *space_warning)
 {
     char sum[STORE_SUM_TEXT_BYTES], size[32];
 
-    order_say(order, "%s is whole: %s, intact, SHA-256 %s", place, snapshot_size_text(result->bytes, size),
+    order_say(admin, "%s is whole: %s, intact, SHA-256 %s", location, snapshot_size_text(result->bytes, size),
               store_sum_text(result->sum, sum));
     if (result->is_bare)
-        order_say(order, "warning: this is a bare database: it has no checksum of its own, and lacks writes that were "
+        order_say(admin, "warning: this is a bare database: it has no checksum of its own, and lacks writes that were "
                          "only in the member's WAL");
     if (result->reason == REASON_STORE_UNVERIFIED)
-        order_say(order, "warning: %s", reason_sentence(result->reason));
+        order_say(admin, "warning: %s", reason_sentence(result->reason));
     if (space_warning != NULL)
-        order_say(order, "warning: %s", space_warning);
+        order_say(admin, "warning: %s", space_warning);
 }
 
-enum usher_exit snapshot_check(const struct order *order, struct usher_error *err)
+enum usher_exit snapshot_check(const struct order *admin, struct usher_error *err)
 {
-    const struct settings *settings = order->settings;
-    const char *place = settings->words[0], *space_warning = NULL;
+    const struct settings *settings = admin->settings;
+    const char *location = settings->words[0], *space_warning = NULL;
     struct store_result result = {0};
     struct usher_error space;
     struct store_limits limits;
     struct store *store = NULL;
-    bool is_intact = snapshot_open_location(order, &store, &limits, &result.reason, err);
+    bool is_intact = snapshot_open_location(admin, &store, &limits, &result.reason, err);
 
     if (is_intact) {
         is_intact = store_check(store, &limits, &result.bytes, result.sum, err);
         result = *store_result(store);
-        place = store_fetched(store);
+        location = store_fetched(store);
     }
     if (is_intact && !restore_has_room(settings->data_dir, result.bytes, &space))
         space_warning = space.text;
     if (settings->output == STATUS_OUTPUT_JSON && !is_intact)
-        store_print_failure(stdout, place, result.reason, err->text);
+        store_print_failure(stdout, location, result.reason, err->text);
     else if (settings->output == STATUS_OUTPUT_JSON)
-        is_intact = store_print_result(stdout, place, &result, space_warning, err);
+        is_intact = store_print_result(stdout, location, &result, space_warning, err);
     else if (is_intact)
-        tell(order, place, &result, space_warning);
+        print_result(admin, location, &result, space_warning);
     store_close(store);
     return is_intact ? USHER_EXIT_DONE : err->exit;
 }

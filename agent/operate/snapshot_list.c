@@ -37,10 +37,10 @@ static void print_row(const struct store_entry *entry)
     putchar('\n');
 }
 
-static void print_table(const char *place, const struct store_entry *entries, size_t count)
+static void print_table(const char *location, const struct store_entry *entries, size_t count)
 {
     if (count == 0) {
-        fprintf(stderr, "There are no files directly in %s.\n", place);
+        fprintf(stderr, "There are no files directly in %s.\n", location);
         return;
     }
     printf(ROW "LOCATION\n", "TIME", "REVISION", "SIZE", "CLUSTER");
@@ -71,9 +71,9 @@ static json_t *entry_json(const struct store_entry *entry)
 }
 
 /* Entry by entry: one document with all of them would take several times their memory. */
-static bool print_json(const char *place, const struct store_entry *entries, size_t count)
+static bool print_json(const char *location, const struct store_entry *entries, size_t count)
 {
-    bool is_printed = print_value("{\"ok\":true,\"place\":", foreign_text(place)) &&
+    bool is_printed = print_value("{\"ok\":true,\"place\":", foreign_text(location)) &&
                       printf(",\"truncated\":%s,\"snapshots\":[", count == STORE_LIST_MAX ? "true" : "false") > 0;
 
     for (size_t i = 0; i < count && is_printed; i++)
@@ -84,30 +84,30 @@ static bool print_json(const char *place, const struct store_entry *entries, siz
 static bool print(const struct store *store, bool wants_json, const struct store_entry *entries, size_t count,
                   struct usher_error *err)
 {
-    char place[STORE_TEXT_BYTES];
+    char location[STORE_TEXT_BYTES];
 
-    store_place_write(store_place(store), place);
+    store_place_write(store_place(store), location);
     if (!wants_json)
-        print_table(place, entries, count);
-    return ((!wants_json || print_json(place, entries, count)) && fflush(stdout) == 0 && ferror(stdout) == 0) ||
+        print_table(location, entries, count);
+    return ((!wants_json || print_json(location, entries, count)) && fflush(stdout) == 0 && ferror(stdout) == 0) ||
            usher_error_set(err, "cannot write the list to standard output");
 }
 
-enum usher_exit snapshot_list(const struct order *order, struct usher_error *err)
+enum usher_exit snapshot_list(const struct order *admin, struct usher_error *err)
 {
-    bool wants_json = order->settings->output == STATUS_OUTPUT_JSON;
+    bool wants_json = admin->settings->output == STATUS_OUTPUT_JSON;
     enum reason failure = REASON_UNKNOWN;
     struct store_entry *entries = NULL;
     struct store_limits limits;
     struct store *store = NULL;
     size_t count = 0;
-    bool is_done = snapshot_open_location(order, &store, &limits, &failure, err) &&
+    bool is_done = snapshot_open_location(admin, &store, &limits, &failure, err) &&
                    store_list(store, &limits, &entries, &count, err);
 
     if (is_done)
         is_done = print(store, wants_json, entries, count, err);
     else if (wants_json)
-        store_print_failure(stdout, order->settings->words[0], store != NULL ? store_result(store)->reason : failure,
+        store_print_failure(stdout, admin->settings->words[0], store != NULL ? store_result(store)->reason : failure,
                             err->text);
     free(entries);
     store_close(store);

@@ -23,33 +23,33 @@ static bool usage(struct usher_error *err, const char *what)
 
 static bool open_standard_output(struct usher_error *err)
 {
-    sigset_t ends;
+    sigset_t signals;
 
     if (isatty(STDOUT_FILENO) == 1)
         return usage(err, "cannot write a binary snapshot to a terminal: give a file name, or redirect standard output "
                           "with `> FILE`");
     /* There is nothing to clean up, and signals must be able to end a write that is blocked on a stalled reader. */
-    sigemptyset(&ends);
-    sigaddset(&ends, SIGTERM);
-    sigaddset(&ends, SIGINT);
-    sigaddset(&ends, SIGHUP);
-    sigprocmask(SIG_UNBLOCK, &ends, NULL);
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGTERM);
+    sigaddset(&signals, SIGINT);
+    sigaddset(&signals, SIGHUP);
+    sigprocmask(SIG_UNBLOCK, &signals, NULL);
     return true;
 }
 
 /* A user who names a directory wants to add a snapshot to it. */
 static bool is_directory(const char *path, struct usher_error *err)
 {
-    char text[PATH_BYTES + 64], *whole;
+    char text[PATH_BYTES + 64], *absolute;
     struct stat entry;
 
     if (stat(path, &entry) != 0 || !S_ISDIR(entry.st_mode))
         return false;
-    whole = realpath(path, NULL);
+    absolute = realpath(path, NULL);
     snprintf(text, sizeof text,
              "%.200s is a directory" TEXT_NEXT "to add a snapshot to that directory, use file:%.800s", path,
-             whole != NULL ? whole : "/DIR");
-    free(whole);
+             absolute != NULL ? absolute : "/DIR");
+    free(absolute);
     return !usage(err, text);
 }
 

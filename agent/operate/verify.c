@@ -8,12 +8,12 @@
 #include "usher/core/operate/verify_decision.h"
 #include "usher/util/terminal_text.h"
 
-enum { PASSING_MS = 10 * 1000, LIST_MS = 2000, HASH_MS = 10 * 60 * 1000, TRIES = 5, CELL_BYTES = 64 };
+enum { SETTLE_MS = 10 * 1000, LIST_MS = 2000, HASH_MS = 10 * 60 * 1000, TRIES = 5, CELL_BYTES = 64 };
 
 struct check {
     struct verify_facts facts;
     struct deadline by;
-    int64_t passing_ms; /* how long to wait for transient differences to resolve */
+    int64_t settle_ms; /* how long to wait for transient differences to resolve */
     struct member_list first, other;
 };
 
@@ -34,41 +34,41 @@ static const struct endpoint_view *serving(const struct cluster_view *view, size
     return endpoint != NULL && endpoint->state == ENDPOINT_SERVING ? endpoint : NULL;
 }
 
-static bool read_list(const struct order *order, const char *address, struct member_list *out)
+static bool read_list(const struct order *admin, const char *address, struct member_list *out)
 {
     struct cluster_id cluster;
     struct member_id from;
 
     return address != NULL &&
-           order->world->own_list(order->world->self, address, deadline_in_ms(LIST_MS), &cluster, &from, out);
+           admin->world->own_list(admin->world->self, address, deadline_in_ms(LIST_MS), &cluster, &from, out);
 }
 
 /* Compares each member's local list with that of the member that served the linearizable read. The view's list is not
  * used, because it has already been corrected. */
-static void compare_lists(const struct order *order, struct check *check)
+static void compare_lists(const struct order *admin, struct check *check)
 {
-    const struct cluster_view *view = &order->usher.view;
-    bool has_first = read_list(order, usher_address_of(&order->usher, view->list_from), &check->first);
+    const struct cluster_view *view = &admin->usher.view;
+    bool has_first = read_list(admin, usher_address_of(&admin->usher, view->list_from), &check->first);
 
     memset(check->facts.has_same_list, 0, sizeof check->facts.has_same_list);
     for (size_t i = 0; i < view->list.count && has_first; i++) {
         const struct endpoint_view *endpoint = serving(view, i);
-        if (endpoint != NULL && read_list(order, endpoint->address, &check->other))
+        if (endpoint != NULL && read_list(admin, endpoint->address, &check->other))
             check->facts.has_same_list[i] = verify_lists_agree(&check->first, &check->other) ? TRI_YES : TRI_NO;
     }
 }
 
 /* Before hashing, all members must reach the highest revision of the first poll. */
-static struct order_decision look(struct order *order, void *self)
+static struct order_decision decide_wait(struct order *admin, void *self)
 {
     struct check *check = self;
-    const struct cluster_view *view = &order->usher.view;
+    const struct cluster_view *view = &admin->usher.view;
     bool is_first = check->facts.revision == 0;
 
     check->facts.view = view;
     check->facts.has_other_cluster |= has_two_clusters(view);
     if (view->live == LIVE_REACHABLE)
-        compare_lists(order, check);
+        compare_lists(admin, check);
     for (size_t i = 0; i < view->endpoint_count && is_first; i++)
         if (view->endpoints[i].revision > check->facts.revision &&
             cluster_id_equals(view->endpoints[i].cluster, view->cluster))
@@ -76,32 +76,32 @@ static struct order_decision look(struct order *order, void *self)
     return verify_awaits(&check->facts);
 }
 
-static void read_keys_of(const struct order *order, struct check *check, bool leader)
+static void hash_by_role(const struct order *admin, struct check *check, bool leader)
 {
-    const struct cluster_view *view = &order->usher.view;
+    const struct cluster_view *view = &admin->usher.view;
 
     for (size_t i = 0; i < view->list.count; i++) {
         const struct endpoint_view *endpoint = serving(view, i);
-        if (endpoint == NULL || member_id_equals(endpoint->member, order->facts.leader) != leader)
+        if (endpoint == NULL || member_id_equals(endpoint->member, admin->facts.leader) != leader)
             continue;
         if (version_is_known(version_parse(endpoint->version)) &&
             !etcd_has(version_parse(endpoint->version), ETCD_HASHES_KEYS))
             check->facts.keys[i].answer = KEYS_NOT_OFFERED;
         else
-            order->world->hash_keys(order->world->self, endpoint->address, check->facts.revision,
+            admin->world->hash_keys(admin->world->self, endpoint->address, check->facts.revision,
                                     deadline_earlier(check->by, deadline_in_ms(HASH_MS)), &check->facts.keys[i]);
     }
 }
 
 /* Hashes one member at a time, the leader last, because a member applies no writes while it hashes. Returns false if a
  * compaction happened in between. */
-static bool read_keys(const struct order *order, struct check *check)
+static bool hash_members(const struct order *admin, struct check *check)
 {
     const struct key_hash *keys = check->facts.keys, *first = NULL;
 
     memset(check->facts.keys, 0, sizeof check->facts.keys);
-    read_keys_of(order, check, false);
-    read_keys_of(order, check, true);
+    hash_by_role(admin, check, false);
+    hash_by_role(admin, check, true);
     for (size_t i = 0; i < MEMBERS_MAX; i++) {
         if (keys[i].answer == KEYS_NO_REVISION ||
             (first != NULL && keys[i].answer == KEYS_HASHED && keys[i].compacted != first->compacted))
@@ -133,19 +133,19 @@ static const char *keys_text(const struct verify_facts *facts, size_t index, cha
     return "no response";
 }
 
-static void tell_member(const struct order *order, const struct check *check, size_t index, int width)
+static void print_member(const struct order *admin, const struct check *check, size_t index, int width)
 {
     static const struct terminal plain = {0};
     static const char *const lists[] = {[TRI_UNKNOWN] = "-", [TRI_NO] = "differs", [TRI_YES] = "same"};
-    const struct cluster_view *view = &order->usher.view;
+    const struct cluster_view *view = &admin->usher.view;
     const struct member *member = &view->list.members[index];
     const struct endpoint_view *endpoint = cluster_view_who_answers_as(view, view->cluster, member->id);
     char name[NAME_BYTES], id[ID_TEXT_BYTES], keys[CELL_BYTES];
-    bool leads = member_id_equals(member->id, order->facts.leader);
+    bool leads = member_id_equals(member->id, admin->facts.leader);
 
-    terminal_text_clean(&plain, usher_name_of(&order->usher, member), name, sizeof name);
+    terminal_text_clean(&plain, usher_name_of(&admin->usher, member), name, sizeof name);
     id_to_hex(member->id.value, id);
-    order_say(order, "%-*s  %-16s  %-7s  %-8s  %10llu  %-7s  %s", width, name, id,
+    order_say(admin, "%-*s  %-16s  %-7s  %-8s  %10llu  %-7s  %s", width, name, id,
               leads                ? "leader"
               : member->is_learner ? "learner"
                                    : "voter",
@@ -154,44 +154,45 @@ static void tell_member(const struct order *order, const struct check *check, si
               keys_text(&check->facts, index, keys));
 }
 
-static void tell(const struct order *order, const struct check *check)
+static void print_table(const struct order *admin, const struct check *check)
 {
-    const struct member_list *list = &order->usher.view.list;
+    const struct member_list *list = &admin->usher.view.list;
     size_t width = strlen("MEMBER");
 
     for (size_t i = 0; i < list->count; i++) {
-        size_t length = strlen(usher_name_of(&order->usher, &list->members[i]));
+        size_t length = strlen(usher_name_of(&admin->usher, &list->members[i]));
         width = length > width ? length : width;
     }
-    order_say(order, "%-*s  %-16s  %-7s  %-8s  %10s  %-7s  HASH AT REVISION %llu", (int)width, "MEMBER", "ID", "ROLE",
+    order_say(admin, "%-*s  %-16s  %-7s  %-8s  %10s  %-7s  HASH AT REVISION %llu", (int)width, "MEMBER", "ID", "ROLE",
               "VERSION", "REVISION", "LIST", (unsigned long long)check->facts.revision);
     for (size_t i = 0; i < list->count; i++)
-        tell_member(order, check, i, (int)width);
+        print_member(admin, check, i, (int)width);
 }
 
-static enum usher_exit judge(const struct order *order, struct order_decision decision, struct usher_error *err)
+static enum usher_exit report_decision(const struct order *admin, struct order_decision decision,
+                                       struct usher_error *err)
 {
     char cluster[ID_TEXT_BYTES];
 
     switch ((int)decision.action) {
     case ORDER_DONE:
-        id_to_hex(order->usher.view.cluster.value, cluster);
-        order_say(order, "%s (cluster %s)", reason_sentence(decision.reason), cluster);
+        id_to_hex(admin->usher.view.cluster.value, cluster);
+        order_say(admin, "%s (cluster %s)", reason_sentence(decision.reason), cluster);
         return USHER_EXIT_DONE;
     case ORDER_REFUSE:
-        return order_explain(order, &decision, USHER_EXIT_REFUSED, err);
+        return order_explain(admin, &decision, USHER_EXIT_REFUSED, err);
     case ORDER_WAIT:
-        return order_explain(order, &decision, USHER_EXIT_TIMEOUT, err);
+        return order_explain(admin, &decision, USHER_EXIT_TIMEOUT, err);
     default:
-        return order_explain(order, &decision, USHER_EXIT_FAILED, err);
+        return order_explain(admin, &decision, USHER_EXIT_FAILED, err);
     }
 }
 
-static enum usher_exit run(struct order *order, struct usher_error *err)
+static enum usher_exit run(struct order *admin, struct usher_error *err)
 {
     struct check *check = calloc(1, sizeof *check);
-    int64_t timeout_ms = order->settings->timeout_ms;
-    struct result_line line = result_line_begin(order, false);
+    int64_t timeout_ms = admin->settings->timeout_ms;
+    struct result_line line = result_line_begin(admin, false);
     struct order_decision decision;
     enum usher_exit result;
 
@@ -201,24 +202,24 @@ static enum usher_exit run(struct order *order, struct usher_error *err)
         return USHER_EXIT_FAILED;
     }
     check->by = timeout_ms > 0 ? deadline_in_ms(timeout_ms) : deadline_never();
-    check->passing_ms =
+    check->settle_ms =
         /* Leaves the rest of the time for hashing. */
-        timeout_ms > 0 && timeout_ms / 2 < PASSING_MS ? timeout_ms / 2 : PASSING_MS;
+        timeout_ms > 0 && timeout_ms / 2 < SETTLE_MS ? timeout_ms / 2 : SETTLE_MS;
     for (int i = 0; i < TRIES; i++) {
         struct order_decision awaited;
         check->facts.revision = 0;
-        awaited = order_await(order, look, check, deadline_in_ms(check->passing_ms));
-        if (order->usher.view.live != LIVE_REACHABLE || read_keys(order, check) || awaited.action != ORDER_UNKNOWN ||
+        awaited = order_await(admin, decide_wait, check, deadline_in_ms(check->settle_ms));
+        if (admin->usher.view.live != LIVE_REACHABLE || hash_members(admin, check) || awaited.action != ORDER_UNKNOWN ||
             deadline_is_over(check->by))
             break;
     }
-    if (order->usher.view.live == LIVE_REACHABLE)
-        tell(order, check);
+    if (admin->usher.view.live == LIVE_REACHABLE)
+        print_table(admin, check);
     decision = verify_decide(&check->facts);
-    result = judge(order, decision, err);
+    result = report_decision(admin, decision, err);
     result_line_print(&line, result, decision.reason, err,
                       json_pack("{so so sI}", "member", result_line_id(decision.target.value), "cluster_id",
-                                result_line_id(order->usher.view.cluster.value), "revision",
+                                result_line_id(admin->usher.view.cluster.value), "revision",
                                 (json_int_t)check->facts.revision));
     free(check);
     return result;

@@ -12,7 +12,7 @@
 /* For each command: the rows of the table that apply, and its positional arguments. */
 static const struct {
     int rows;
-    size_t words_max;
+    size_t arguments_max;
     const char *words; /* for its usage */
 } commands[] = {
     [SETTINGS_FOR_INIT] = {FOR_INIT, 0, ""},
@@ -82,7 +82,7 @@ enum { SHOWN_BYTES = 100 }; /* of a value in a message */
 static bool is_secret(const struct setting *setting) { return strcmp(setting->flag, "user") == 0; }
 
 /* Returns a hint if the value has stray characters from an editor or an environment file, else NULL. */
-static const char *what_does_not_belong(const char *value)
+static const char *stray_character_hint(const char *value)
 {
     size_t length = strlen(value);
 
@@ -105,7 +105,7 @@ static void apply(const struct setting *setting, struct settings *settings, cons
 
     if (setting->parse(settings, value, &allowed))
         return;
-    cause = what_does_not_belong(value);
+    cause = stray_character_hint(value);
     settings_problem(problems, "%s: invalid value \"%.*s%s\": expected %s%s%s", source,
                      is_secret(setting) ? 0 : SHOWN_BYTES, value,
                      is_secret(setting) || strlen(value) > SHOWN_BYTES ? "..." : "", allowed.text,
@@ -128,7 +128,7 @@ static const char *only_completion(enum settings_command command, const char *na
 
 /* Suggests a flag of this command: one that is a typo away from `word`, that etcd calls `word`, or the only one that
  * starts with `word`. Returns NULL if there is none. */
-static const char *meant_flag(enum settings_command command, const char *word)
+static const char *suggest_flag(enum settings_command command, const char *word)
 {
     char name[64], variable[64];
 
@@ -170,7 +170,7 @@ static void unknown_flag(enum settings_command command, const char *word, const 
                          struct usher_error *problems)
 {
     int length = (int)strcspn(word, "=");
-    const char *meant = longer != NULL || word[1] != '-' ? longer : meant_flag(command, word + 2);
+    const char *meant = longer != NULL || word[1] != '-' ? longer : suggest_flag(command, word + 2);
 
     if (meant != NULL)
         settings_problem(problems, "%.*s: no such flag; did you mean --%s?", length, word, meant);
@@ -200,13 +200,13 @@ static void take_flag(enum settings_command command, size_t spelling, const char
     }
 }
 
-static void take_word(enum settings_command command, const char *word, struct settings *settings,
-                      struct usher_error *problems)
+static void take_argument(enum settings_command command, const char *word, struct settings *settings,
+                          struct usher_error *problems)
 {
-    if (commands[command].words_max == 0)
+    if (commands[command].arguments_max == 0)
         settings_problem(problems, "unexpected argument \"%.*s\": this command takes only flags%s", SHOWN_BYTES, word,
                          strstr(word, "://") != NULL ? "; separate URLs with commas" : "");
-    else if (settings->word_count >= commands[command].words_max)
+    else if (settings->word_count >= commands[command].arguments_max)
         settings_problem(problems, "unexpected argument \"%.*s\": this command takes%s", SHOWN_BYTES, word,
                          commands[command].words);
     else
@@ -230,7 +230,7 @@ static void read_flags(enum settings_command command, int argc, char *const argv
     opterr = 0;
     while (at = optind > 0 ? optind : 1, (found = getopt_long(argc, argv, "-:", options, &index)) != -1) {
         if (found == 1) { /* a positional argument */
-            take_word(command, optarg, settings, problems);
+            take_argument(command, optarg, settings, problems);
         } else if (found == ':') {
             settings_problem(problems, "%s needs a value", argv[at]);
         } else if (found != '?') {
@@ -241,11 +241,10 @@ static void read_flags(enum settings_command command, int argc, char *const argv
         }
     }
     for (; optind < argc; optind++) /* after "--" */
-        take_word(command, argv[optind], settings, problems);
+        take_argument(command, argv[optind], settings, problems);
 }
 
-static void fill_defaults_of_this_machine(struct settings *settings, char *const environment[],
-                                          struct usher_error *problems)
+static void fill_local_defaults(struct settings *settings, char *const environment[], struct usher_error *problems)
 {
     const char *account = find_variable(environment, "USHER_SERVICE_ACCOUNT_DIR");
     const char *password = find_variable(environment, "ETCDCTL_PASSWORD");
@@ -342,7 +341,7 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
     if (command == SETTINGS_FOR_SNAPSHOT &&
         (settings->snapshot_keep == 0 || settings->only_checks || settings->from_volume))
         settings->set_record[0] = '\0';
-    fill_defaults_of_this_machine(settings, environment, &problems);
+    fill_local_defaults(settings, environment, &problems);
     settings_check(command, settings, &given, &problems);
     if (problems.text[0] != '\0' && err != NULL)
         *err = problems;

@@ -3,7 +3,7 @@
 
 #include "settings_parse.h"
 
-static bool lies_below(const char *path, const char *directory)
+static bool is_inside(const char *path, const char *directory)
 {
     size_t length = strlen(directory);
     return length > 0 && strncmp(path, directory, length) == 0 && (path[length] == '/' || path[length] == '\0');
@@ -41,7 +41,7 @@ static void check_record(const struct settings *settings, struct usher_error *pr
             settings->set_record);
         return;
     }
-    if (lies_below(path, settings->data_dir) || lies_below(path, settings->wal_dir))
+    if (is_inside(path, settings->data_dir) || is_inside(path, settings->wal_dir))
         settings_problem(
             problems,
             "--set-record: %s is inside the data or WAL directory; the record must survive the loss of that volume",
@@ -77,7 +77,7 @@ static void check_schedule(const struct settings *settings, const struct setting
         settings_problem(problems, "--snapshot-to needs --snapshot-every: without it no snapshot is ever taken");
 }
 
-static void check_retire(const struct settings *settings, struct usher_error *problems)
+static void check_remove_member(const struct settings *settings, struct usher_error *problems)
 {
     if (settings->word_count == 0 && !settings->other_side)
         settings_problem(problems, "MEMBER is missing: name the members to remove, or use --other-side for all members "
@@ -141,7 +141,7 @@ void settings_check(enum settings_command command, const struct settings *settin
     if (command == SETTINGS_FOR_SECRETS)
         check_secrets(&settings->secrets, problems);
     if (command == SETTINGS_FOR_RETIRE)
-        check_retire(settings, problems);
+        check_remove_member(settings, problems);
     if (command == SETTINGS_FOR_REPLACE)
         check_replace(settings, problems);
     if (command == SETTINGS_FOR_RESTORE)

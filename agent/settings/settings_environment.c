@@ -35,7 +35,7 @@ static const char *value_of(const struct settings *settings, int *at, char out_v
 
 /* The arguments were already validated. The last of repeated flags wins, but the first of repeated variables, so the
  * order is reversed. */
-static size_t put_flags(const struct settings *settings, char **variables, char *room, size_t room_bytes)
+static size_t put_flags(const struct settings *settings, char **variables, char *buffer, size_t buffer_bytes)
 {
     size_t count = 0;
 
@@ -45,11 +45,11 @@ static size_t put_flags(const struct settings *settings, char **variables, char 
         if (value == NULL)
             continue;
         memmove(variables + 1, variables, count * sizeof *variables);
-        variables[0] = room;
+        variables[0] = buffer;
         count++;
-        snprintf(room, room_bytes, "%s=%s", name, value);
-        room_bytes -= strlen(room) + 1;
-        room += strlen(room) + 1;
+        snprintf(buffer, buffer_bytes, "%s=%s", name, value);
+        buffer_bytes -= strlen(buffer) + 1;
+        buffer += strlen(buffer) + 1;
     }
     return count;
 }

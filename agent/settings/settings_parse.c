@@ -222,7 +222,7 @@ bool parse_word(const char *text, const struct word_value *words, size_t count, 
 void settings_problem(struct usher_error *problems, const char *format, ...)
 {
     static const char more[] = "\n(and more)";
-    size_t used = strlen(problems->text), room = sizeof problems->text - used;
+    size_t used = strlen(problems->text), free_bytes = sizeof problems->text - used;
     char line[PATH_BYTES * 2];
     va_list values;
 
@@ -232,8 +232,8 @@ void settings_problem(struct usher_error *problems, const char *format, ...)
     problems->exit = USHER_EXIT_USAGE;
     if (used >= sizeof more && strcmp(problems->text + used - (sizeof more - 1), more) == 0)
         return;
-    if (strlen(line) + 1 + sizeof more < room)
-        snprintf(problems->text + used, room, "%s%s", used > 0 ? "\n" : "", line);
+    if (strlen(line) + 1 + sizeof more < free_bytes)
+        snprintf(problems->text + used, free_bytes, "%s%s", used > 0 ? "\n" : "", line);
     else
         memcpy(problems->text + used, more, sizeof more); /* the branch above always leaves space for this */
 }

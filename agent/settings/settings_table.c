@@ -230,7 +230,7 @@ const struct setting settings_table[] = {
     {"snapshot-every", {NULL}, set_snapshot_every, NULL, "DURATION", FOR_SIDECAR},
     {"snapshot-to", {NULL}, set_snapshot_to, NULL, "LOCATION", FOR_SIDECAR | FOR_RESTORE},
     {"snapshot-keep", {NULL}, set_snapshot_keep, "0", "N", FOR_SIDECAR | FOR_SNAPSHOT},
-    {"defrag-at", {NULL}, set_shrink_at, "off", "WINDOW", FOR_SIDECAR},
+    {"defrag-at", {NULL}, set_defrag_at, "off", "WINDOW", FOR_SIDECAR},
     {"s3-endpoint", {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}, set_s3_endpoint, NULL, "URL", FOR_STORE},
     {"s3-region", {"AWS_REGION", "AWS_DEFAULT_REGION"}, set_s3_region, NULL, "NAME", FOR_STORE},
     {"s3-cacert", {"AWS_CA_BUNDLE"}, set_s3_cacert, NULL, "FILE", FOR_STORE},
@@ -248,5 +248,5 @@ const struct setting settings_table[] = {
 
 const char *setting_alias(const struct setting *setting)
 {
-    return setting->parse == set_shrink_at ? "shrink-at" : NULL;
+    return setting->parse == set_defrag_at ? "shrink-at" : NULL;
 }

@@ -153,7 +153,7 @@ static int read_minute(const char **at)
                : -1;
 }
 
-bool set_shrink_at(struct settings *settings, const char *text, struct usher_error *err)
+bool set_defrag_at(struct settings *settings, const char *text, struct usher_error *err)
 {
     const char *at = text;
     struct day_span span = {0, 0};
@@ -173,9 +173,9 @@ bool set_shrink_at(struct settings *settings, const char *text, struct usher_err
 bool set_snapshot_to(struct settings *settings, const char *text, struct usher_error *err)
 {
     size_t length = strlen(text);
-    bool is_place = strncmp(text, "file:/", 6) == 0 || strncmp(text, "s3://", 5) == 0;
+    bool is_location = strncmp(text, "file:/", 6) == 0 || strncmp(text, "s3://", 5) == 0;
 
-    if (text[0] != '\0' && (!is_place || (length > 3 && strcmp(text + length - 3, ".db") == 0)))
+    if (text[0] != '\0' && (!is_location || (length > 3 && strcmp(text + length - 3, ".db") == 0)))
         return usher_error_set(
             err, "s3://BUCKET/PREFIX or file:/DIR, without a file name: snapshots are named automatically");
     return parse_text(text, settings->snapshot_to, sizeof settings->snapshot_to, err);

@@ -18,7 +18,7 @@ bool set_gone(struct settings *settings, const char *text, struct usher_error *e
 bool set_preference(struct settings *settings, const char *text, struct usher_error *err);
 bool set_restore_from(struct settings *settings, const char *text, struct usher_error *err);
 bool set_snapshot_every(struct settings *settings, const char *text, struct usher_error *err);
-bool set_shrink_at(struct settings *settings, const char *text, struct usher_error *err);
+bool set_defrag_at(struct settings *settings, const char *text, struct usher_error *err);
 bool set_snapshot_to(struct settings *settings, const char *text, struct usher_error *err);
 bool set_prefix(struct settings *settings, const char *text, struct usher_error *err);
 bool set_dest_prefix(struct settings *settings, const char *text, struct usher_error *err);

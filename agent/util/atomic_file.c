@@ -33,7 +33,7 @@ static bool is_replaceable(const char *path, struct usher_error *err)
 /* --- Named temporary files --- */
 /* A writer holds its file's lock until it exits, also on a network file system, so an unlocked file is abandoned. Where
  * locking is not supported, no file is removed. */
-static void remove_what_was_killed(int directory)
+static void remove_abandoned(int directory)
 {
     int here = openat(directory, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *entries = here >= 0 ? fdopendir(here) : NULL;
@@ -56,7 +56,7 @@ static void remove_what_was_killed(int directory)
 }
 
 /* Returns false if another process took the file for abandoned before this one had locked it. */
-static bool is_ours(int fd)
+static bool lock_temporary(int fd)
 {
     struct stat entry;
 
@@ -65,12 +65,12 @@ static bool is_ours(int fd)
     return fstat(fd, &entry) == 0 && entry.st_nlink > 0;
 }
 
-static int make_part(struct whole_file *file)
+static int create_temporary(struct whole_file *file)
 {
     const char *slash = strrchr(file->path, '/');
     int length = slash != NULL ? (int)(slash - file->path) + 1 : 0;
 
-    remove_what_was_killed(file->directory);
+    remove_abandoned(file->directory);
     for (int tries = 0; tries < 10; tries++) {
         int fd;
         if (snprintf(file->temporary, sizeof file->temporary, "%.*s" WHOLE_FILE_PART "XXXXXX", length, file->path) >=
@@ -79,7 +79,7 @@ static int make_part(struct whole_file *file)
             return -1;
         }
         fd = mkostemp(file->temporary, O_CLOEXEC);
-        if (fd < 0 || is_ours(fd))
+        if (fd < 0 || lock_temporary(fd))
             return fd;
         close(fd);
     }
@@ -100,7 +100,7 @@ bool whole_file_begin(struct whole_file *file, const char *path, struct usher_er
     if (access("/proc/self/fd", X_OK) == 0) /* whole_file_keep() links the file through /proc */
         file->fd = openat(file->directory, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
     if (file->fd < 0)
-        file->fd = make_part(file);
+        file->fd = create_temporary(file);
     if (file->fd >= 0)
         return true;
     file->temporary[0] = '\0'; /* not created, so it must not be removed */
@@ -137,20 +137,20 @@ bool whole_file_add(struct whole_file *file, const void *data, size_t bytes, str
     return fdatasync(file->fd) == 0 || usher_error_errno(err, errno, "cannot write %s", file->path);
 }
 
-static bool give_name(struct whole_file *file)
+static bool link_temporary(struct whole_file *file)
 {
-    char nameless[64];
-    unsigned chance = 0;
+    char fd_path[64];
+    unsigned suffix = 0;
     int length;
 
     if (file->temporary[0] != '\0')
         return true;
-    snprintf(nameless, sizeof nameless, "/proc/self/fd/%d", file->fd);
-    if (getrandom(&chance, sizeof chance, 0) != (ssize_t)sizeof chance)
+    snprintf(fd_path, sizeof fd_path, "/proc/self/fd/%d", file->fd);
+    if (getrandom(&suffix, sizeof suffix, 0) != (ssize_t)sizeof suffix)
         return false;
-    length = snprintf(file->temporary, sizeof file->temporary, "%s.%08x", file->path, chance);
+    length = snprintf(file->temporary, sizeof file->temporary, "%s.%08x", file->path, suffix);
     if (length < (int)sizeof file->temporary &&
-        linkat(AT_FDCWD, nameless, AT_FDCWD, file->temporary, AT_SYMLINK_FOLLOW) == 0)
+        linkat(AT_FDCWD, fd_path, AT_FDCWD, file->temporary, AT_SYMLINK_FOLLOW) == 0)
         return true;
     file->temporary[0] = '\0';
     return false;
@@ -158,7 +158,7 @@ static bool give_name(struct whole_file *file)
 
 bool whole_file_keep(struct whole_file *file, struct usher_error *err)
 {
-    if (fsync(file->fd) != 0 || !give_name(file) || rename(file->temporary, file->path) != 0)
+    if (fsync(file->fd) != 0 || !link_temporary(file) || rename(file->temporary, file->path) != 0)
         return usher_error_errno(err, errno, "cannot write %s", file->path);
     file->temporary[0] = '\0';
     return fsync(file->directory) == 0 ||
@@ -167,13 +167,13 @@ bool whole_file_keep(struct whole_file *file, struct usher_error *err)
 
 /* An unnamed file is linked directly to its path. A named one is renamed; NFS lacks RENAME_NOREPLACE, so there it gets
  * a hard link, and whole_file_drop() removes the temporary name. */
-static bool take_free_name(const struct whole_file *file)
+static bool link_exclusive(const struct whole_file *file)
 {
-    char nameless[64];
+    char fd_path[64];
 
     if (file->temporary[0] == '\0') {
-        snprintf(nameless, sizeof nameless, "/proc/self/fd/%d", file->fd);
-        return linkat(AT_FDCWD, nameless, AT_FDCWD, file->path, AT_SYMLINK_FOLLOW) == 0;
+        snprintf(fd_path, sizeof fd_path, "/proc/self/fd/%d", file->fd);
+        return linkat(AT_FDCWD, fd_path, AT_FDCWD, file->path, AT_SYMLINK_FOLLOW) == 0;
     }
     return renameat2(AT_FDCWD, file->temporary, AT_FDCWD, file->path, RENAME_NOREPLACE) == 0 ||
            (errno != EEXIST && link(file->temporary, file->path) == 0);
@@ -181,7 +181,7 @@ static bool take_free_name(const struct whole_file *file)
 
 bool whole_file_keep_new(struct whole_file *file, struct usher_error *err)
 {
-    if (fsync(file->fd) != 0 || !take_free_name(file))
+    if (fsync(file->fd) != 0 || !link_exclusive(file))
         return usher_error_errno(err, errno, "cannot write %s", file->path);
     return fsync(file->directory) == 0 ||
            usher_error_errno(err, errno, "cannot sync the directory of %s to disk", file->path);

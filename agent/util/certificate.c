@@ -39,7 +39,8 @@ void certificate_write_time(int64_t time_s, char out[32])
     strftime(out, 32, "%Y-%m-%d %H:%M UTC", &when);
 }
 
-bool certificate_is_in_time(const struct certificate_times *times, const char *whose, char out[CERTIFICATE_DATES_BYTES])
+bool certificate_is_in_time(const struct certificate_times *times, const char *subject,
+                            char out[CERTIFICATE_DATES_BYTES])
 {
     int64_t now_s = (int64_t)time(NULL);
     bool has_begun = times->from_s <= now_s;
@@ -49,13 +50,13 @@ bool certificate_is_in_time(const struct certificate_times *times, const char *w
         return true;
     certificate_write_time(has_begun ? times->until_s : times->from_s, date);
     certificate_write_time(now_s, now);
-    snprintf(out, CERTIFICATE_DATES_BYTES, "%.90s %s %s (it is now %s)", whose,
+    snprintf(out, CERTIFICATE_DATES_BYTES, "%.90s %s %s (it is now %s)", subject,
              has_begun ? "expired on" : "is not valid before", date, now);
     return false;
 }
 
 /* Like Go, and therefore etcd: only subject alternative names count, never the common name. */
-static enum tri holds(X509 *certificate, const char *host)
+static enum tri matches_host(X509 *certificate, const char *host)
 {
     int as_address = X509_check_ip_asc(certificate, host, 0);
 
@@ -65,12 +66,12 @@ static enum tri holds(X509 *certificate, const char *host)
 }
 
 /* Go requires the serverAuth usage. A certificate without extended key usages is valid for all purposes. */
-static enum tri serves(X509 *certificate)
+static enum tri allows_server_auth(X509 *certificate)
 {
     return (X509_get_extended_key_usage(certificate) & (XKU_SSL_SERVER | XKU_ANYEKU)) != 0 ? TRI_YES : TRI_NO;
 }
 
-static void judge(X509 *certificate, const char *host, struct certificate_facts *out)
+static void inspect(X509 *certificate, const char *host, struct certificate_facts *out)
 {
     struct certificate_times times;
     int64_t now_s = (int64_t)time(NULL);
@@ -82,9 +83,9 @@ static void judge(X509 *certificate, const char *host, struct certificate_facts 
     out->state = CERTIFICATE_READ;
     out->times = times;
     out->left_s = times.from_s > now_s ? 0 : times.until_s - now_s;
-    out->serves = serves(certificate);
+    out->serves = allows_server_auth(certificate);
     if (host[0] != '\0')
-        out->holds_host = holds(certificate, host);
+        out->holds_host = matches_host(certificate, host);
 }
 
 void certificate_read(const char *path, const char *host, struct certificate_facts *out)
@@ -100,7 +101,7 @@ void certificate_read(const char *path, const char *host, struct certificate_fac
         memory = BIO_new_mem_buf(bounded_text_c(&text), (int)text.length_bytes);
         certificate = memory != NULL ? PEM_read_bio_X509(memory, NULL, NULL, NULL) : NULL;
         if (certificate != NULL)
-            judge(certificate, host, out);
+            inspect(certificate, host, out);
         else
             snprintf(out->problem, sizeof out->problem, "no PEM certificate found");
         X509_free(certificate);

@@ -10,7 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { KINDNESS = 10, NOT_STARTED = 127, DESCRIPTORS_MAX = 65536 };
+enum { NICENESS = 10, NOT_STARTED = 127, DESCRIPTORS_MAX = 65536 };
 
 /* --- Between fork() and exec(): only async-signal-safe calls, because other threads may have held locks --- */
 /* Not all sockets that libraries open have close-on-exec set. */
@@ -22,32 +22,32 @@ static void close_others(void)
         close(fd);
 }
 
-static _Noreturn void become(const char *path, char *const words[], char *const environment[], const int ends[3],
-                             pid_t parent)
+static _Noreturn void exec_child(const char *path, char *const argv[], char *const environment[], const int fds[3],
+                                 pid_t parent)
 {
     sigset_t none;
-    int input_fd = ends[0] >= 0 ? ends[0] : open("/dev/null", O_RDONLY);
+    int input_fd = fds[0] >= 0 ? fds[0] : open("/dev/null", O_RDONLY);
 
     sigemptyset(&none);
-    if (input_fd < 0 || dup2(input_fd, STDIN_FILENO) < 0 || dup2(ends[1], STDOUT_FILENO) < 0 ||
-        dup2(ends[2], STDERR_FILENO) < 0 || prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent ||
+    if (input_fd < 0 || dup2(input_fd, STDIN_FILENO) < 0 || dup2(fds[1], STDOUT_FILENO) < 0 ||
+        dup2(fds[2], STDERR_FILENO) < 0 || prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent ||
         sigprocmask(SIG_SETMASK, &none, NULL) != 0)
         _exit(NOT_STARTED);
     close_others();
-    (void)setpriority(PRIO_PROCESS, 0, KINDNESS); /* etcd has priority */
-    execvpe(path, words, environment);
+    (void)setpriority(PRIO_PROCESS, 0, NICENESS); /* etcd has priority */
+    execvpe(path, argv, environment);
     _exit(NOT_STARTED);
 }
 
 /* --- In the parent --- */
-static void close_pipe(int ends[2])
+static void close_pipe(int fds[2])
 {
     for (size_t i = 0; i < 2; i++)
-        if (ends[i] >= 0)
-            close(ends[i]);
+        if (fds[i] >= 0)
+            close(fds[i]);
 }
 
-bool child_start_on(struct child *child, const char *path, char *const words[], char *const environment[],
+bool child_start_on(struct child *child, const char *path, char *const argv[], char *const environment[],
                     const struct child_files *files, struct deadline deadline, struct usher_error *err)
 {
     int output[2] = {-1, -1}, errors[2] = {-1, -1};
@@ -58,8 +58,9 @@ bool child_start_on(struct child *child, const char *path, char *const words[], 
         fcntl(errors[0], F_SETFL, O_NONBLOCK) == 0)
         pid = fork();
     if (pid == 0)
-        become(path, words, environment,
-               (const int[]){files->input_fd, files->output_fd >= 0 ? files->output_fd : output[1], errors[1]}, parent);
+        exec_child(path, argv, environment,
+                   (const int[]){files->input_fd, files->output_fd >= 0 ? files->output_fd : output[1], errors[1]},
+                   parent);
     if (pid < 0) {
         usher_error_errno(err, errno, "cannot start a process");
         close_pipe(output);
@@ -76,14 +77,14 @@ bool child_start_on(struct child *child, const char *path, char *const words[], 
     return true;
 }
 
-bool child_start(struct child *child, const char *path, char *const words[], char *const environment[],
+bool child_start(struct child *child, const char *path, char *const argv[], char *const environment[],
                  struct deadline deadline, struct usher_error *err)
 {
-    return child_start_on(child, path, words, environment, &(struct child_files){-1, -1}, deadline, err);
+    return child_start_on(child, path, argv, environment, &(struct child_files){-1, -1}, deadline, err);
 }
 
 /* The last error output matters most, so the oldest is discarded. */
-static void forget_half(struct child *child)
+static void drop_oldest_errors(struct child *child)
 {
     size_t half = sizeof child->errors / 2;
 
@@ -91,20 +92,20 @@ static void forget_half(struct child *child)
     child->errors_bytes -= half;
 }
 
-static void listen_to(struct child *child)
+static void read_output(struct child *child)
 {
     char piece[1024];
     ssize_t bytes;
 
     while ((bytes = read(child->output_fd, piece, sizeof piece)) > 0) {
-        size_t room = sizeof child->output - 1 - child->output_bytes,
-               taken = (size_t)bytes < room ? (size_t)bytes : room;
+        size_t free_bytes = sizeof child->output - 1 - child->output_bytes,
+               taken = (size_t)bytes < free_bytes ? (size_t)bytes : free_bytes;
         memcpy(child->output + child->output_bytes, piece, taken);
         child->output_bytes += taken;
     }
     while ((bytes = read(child->errors_fd, piece, sizeof piece)) > 0) {
         if (child->errors_bytes + (size_t)bytes >= sizeof child->errors)
-            forget_half(child);
+            drop_oldest_errors(child);
         memcpy(child->errors + child->errors_bytes, piece, (size_t)bytes);
         child->errors_bytes += (size_t)bytes;
     }
@@ -123,22 +124,22 @@ void child_tell_to_end(struct child *child)
 /* Waits for this PID only, because other code may have children of its own. */
 bool child_has_ended(struct child *child)
 {
-    pid_t ended;
+    pid_t reaped;
 
     if (child->pid == 0)
         return true;
-    listen_to(child);
+    read_output(child);
     if (deadline_is_over(child->deadline)) {
         if (child->was_told)
             (void)kill(child->pid, SIGKILL);
         child_tell_to_end(child);
     }
-    ended = waitpid(child->pid, &child->status, WNOHANG);
-    if (ended == 0 || (ended < 0 && errno == EINTR))
+    reaped = waitpid(child->pid, &child->status, WNOHANG);
+    if (reaped == 0 || (reaped < 0 && errno == EINTR))
         return false;
-    if (ended < 0) /* SIGCHLD is ignored, so the exit status is lost */
+    if (reaped < 0) /* SIGCHLD is ignored, so the exit status is lost */
         child->status = -1;
-    listen_to(child);
+    read_output(child);
     close(child->output_fd);
     close(child->errors_fd);
     child->pid = 0;

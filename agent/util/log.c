@@ -26,7 +26,7 @@ void log_setup(enum log_format format, enum log_level level, const char *compone
     logger.component = component;
 }
 
-static const char *level_word(enum log_level level)
+static const char *level_name(enum log_level level)
 {
     switch (level) {
     case LOG_LEVEL_DEBUG:
@@ -66,12 +66,12 @@ static void write_json(enum log_level level, const char *reason, json_t *fields,
                        const char *message)
 {
     const struct text_parts parts = text_parts_read(message);
-    json_t *line = json_pack("{s:s, s:s, s:s, s:o}", "time", time_of_line, "level", level_word(level), "component",
+    json_t *line = json_pack("{s:s, s:s, s:s, s:o}", "time", time_of_line, "level", level_name(level), "component",
                              logger.component, "message", part_json(&parts.headline));
     char *dump;
 
     if (line == NULL) {
-        fprintf(stderr, "{\"level\":\"%s\",\"message\":\"(log line dropped: out of memory)\"}\n", level_word(level));
+        fprintf(stderr, "{\"level\":\"%s\",\"message\":\"(log line dropped: out of memory)\"}\n", level_name(level));
         return;
     }
     if (reason != NULL)
@@ -93,7 +93,7 @@ static void write_text(enum log_level level, const char *reason, const char *tim
 {
     char before[128], after[96] = "";
 
-    snprintf(before, sizeof before, "%s %-5s %s: ", time_of_line, level_word(level), logger.component);
+    snprintf(before, sizeof before, "%s %-5s %s: ", time_of_line, level_name(level), logger.component);
     if (reason != NULL)
         snprintf(after, sizeof after, " [%s]", reason);
     text_parts_print(stderr, before, message, after);

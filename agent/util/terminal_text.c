@@ -107,27 +107,27 @@ static size_t command_bytes(const char *clean)
 
 /* Returns where to break a line that is limited to the given number of bytes: at its last space outside a command. An
  * overlong first word is broken, but a command is not. */
-static size_t line_bytes(const char *clean, size_t room)
+static size_t line_bytes(const char *clean, size_t limit)
 {
     size_t end = 0, at = 0;
 
-    while (at <= room && clean[at] != '\0') {
+    while (at <= limit && clean[at] != '\0') {
         size_t command = command_bytes(clean + at);
         if (clean[at] == ' ')
             end = at;
-        if (end == 0 && at + command > room)
+        if (end == 0 && at + command > limit)
             return at + command + strcspn(clean + at + command, " ");
         at += command > 0 ? command : 1;
     }
-    return end > 0 ? end : room;
+    return end > 0 ? end : limit;
 }
 
 void terminal_text_wrap(const struct terminal *terminal, const char *clean, size_t indent, struct bounded_text *out)
 {
-    size_t room = terminal->columns > indent + 10 ? terminal->columns - indent : 10, cells;
+    size_t limit = terminal->columns > indent + 10 ? terminal->columns - indent : 10, cells;
 
     for (;;) {
-        size_t end = fitting(terminal, clean, room, &cells);
+        size_t end = fitting(terminal, clean, limit, &cells);
         if (clean[end] != '\0')
             end = line_bytes(clean, end);
         (void)bounded_text_add(out, clean, end);

@@ -6,7 +6,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-enum { TEXT_BYTES = 4096, INDENT = 4, USUAL_COLUMNS = 80, SCREEN_BYTES = 32 * 1024 };
+enum { TEXT_BYTES = 4096, INDENT = 4, DEFAULT_COLUMNS = 80, SCREEN_BYTES = 32 * 1024 };
 
 /* Finds the last marker, because quoted text precedes the remedy and may contain the same marker. */
 static const char *find_next(const char *text)
@@ -54,11 +54,11 @@ struct text_parts text_parts_read(const char *text)
 void text_parts_fit(const char *text, char *out, size_t out_bytes)
 {
     const char *next = find_next(text);
-    size_t room = out_bytes - 1, kept = (size_t)(next - text), headline = text_parts_read(text).headline.bytes,
+    size_t capacity = out_bytes - 1, kept = (size_t)(next - text), headline = text_parts_read(text).headline.bytes,
            next_bytes = strlen(next);
 
-    if (kept + next_bytes > room) {
-        kept = next_bytes + headline < room ? room - next_bytes : headline < room ? headline : room;
+    if (kept + next_bytes > capacity) {
+        kept = next_bytes + headline < capacity ? capacity - next_bytes : headline < capacity ? headline : capacity;
         while (kept > 0 && ((unsigned char)text[kept] & 0xc0) == 0x80) /* not within a UTF-8 sequence */
             kept--;
     }
@@ -112,7 +112,7 @@ static bool read_terminal(FILE *to, struct terminal *out)
     if (isatty(fileno(to)) != 1)
         return false;
     if (ioctl(fileno(to), TIOCGWINSZ, &size) != 0 || size.ws_col == 0)
-        size.ws_col = USUAL_COLUMNS;
+        size.ws_col = DEFAULT_COLUMNS;
     *out = (struct terminal){.columns = size.ws_col, .is_utf8 = strcasecmp(nl_langinfo(CODESET), "UTF-8") == 0};
     return true;
 }

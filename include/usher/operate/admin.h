@@ -18,16 +18,16 @@ struct order {
     size_t whom_count;        /* the members that the arguments name; an ID need not be in the member list */
     struct member_id whom[ORDER_WORDS_MAX];
     bool was_checked;            /* all targets were resolved, and the command's check passed */
-    bool is_again;               /* this step is a retry, and is not announced again */
+    bool is_retry;               /* this step is a retry, and is not announced again */
     char refusal[PROBLEM_BYTES]; /* etcd's or libcurl's error for the last step; "" = it succeeded */
-    struct deadline ends_by;     /* --timeout; never = no limit while there is progress */
-    enum reason waits_for;       /* these three belong to order_linger() */
-    int64_t waits_since_ms;
-    bool was_told_network;
-    struct shrink_progress shrink;
+    struct deadline deadline;    /* --timeout; never = no limit while there is progress */
+    enum reason waiting_for;     /* these three belong to order_linger() */
+    int64_t waiting_since_ms;
+    bool has_reported_network;
+    struct shrink_progress defrag;
     struct order_decision decision; /* the last one of order_run() */
-    void *own;                      /* the running command's private state */
-    bool hurries;                   /* the next poll does not wait for members that did not respond to the last one */
+    void *state;                    /* the running command's private state */
+    bool skips_unresponsive;        /* the next poll does not wait for members that did not respond to the last one */
     size_t known_count;             /* client URLs from the last member list */
     char known[ENDPOINTS_MAX][URL_BYTES];
     /* Prints a progress line, which has no newline. */
@@ -40,71 +40,71 @@ struct order {
 /* The callbacks that implement an admin command. */
 struct order_kind {
     const char *done_prefix; /* printed before the final message; NULL = none */
-    bool wants_members;      /* its arguments name members, which are resolved in the first member list */
+    bool resolves_members;   /* its arguments name members, which are resolved in the first member list */
     /* Called once with the first member list, before any change. It may add target members. If it returns false, the
      * command ends with err. NULL = no check. */
-    bool (*check)(struct order *order, struct usher_error *err);
-    void (*observe)(struct order *order); /* reads further facts after each poll of the members; NULL = none */
-    struct order_decision (*decide)(const struct order *order);
+    bool (*check)(struct order *admin, struct usher_error *err);
+    void (*observe)(struct order *admin); /* reads further facts after each poll of the members; NULL = none */
+    struct order_decision (*decide)(const struct order *admin);
     /* Prints and executes any step except ORDER_MOVE_LEADER, and returns true on success. With --dry-run it updates the
      * last poll's result as if the step had succeeded. NULL = no such steps. */
-    bool (*take)(struct order *order, const struct order_decision *decision);
+    bool (*take)(struct order *admin, const struct order_decision *decision);
     /* Replaces the decide-and-execute loop, for a command that has its own control flow. */
-    enum usher_exit (*run)(struct order *order, struct usher_error *err);
+    enum usher_exit (*run)(struct order *admin, struct usher_error *err);
 };
 
 /* Initializes the command's state. Allocate it with calloc: it must be zeroed, and is as large as struct usher. All
  * other arguments are borrowed. */
-void order_init(struct order *order, const struct settings *settings, const struct world *world,
+void order_init(struct order *admin, const struct settings *settings, const struct world *world,
                 const struct record_store *store_or_null);
 
 /* Makes a linearizable read and gets the status of every member, into usher.view and facts. An unresponsive member
- * delays this by at most 2 s, unless order->hurries is set. A failed poll shows no quorum. */
-void order_look(struct order *order);
+ * delays this by at most 2 s, unless admin->skips_unresponsive is set. A failed poll shows no quorum. */
+void order_look(struct order *admin);
 
 /* Runs the command until it is done, is refused, or reaches --timeout (if that is 0: ORDER_PATIENCE_MS without
  * progress). With --dry-run each step is printed and assumed to succeed, and nothing is changed. On failure err has the
  * message for the user. */
-enum usher_exit order_run(struct order *order, const struct order_kind *kind, struct usher_error *err);
+enum usher_exit order_run(struct order *admin, const struct order_kind *kind, struct usher_error *err);
 
 enum { ORDER_PATIENCE_MS = 60 * 1000 };
 
 /* For read-only commands: polls until `decide` returns anything but a wait, or the deadline expires. Returns the last
  * decision. */
-struct order_decision order_await(struct order *order, struct order_decision (*decide)(struct order *order, void *self),
+struct order_decision order_await(struct order *admin, struct order_decision (*decide)(struct order *admin, void *self),
                                   void *self, struct deadline by);
 /* Writes the decision's message, target and remedy into err. Returns `exit`, or USHER_EXIT_FAILED after an
  * interrupt. */
-enum usher_exit order_explain(const struct order *order, const struct order_decision *decision, enum usher_exit exit,
+enum usher_exit order_explain(const struct order *admin, const struct order_decision *decision, enum usher_exit exit,
                               struct usher_error *err);
-/* Resolves an argument to a member, and adds it to order->whom. On failure err lists the candidates. */
-USHER_MUST_CHECK bool order_find_whom(struct order *order, const char *word, struct usher_error *err);
+/* Resolves an argument to a member, and adds it to admin->whom. On failure err lists the candidates. */
+USHER_MUST_CHECK bool order_find_whom(struct order *admin, const char *argument, struct usher_error *err);
 
 /* Finds which of the unresponsive members are dead; a missing response alone is no proof (docs/design.md, Dead
  * members). A member is dead if the peer metrics of a quorum of voters show it as disconnected twice. Both arrays are
  * indexed like the last member list, and the output must be zeroed. Takes 2 s if any member is unresponsive. */
-void order_find_dead(const struct order *order, const bool is_silent[MEMBERS_MAX], bool out_is_dead[MEMBERS_MAX]);
+void order_find_dead(const struct order *admin, const bool is_unresponsive[MEMBERS_MAX], bool out_is_dead[MEMBERS_MAX]);
 
 /* Prints a line with the unreachable URL for each disconnected pair of members, as of the last poll. Returns false if
  * none is known. Reads the voters' peer metrics once per member. */
-bool order_say_network(const struct order *order);
+bool order_say_network(const struct order *admin);
 /* Records that the command is waiting for `reason`. After 20 s it prints the disconnected members and a remedy,
  * once. */
-void order_linger(struct order *order, enum reason reason);
+void order_linger(struct order *admin, enum reason reason);
 
 /* Formats a member as "etcd-1 (2ac9077694729db1, http://etcd-1.west:2379)", and returns `out`. */
-const char *order_describe(const struct order *order, struct member_id id, char out[ORDER_TEXT_BYTES]);
+const char *order_describe(const struct order *admin, struct member_id id, char out[ORDER_TEXT_BYTES]);
 /* Describes the polled endpoints and why none served a linearizable read; "" if one did. */
-void order_describe_silence(const struct order *order, char out[ORDER_TEXT_BYTES]);
+void order_describe_silence(const struct order *admin, char out[ORDER_TEXT_BYTES]);
 /* For --dry-run: makes this member the leader in the last poll's result. */
-void order_pretend_leader(struct order *order, struct member_id to);
+void order_pretend_leader(struct order *admin, struct member_id to);
 /* For --dry-run: removes this member from the last poll's member list, if it is there. */
-void order_pretend_gone(struct order *order, struct member_id id);
-void order_say(const struct order *order, const char *format, ...) USHER_PRINTF(2, 3);
+void order_pretend_gone(struct order *admin, struct member_id id);
+void order_say(const struct order *admin, const char *format, ...) USHER_PRINTF(2, 3);
 /* Returns true if the call succeeded. Otherwise prints its error, unless that repeats the previous one. */
-bool order_took(struct order *order, const struct etcd_answer *answer);
+bool order_took(struct order *admin, const struct etcd_answer *answer);
 /* Removes the member through another voter. True if it is gone, also if it was already. */
-bool order_remove(struct order *order, struct member_id id);
+bool order_remove(struct order *admin, struct member_id id);
 
 extern const struct order_kind order_handover;  /* `etcd-usher transfer-leader [MEMBER]` */
 extern const struct order_kind order_retire;    /* `etcd-usher remove-member MEMBER...` or `--other-side` */

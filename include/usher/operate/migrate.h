@@ -17,10 +17,10 @@
     "ready=POD/ADDRESS,... (source pods that are ready or will return), prepared, clients-moved or back; or only the " \
     "word network"
 
-enum usher_exit move_next(struct order *order, struct usher_error *err);
+enum usher_exit move_next(struct order *admin, struct usher_error *err);
 
 /* For --dry-run: updates the facts as if the step had succeeded or the wait had ended. Returns false at the end of the
  * plan. */
-bool move_pretend(struct order *order, struct move_facts *facts, const struct move_decision *decision);
+bool move_pretend(struct order *admin, struct move_facts *facts, const struct move_decision *decision);
 
 #endif

@@ -26,14 +26,14 @@ struct child {
 
 /* Starts `path` at low priority, searching PATH if it has no slash. The argument and environment arrays end with NULL.
  * At the deadline the child gets SIGTERM. `child` must be zeroed, or its previous process must have exited. */
-USHER_MUST_CHECK bool child_start(struct child *child, const char *path, char *const words[], char *const environment[],
+USHER_MUST_CHECK bool child_start(struct child *child, const char *path, char *const argv[], char *const environment[],
                                   struct deadline deadline, struct usher_error *err);
 /* For child_start_on(): the caller's descriptors for standard input, and for standard output instead of
  * `child->output`. -1 = none. */
 struct child_files {
     int input_fd, output_fd;
 };
-USHER_MUST_CHECK bool child_start_on(struct child *child, const char *path, char *const words[],
+USHER_MUST_CHECK bool child_start_on(struct child *child, const char *path, char *const argv[],
                                      char *const environment[], const struct child_files *files,
                                      struct deadline deadline, struct usher_error *err);
 /* Collects output without blocking. Returns true if the child has exited and all its output was read, or if there is no
